@@ -13,13 +13,13 @@ import java.util.concurrent.atomic.AtomicIntegerFieldUpdater;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
- * One batch in a buffer of its own: the same bytes go to the disk, to the followers and to tailing readers, so they are counted by reference and
+ * One record batch in its own reference-counted buffer. The disk, the followers and the tailing readers share the same bytes, so the bytes
  * do not change once the chunk is staged.
  *
- * <p>Whoever retains releases. {@link #openCount()} lets a test assert that nobody forgot, and with {@code -Dvarve.chunk.poison=true} the last release
- * overwrites the bytes, so that a use after it is seen.
+ * <p>Every {@link #retain} needs a {@link #release}. Tests detect leaks with {@link #openCount()}. With {@code -Dvarve.chunk.poison=true},
+ * the last release overwrites the bytes, which exposes any use after release.
  *
- * <p><i>thread-safe</i> once staged; before that confined to the partition loop
+ * <p><i>Thread-safe</i> once staged, and confined to the partition loop before that.
  */
 public final class Chunk {
     private static final AtomicIntegerFieldUpdater<Chunk> REFERENCES =
@@ -43,7 +43,7 @@ public final class Chunk {
     private int leaderEpoch;
     private long maxTimestamp;
     private boolean readOnly;
-    private volatile int references = 1; // volatile: any thread retains and releases, through REFERENCES
+    private volatile int references = 1; // volatile: updated by any thread through REFERENCES
 
     private Chunk(ByteBuf buffer, ByteBuffer bytes) {
         this.buffer = buffer;
@@ -64,8 +64,10 @@ public final class Chunk {
     }
 
     /**
-     * Takes over the caller's reference of {@code owned}, whose readable bytes must be exactly one batch that {@code BatchCheck} has found valid. Throws
-     * {@link IllegalArgumentException}, and releases the buffer, when they are not one batch long.
+     * Wraps {@code owned} and takes over the caller's reference to it. Its readable bytes must be exactly one batch that has passed
+     * {@code BatchCheck}.
+     *
+     * @throws IllegalArgumentException if their length is not that of one batch; the buffer is then released
      */
     public static Chunk of(ByteBuf owned) {
         int size = owned.readableBytes();
@@ -82,7 +84,10 @@ public final class Chunk {
         return new Chunk(owned, bytes);
     }
 
-    /** Takes over the caller's reference of a buffer of whole batches, as {@link PartitionLog#read} gives it: a read-only chunk for each. */
+    /**
+     * Splits a buffer of whole batches, as {@link PartitionLog#read} returns it, into one read-only chunk per batch. It takes over the
+     * caller's reference to the buffer.
+     */
     public static List<Chunk> split(ByteBuf batches) {
         List<Chunk> chunks = new ArrayList<>();
         try {
@@ -98,7 +103,10 @@ public final class Chunk {
         return chunks;
     }
 
-    /** A read-only chunk without records in the place of a part of one that has none itself and no producer: compaction joins such batches. */
+    /**
+     * Returns a read-only empty batch that covers the offsets of {@code empty} from {@code fromOffset} on. Compaction merges adjacent empty
+     * batches, so a replica's log can end inside one. {@code empty} must have no records and no producer id.
+     */
     public static Chunk restOfEmpty(Chunk empty, long fromOffset) {
         if (empty.recordCount != 0
                 || empty.producerId >= 0
@@ -114,17 +122,17 @@ public final class Chunk {
         return chunk;
     }
 
-    /** Chunks not yet released by everybody, in this process. */
+    /** Returns the number of chunks in this process that still have a reference. */
     public static long openCount() {
         return OPEN.sum();
     }
 
-    /** Bytes of the chunks counted by {@link #openCount()}. */
+    /** Returns the total size of the chunks that {@link #openCount()} counts. */
     public static long openBytes() {
         return OPEN_BYTES.sum();
     }
 
-    /** Gives the batch its place. Only before it is staged. Neither field is covered by the batch's CRC. */
+    /** Sets the base offset and the leader epoch, neither of which the batch's CRC covers. The chunk must not be staged yet. */
     public void assign(long newBaseOffset, int newLeaderEpoch) {
         checkWritable();
         BatchHeader.assign(bytes, 0, newBaseOffset, newLeaderEpoch);
@@ -132,7 +140,7 @@ public final class Chunk {
         leaderEpoch = newLeaderEpoch;
     }
 
-    /** Stamps all records with the time of the append and computes the CRC anew. Only before it is staged. */
+    /** Sets the timestamp of all records to the log append time, and recomputes the CRC. The chunk must not be staged yet. */
     public void assignLogAppendTime(long millis) {
         checkWritable();
         BatchHeader.assignLogAppendTime(bytes, 0, millis);
@@ -145,7 +153,7 @@ public final class Chunk {
         }
     }
 
-    /** From now on the bytes stay as they are. {@link PartitionLog#stage} calls it; whoever shares the chunk earlier does, too. */
+    /** Forbids further changes to the bytes. {@link PartitionLog#stage} calls it, and so must any code that shares the chunk earlier. */
     public void makeReadOnly() {
         readOnly = true;
     }
@@ -154,12 +162,12 @@ public final class Chunk {
         return baseOffset;
     }
 
-    /** The offset of the last record. */
+    /** Returns the offset of the last record. */
     public long lastOffset() {
         return baseOffset + lastOffsetDelta;
     }
 
-    /** The offset after the last record. */
+    /** Returns the offset after the last record. */
     public long endOffset() {
         return baseOffset + lastOffsetDelta + 1;
     }
@@ -168,7 +176,7 @@ public final class Chunk {
         return recordCount;
     }
 
-    /** Whether compaction took records out of it: it has fewer than it spans offsets. */
+    /** Returns whether compaction has removed records from the batch, so that it has fewer records than offsets. */
     public boolean isThinned() {
         return recordCount <= lastOffsetDelta;
     }
@@ -181,17 +189,20 @@ public final class Chunk {
         return leaderEpoch;
     }
 
-    /** Milliseconds since 1970. */
+    /** Returns the header's max timestamp, in milliseconds since the Unix epoch. */
     public long maxTimestamp() {
         return maxTimestamp;
     }
 
-    /** As {@link #maxTimestamp}, but from the records if a leader of an earlier release accepted the batch without a plausible one. */
+    /**
+     * Returns {@link #maxTimestamp}, or the newest record timestamp if a leader of an earlier release accepted the batch without a
+     * plausible max timestamp.
+     */
     public long newestTimestamp() {
         return BatchTimes.newestOfStored(bytes, 0);
     }
 
-    /** Negative if the batch has no producer id. */
+    /** Returns the producer id, which is negative if the batch has none. */
     public long producerId() {
         return producerId;
     }
@@ -214,17 +225,24 @@ public final class Chunk {
         return control;
     }
 
-    /** The whole batch. Borrowed: a slice that outlives the caller's reference of this chunk is retained on its own ({@code retainedSlice}). */
+    /**
+     * Returns the whole batch without adding a reference. Use {@code retainedSlice} for a slice that must outlive the caller's reference to
+     * this chunk.
+     */
     public ByteBuf buffer() {
         return buffer;
     }
 
-    /** A new view of the whole batch, position 0, over the same memory. Borrowed like {@link #buffer()}. */
+    /** Returns a new view of the whole batch, at position 0. Like {@link #buffer()}, it shares the chunk's memory and adds no reference. */
     public ByteBuffer nioBuffer() {
         return bytes.duplicate();
     }
 
-    /** One more reference; throws {@link IllegalStateException} if there is none left. */
+    /**
+     * Adds a reference.
+     *
+     * @throws IllegalStateException if the last reference was already released
+     */
     public Chunk retain() {
         int before = REFERENCES.getAndIncrement(this);
         if (before <= 0) {
@@ -234,7 +252,7 @@ public final class Chunk {
         return this;
     }
 
-    /** Gives one reference back; the last one gives the buffer back. */
+    /** Releases one reference. The last release also releases the buffer. */
     public void release() {
         int left = REFERENCES.decrementAndGet(this);
         if (left < 0) {
@@ -246,7 +264,7 @@ public final class Chunk {
         }
         OPEN.decrement();
         OPEN_BYTES.add(-sizeBytes);
-        if (POISON && buffer.refCnt() == 1) { // somebody else's slice may still be on its way to the network
+        if (POISON && buffer.refCnt() == 1) { // otherwise a network write may still be using a slice
             for (int i = 0; i < sizeBytes; i++) {
                 bytes.put(i, (byte) POISON_BYTE);
             }

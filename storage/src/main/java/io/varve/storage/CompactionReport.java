@@ -2,17 +2,18 @@
 package io.varve.storage;
 
 /**
- * What a pass of compaction did.
+ * The results of one compaction pass.
  *
- * @param keys distinct keys that the pass noted
+ * <p><i>Immutable.</i>
+ *
+ * @param keys the number of distinct keys in the pass's key map
  * @param complete false if the pass ended early, for lack of memory or at a transaction whose marker is not durable yet
- * @param compactedTo below this offset only the last record of each key is left
- * @param bytesRead of the log, more than once if need be
- * @param bytesWritten to new segments
- * @param records what became of them
- * @param sizeBytesBefore of the segments that were replaced
- * @param sizeBytesAfter of those that took their place
- *     <p><i>immutable</i>
+ * @param compactedTo the offset below which only the last record of each key remains
+ * @param bytesRead the bytes read from the log; a byte that is read twice counts twice
+ * @param bytesWritten the bytes written to new segments
+ * @param records the record counts
+ * @param sizeBytesBefore the size of the segments that were replaced
+ * @param sizeBytesAfter the size of the segments that replaced them
  */
 public record CompactionReport(
         long keys,
@@ -25,10 +26,10 @@ public record CompactionReport(
         long sizeBytesAfter) {
 
     /**
-     * What a pass found below {@link #compactedTo}.
+     * The record counts of a pass, below {@link #compactedTo}.
      *
      * @param removed superseded and aborted records, and expired tombstones
-     * @param withoutKey stay where they are: no later record supersedes them
+     * @param withoutKey records without a key, which are retained because nothing can supersede them
      */
     public record Records(long removed, long withoutKey) {}
 }

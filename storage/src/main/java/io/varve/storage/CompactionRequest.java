@@ -14,10 +14,10 @@ import java.util.function.LongPredicate;
  */
 public record CompactionRequest(
         long nowMillis, long highWatermark, long lastStableOffset, LongPredicate isKnownProducer, long keyMapBytes) {
-    /** Enough for the keys of any batch of ordinary size. */
+    /** The smallest key map, which has room for the keys of any batch of ordinary size. */
     public static final long KEY_MAP_BYTES_MIN = 64 << 10;
 
-    /** Map bytes that one key takes. */
+    /** The bytes that one key takes in the key map. */
     public static final int BYTES_PER_KEY = 30;
 
     public CompactionRequest {

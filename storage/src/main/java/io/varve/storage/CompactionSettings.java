@@ -4,19 +4,19 @@ package io.varve.storage;
 import java.time.Duration;
 
 /**
- * Whether and when a log is compacted: of records with the same key only the last stays.
+ * Whether and when a log is compacted. Compaction retains only the last record of each key.
  *
- * @param enabled false for a log that is not compacted; the rest means nothing then
- * @param minDirtyRatio a pass is worth while when so much of the log, by bytes, was not compacted yet; 0 to 1
- * @param minLagMillis segments with a record younger than this are left alone, 0 for no limit
- * @param maxLagMillis a pass is due, whatever the ratio, when all records of a segment not yet compacted are older than this
- * @param deleteRetentionMillis a record without a value, which says that its key is deleted, goes this long after a pass has removed all that stood
- *     before it
- *     <p><i>immutable</i>
+ * <p><i>Immutable.</i>
+ *
+ * @param enabled whether the log is compacted; if not, the other settings are ignored
+ * @param minDirtyRatio a pass is due when this share of the log's bytes, from 0 to 1, has not been compacted yet
+ * @param minLagMillis a segment with a record younger than this is not compacted; 0 disables the limit
+ * @param maxLagMillis a pass is due, whatever the ratio, when all records of an uncompacted segment are older than this
+ * @param deleteRetentionMillis how long a tombstone is retained after a pass has removed the earlier records of its key
  */
 public record CompactionSettings(
         boolean enabled, double minDirtyRatio, long minLagMillis, long maxLagMillis, long deleteRetentionMillis) {
-    /** Not compacted. The numbers are Kafka's defaults. */
+    /** Compaction is disabled. The other values are Kafka's defaults. */
     public static final CompactionSettings OFF = new CompactionSettings(
             false, 0.5, 0, Long.MAX_VALUE, Duration.ofDays(1).toMillis());
 

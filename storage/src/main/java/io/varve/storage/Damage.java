@@ -2,8 +2,9 @@
 package io.varve.storage;
 
 /**
- * Why a log was not opened for service (P34): the bytes at {@code offset} were once durable and are wrong or gone. Nothing was cut.
+ * The reason why a log is out of service (P34): data at {@code offset} that had been durable is corrupt or missing. The log was not
+ * truncated.
  *
- * <p><i>immutable</i>
+ * <p><i>Immutable.</i>
  */
 public record Damage(long offset, String detail) {}

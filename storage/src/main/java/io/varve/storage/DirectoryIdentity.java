@@ -6,12 +6,12 @@ import java.util.Base64;
 import java.util.UUID;
 
 /**
- * Whose a data directory is; written once by {@code format}.
+ * The cluster and the node that a storage directory belongs to. It is written when the directory is formatted, and never changes.
  *
- * <p><i>immutable</i>
+ * <p><i>Immutable.</i>
  */
 public record DirectoryIdentity(UUID clusterId, int nodeId, UUID directoryId, int formatVersion) {
-    /** The newest format this code reads and the one it writes. */
+    /** The format version that this release writes, which is also the newest that it reads. */
     public static final int FORMAT_VERSION = 1;
 
     public DirectoryIdentity {
@@ -20,7 +20,7 @@ public record DirectoryIdentity(UUID clusterId, int nodeId, UUID directoryId, in
         }
     }
 
-    /** An id as people see it: URL-safe base64 of its 16 bytes, 22 characters. */
+    /** Returns the text form of an id: its 16 bytes in URL-safe base64, which are 22 characters. */
     public static String idText(UUID id) {
         byte[] bytes = ByteBuffer.allocate(2 * Long.BYTES)
                 .putLong(id.getMostSignificantBits())
@@ -29,7 +29,7 @@ public record DirectoryIdentity(UUID clusterId, int nodeId, UUID directoryId, in
         return Base64.getUrlEncoder().withoutPadding().encodeToString(bytes);
     }
 
-    /** The inverse of {@link #idText}; throws {@link IllegalArgumentException} for any other text. */
+    /** Parses the result of {@link #idText}, and throws {@link IllegalArgumentException} for any other text. */
     public static UUID parseId(String text) {
         byte[] bytes = Base64.getUrlDecoder().decode(text);
         if (bytes.length != 2 * Long.BYTES) {

@@ -5,14 +5,15 @@ import java.time.InstantSource;
 import java.util.concurrent.Executor;
 
 /**
- * What a data directory is opened with.
+ * The settings with which a storage directory is opened.
  *
- * @param ioPool writes, flushes and recovers; one task per log at a time. Its threads must not be interrupted: the JDK closes a file whose reader or
- *     writer is
- * @param logDefaults settings of logs found on disk until {@link PartitionLog#configure}
- * @param clock names what is set aside, nothing else
- * @param journal when logs are flushed together
- *     <p><i>immutable</i>
+ * <p><i>Immutable.</i>
+ *
+ * @param ioPool runs writes, flushes and recovery, one task per log at a time. Its threads must not be interrupted, because the JDK closes
+ *     a file when a thread is interrupted while it reads or writes that file.
+ * @param logDefaults the settings of the logs found on disk, until {@link PartitionLog#configure} is called
+ * @param clock used only to name the directories of logs that are moved aside, and to expire them
+ * @param journal when logs are flushed together through the journal
  */
 public record DirectorySettings(IoPool ioPool, LogSettings logDefaults, InstantSource clock, JournalSettings journal) {
     public static DirectorySettings of(Executor ioPool) {

@@ -5,11 +5,11 @@ import java.util.Arrays;
 import java.util.Locale;
 import java.util.Optional;
 
-/** What must have happened to a record's bytes before its replica may count it (P14). */
+/** How durable a record must be on a replica before that replica counts towards its commit (P14). */
 public enum Durability {
     /** {@code fdatasync} has returned: the record survives a power loss of this node. */
     FLUSHED,
-    /** {@code write} has returned: the record survives the end of this process, not a power loss. */
+    /** {@code write} has returned: the record survives a crash of this process, but not a power loss. */
     WRITTEN;
 
     /** Returns the value of the topic setting {@code durability}. */

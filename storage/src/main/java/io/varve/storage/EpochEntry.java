@@ -4,14 +4,14 @@ package io.varve.storage;
 import java.util.List;
 
 /**
- * One link of an epoch chain: records from {@code startOffset} up to the next link's start were appended under {@code leaderEpoch}.
+ * One entry of an epoch chain. The records from {@code startOffset} up to the start of the next entry were appended in {@code leaderEpoch}.
  *
- * <p><i>immutable</i>
+ * <p><i>Immutable.</i>
  */
 public record EpochEntry(int leaderEpoch, long startOffset) {
-    /** The epoch of the record at {@code offset} by a chain that has its oldest link first; 0 if it does not say. */
+    /** Returns the leader epoch of the record at {@code offset}, or 0 if the chain, which is ordered oldest first, does not cover it. */
     public static int epochAt(List<EpochEntry> chain, long offset) {
-        for (int i = chain.size() - 1; i >= 0; i--) { // from the newest: nearly every question is about it
+        for (int i = chain.size() - 1; i >= 0; i--) { // nearly all lookups are for the newest epoch
             if (chain.get(i).startOffset() <= offset) {
                 return chain.get(i).leaderEpoch();
             }

@@ -2,23 +2,24 @@
 package io.varve.storage;
 
 /**
- * When and where many logs are flushed together: see {@link io.varve.storage.journal.Journal}.
+ * The settings of the {@link io.varve.storage.journal.Journal}, which flushes the batches of many logs together.
  *
- * @param fromLogs the journal is used while at least this many logs of the directory have received the most recent batches; below it each log flushes its own file,
- *     unless its group is very small. {@link #NEVER} for never
- * @param maxGroupBytes a log with more than this to flush at once flushes its own file: it would be written twice otherwise
- * @param fileBytes a file of the journal is full from here on
- * @param files how many files there may be; while all of them are needed, logs flush their own files
- * @param writeBehindBytes how much of the journal's contents may wait in memory to be written to the logs' own files
+ * <p><i>Immutable.</i>
+ *
+ * @param fromLogs the journal is used while the directory's most recent batches went to at least this many logs. With fewer, each log
+ *     flushes its own segment, unless its group is very small. {@link #NEVER} disables the journal.
+ * @param maxGroupBytes a larger group is flushed in its log's own segment, to avoid writing it twice
+ * @param fileBytes the maximum size of a journal file
+ * @param files the maximum number of journal files; while all are in use, logs flush their own segments
+ * @param writeBehindBytes how many journaled bytes may wait in memory to be written to their segments
  * @param writeBehindFromBytes a smaller segment gets every batch at once, so that the files of a lightly used topic are always complete
- *     <p><i>immutable</i>
  */
 public record JournalSettings(
         int fromLogs, int maxGroupBytes, long fileBytes, int files, long writeBehindBytes, long writeBehindFromBytes) {
-    /** For {@link #fromLogs}. */
+    /** The value of {@link #fromLogs} that disables the journal. */
     public static final int NEVER = Integer.MAX_VALUE;
 
-    /** Measured: docs/adr/0001-flushing-at-scale.md. */
+    /** The reasons for these values are in docs/adr/0001-flushing-at-scale.md. */
     public static final JournalSettings DEFAULT = new JournalSettings(16, 128 << 10, 64L << 20, 8, 32L << 20, 64 << 10);
 
     public JournalSettings {

@@ -5,24 +5,25 @@ import io.varve.storage.file.FullDisk;
 import java.io.IOException;
 
 /**
- * Something the log on disk could not do. The {@link Kind} says what a caller may do about it; the message names the file or log and both numbers.
+ * A failure of a log or a storage directory. The {@link Kind} tells the caller how to react. The message names the file or the log, and the
+ * actual and the expected value.
  *
- * <p><i>immutable</i>
+ * <p><i>Immutable.</i>
  */
 public final class LogException extends IOException {
     private static final long serialVersionUID = 1L;
 
-    /** What went wrong, as far as a caller acts on it. */
+    /** The kinds of failure that callers handle differently. */
     public enum Kind {
-        /** No space (or quota, or inodes). Reads go on; the log takes appends again after {@link PartitionLog#reopen()}. */
+        /** No space, quota or inodes are left. Reads still work, and the log accepts appends again after {@link PartitionLog#reopen()}. */
         DISK_FULL,
-        /** The operating system refused an operation. A failed flush is never retried (P36): the directory is offline until it is opened anew. */
+        /** An I/O operation failed. A failed flush is never retried (P36): the directory stays offline until it is opened again. */
         IO,
-        /** Bytes that were once durable are wrong (P34). They are never served and never cut. */
+        /** Data that had been durable is corrupt (P34). It is never served and never truncated. */
         DAMAGED,
-        /** The log or directory was closed, failed before or was deleted. */
+        /** The log or the directory is closed, has already failed, or was deleted. */
         CLOSED,
-        /** A read below the log's start or above its end. */
+        /** The offset is below the log start offset or above the log end offset. */
         OUT_OF_RANGE,
         /** Another process uses the directory. */
         LOCKED,
@@ -48,7 +49,7 @@ public final class LogException extends IOException {
         return kind;
     }
 
-    /** Wraps what the operating system said; {@code doing} is the first half of the sentence, as in "log a-0: write at 17". */
+    /** Wraps an I/O error as DISK_FULL or IO. {@code doing} names the operation and begins the message, as in "log a-0: write at 17". */
     public static LogException of(String doing, IOException cause) {
         if (cause instanceof LogException known) {
             return known;

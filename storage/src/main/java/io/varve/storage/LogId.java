@@ -4,9 +4,10 @@ package io.varve.storage;
 import java.util.UUID;
 
 /**
- * Names one partition's log. Its text form, which is also the name of its directory, is the topic id in base64 (22 URL-safe characters), a dash and the partition.
+ * Identifies the log of one partition. Its text form, which is also the name of its directory, is the topic id in base64 (22 URL-safe
+ * characters), a dash and the partition number.
  *
- * <p><i>immutable</i>
+ * <p><i>Immutable.</i>
  */
 public record LogId(UUID topicId, int partition) implements Comparable<LogId> {
     private static final int ID_CHARS = 22;
@@ -17,7 +18,7 @@ public record LogId(UUID topicId, int partition) implements Comparable<LogId> {
         }
     }
 
-    /** The inverse of {@link #toString()}; throws {@link IllegalArgumentException} for any other text. */
+    /** Parses the result of {@link #toString()}, and throws {@link IllegalArgumentException} for any other text. */
     public static LogId parse(String text) {
         if (text.length() < ID_CHARS + 2 || text.charAt(ID_CHARS) != '-') {
             throw new IllegalArgumentException("\"" + text + "\" is not a valid log name");

@@ -4,17 +4,19 @@ package io.varve.storage;
 import java.time.Duration;
 
 /**
- * What one log needs to know of its topic's configuration. All but {@code durability} can change while the log runs ({@link PartitionLog#configure}).
+ * The part of a topic's configuration that applies to its logs. All settings except {@code durability} can change while the log is open
+ * ({@link PartitionLog#configure}).
  *
- * @param durability what an acknowledgement stands on; fixed when the topic is created
+ * <p><i>Immutable.</i>
+ *
+ * @param durability what an acknowledgement guarantees; it is fixed when the topic is created
  * @param segmentSizeBytes a segment that would grow beyond this is rolled; a larger batch gets a segment of its own
  * @param segmentAge a segment older than this is rolled by the next {@link PartitionLog#tidy}
- * @param indexIntervalBytes at most one index entry per this many bytes of log
- * @param maxBatchBytes no batch on disk is larger; a larger length is damage
- * @param retentionBytes oldest segments are deleted while the log stays at least this large, {@link #UNLIMITED} for never
- * @param retentionMillis records older than this are dropped, batch by batch from the oldest on, {@link #UNLIMITED} for never
- * @param compaction whether only the last record of each key stays
- *     <p><i>immutable</i>
+ * @param indexIntervalBytes the minimum number of log bytes between two index entries
+ * @param maxBatchBytes the maximum size of a stored batch; a larger length field is treated as corrupt
+ * @param retentionBytes the oldest segments are deleted as long as the log stays at least this large; may be {@link #UNLIMITED}
+ * @param retentionMillis batches older than this are deleted from the start of the log; may be {@link #UNLIMITED}
+ * @param compaction whether and when the log is compacted
  */
 public record LogSettings(
         Durability durability,
@@ -29,7 +31,10 @@ public record LogSettings(
     /** No limit, for {@link #retentionBytes} and {@link #retentionMillis}. */
     public static final long UNLIMITED = -1;
 
-    /** Kafka's defaults where it has them, and flushed. A batch may exceed max.message.bytes that was lowered later, hence the generous limit. */
+    /**
+     * Durability {@code flushed}, and Kafka's defaults where it has them. The batch size limit is generous, because a stored batch can
+     * exceed a {@code max.message.bytes} that was lowered later.
+     */
     public static final LogSettings DEFAULT = new LogSettings(
             Durability.FLUSHED,
             1 << 30,

@@ -4,29 +4,29 @@ package io.varve.storage;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The newest chunks of one log, without a gap: a ring, oldest first. Invariant: every chunk begins where the one before it ends.
+ * The newest chunks of one log, in a ring buffer ordered oldest first. Invariant: every chunk begins where the previous one ends.
  *
- * <p><i>confined to the partition loop</i>
+ * <p><i>Confined to the partition loop.</i>
  */
 public final class LogTail {
     private static final int FIRST_CAPACITY = 8;
     private static final @Nullable Chunk[] NO_CHUNKS = {};
 
     private final TailCache cache;
-    private @Nullable Chunk[] ring = NO_CHUNKS; // of thousands of logs few have any
+    private @Nullable Chunk[] ring = NO_CHUNKS; // allocated lazily, because most logs are idle
     private int head;
     private int count;
 
-    /** The end of the newest chunk. Every turn asks for this offset, and the field spares it the cache misses of the chunks. */
+    /** The end offset of the newest chunk. Every lookup needs it, and this copy avoids the CPU cache misses of reading the chunk. */
     private long endOffset;
-    /** Places in the cache's order of additions whose chunk was removed otherwise; they are used up before a chunk goes. */
+    /** The number of entries in the cache's eviction queue whose chunks were already truncated. That many evictions remove no chunk. */
     private int staleEvictions;
 
     LogTail(TailCache cache) {
         this.cache = cache;
     }
 
-    /** Retains and keeps {@code chunk}; one that does not follow the newest replaces all. */
+    /** Retains {@code chunk} and appends it. If it does not follow the newest chunk, the tail is cleared first. */
     public void add(Chunk chunk) {
         if (count > 0 && endOffset != chunk.baseOffset()) {
             clear();
@@ -40,7 +40,7 @@ public final class LogTail {
         cache.added(this, chunk.sizeBytes());
     }
 
-    /** The chunk that holds {@code offset}, or null. Borrowed: retain it to keep it beyond this turn of the loop. */
+    /** Returns the chunk that contains {@code offset}, or null. The caller must retain it to use it after the loop's current event. */
     public @Nullable Chunk find(long offset) {
         if (count == 0 || offset >= endOffset) {
             return null;
@@ -65,7 +65,7 @@ public final class LogTail {
         return at(low);
     }
 
-    /** The first offset in the tail; {@code logEndOffset} if it is empty. */
+    /** Returns the first offset in the tail, or {@code logEndOffset} if the tail is empty. */
     public long startOffset(long logEndOffset) {
         return count == 0 ? logEndOffset : at(0).baseOffset();
     }
@@ -74,7 +74,7 @@ public final class LogTail {
         return count;
     }
 
-    /** Removes every chunk that reaches above {@code offset}. */
+    /** Removes every chunk that ends above {@code offset}. */
     public void truncateTo(long offset) {
         while (count > 0 && endOffset > offset) {
             count--;

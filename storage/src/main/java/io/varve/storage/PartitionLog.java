@@ -232,7 +232,7 @@ public interface PartitionLog {
      */
     Optional<CompactionPass> compaction(CompactionRequest request);
 
-    // ---- changes, in turn with writes
+    // ---- changes, serialized with writes
 
     /**
      * Flushes (fdatasync) everything written so far, for logs with durability {@code written}. It is cheap if there is

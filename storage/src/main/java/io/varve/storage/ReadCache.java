@@ -19,12 +19,12 @@ import org.jspecify.annotations.Nullable;
  * It is separate from the {@link TailCache}, so reading a backlog never evicts what followers need. <i>Thread-safe.</i>
  */
 public final class ReadCache implements AutoCloseable {
-    /** Keeps nothing. */
+    /** A cache that stores nothing. */
     public static final ReadCache NONE = new ReadCache(0);
 
     /** Each read is charged at least this much, which bounds the heap of small reads. */
     private static final int CHARGE_BYTES_MIN = 4 << 10;
-    /** A reader that wants much more than is cached goes to the file, unless it would get this much. */
+    /** If less than half of what a reader wants is cached, it reads the file instead, unless at least this much is cached. */
     private static final int USEFUL_BYTES = 128 << 10;
 
     private record Run(Object source, long baseOffset, long endOffset, ByteBuf batches) {}

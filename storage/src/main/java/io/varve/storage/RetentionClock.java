@@ -2,21 +2,21 @@
 package io.varve.storage;
 
 /**
- * The time by which records grow old. It is the wall clock's, as long as that does not run away: between two readings this clock goes on by at most
- * twice what a monotonic clock has counted. A wall clock that jumps a year ahead therefore expires in each pass only what this time and as much again
- * makes old, and somebody has the time to set it right. The second half is what lets it make up for an honest delay, such as the time while the node was
- * down, for which no monotonic clock speaks: the first reading after a start is at most the last one before it.
+ * The clock by which retention measures the age of records. It follows the wall clock, but between two readings it advances by at most
+ * twice the time that a monotonic clock has measured. If the wall clock jumps a year ahead, records therefore expire only twice as fast as
+ * usual, and an operator has time to correct it. The factor of two lets this clock catch up after a real gap that no monotonic clock has
+ * measured, such as the node's downtime: the first reading after a start is at most the {@link #ceilingMillis()} of the previous process.
  *
- * <p>A wall clock that jumps back takes this one with it, and may come back to where it was. One that says a year before this program was written is
- * no clock, and nothing grows old by it.
+ * <p>If the wall clock jumps back, this clock follows it, and it may later jump forward again to where it was. A wall clock that shows a
+ * year before 2020 is considered unset, and nothing expires by it.
  *
- * <p><i>confined to one thread</i>
+ * <p><i>Confined to one thread.</i>
  */
 public final class RetentionClock {
-    /** Nothing is known of an earlier reading. */
+    /** There is no earlier reading. */
     public static final long UNKNOWN = Long.MIN_VALUE;
 
-    /** By which nothing is old. */
+    /** The reading at which no record has expired. */
     public static final long NO_TIME = 0;
 
     private static final long FIRST_PLAUSIBLE_MILLIS = 1_577_836_800_000L; // 2020
@@ -26,12 +26,15 @@ public final class RetentionClock {
     private long readNanos;
     private boolean hasReading;
 
-    /** @param lastMillis the {@link #ceilingMillis()} that was kept by the process before, or {@link #UNKNOWN}: then the wall clock is believed once */
+    /**
+     * @param lastMillis the {@link #ceilingMillis()} that the previous process stored, or {@link #UNKNOWN}, in which case the first
+     *     wall-clock reading is trusted
+     */
     public RetentionClock(long lastMillis) {
         ceilingMillis = lastMillis;
     }
 
-    /** The time now, in milliseconds since 1970. */
+    /** Returns the current time, in milliseconds since the Unix epoch. */
     public long read(long wallMillis, long monotonicNanos) {
         long elapsed = hasReading ? Math.max(0, (monotonicNanos - readNanos) / NANOS_PER_MILLI) : 0;
         if (wallMillis < FIRST_PLAUSIBLE_MILLIS) {
@@ -44,12 +47,12 @@ public final class RetentionClock {
         ceilingMillis = Math.max(ceilingMillis + elapsed, Math.min(wallMillis, highest));
         readNanos = hasReading
                 ? readNanos + elapsed * NANOS_PER_MILLI
-                : monotonicNanos; // what is less than a millisecond counts later
+                : monotonicNanos; // carries fractions of a millisecond
         hasReading = true;
         return Math.min(wallMillis, ceilingMillis);
     }
 
-    /** What no reading so far was above: to be kept for the next process. */
+    /** Returns an upper bound of all readings so far, which the caller stores for the next process. */
     public long ceilingMillis() {
         return ceilingMillis;
     }

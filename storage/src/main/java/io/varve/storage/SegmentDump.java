@@ -14,9 +14,9 @@ import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
- * Shows what is in a segment file, batch by batch, also one that is damaged, and also beside a node that writes it. Changes nothing.
+ * Lists the batches of a segment file. It only reads, and it also works on a damaged file and on one that a node is writing.
  *
- * <p><i>confined to one thread</i>
+ * <p><i>Confined to one thread.</i>
  */
 public final class SegmentDump {
     private static final long NO_OFFSET = -1;
@@ -32,12 +32,12 @@ public final class SegmentDump {
     }
 
     /**
-     * One batch, or what cannot be one.
+     * One batch, or a range of bytes that is not a valid batch.
      *
-     * @param position where it begins in the file
-     * @param sizeBytes up to the next one; to the end of the file if that cannot be found
-     * @param header its header, to be read at 0 with the accessors of {@code BatchHeader}; read-only. An intact marker is whole.
-     * @param problem what is wrong with it; if its length is not to be believed, it is the last one and its header means nothing
+     * @param position its position in the file
+     * @param sizeBytes the distance to the next batch, or to the end of the file if the next batch cannot be located
+     * @param header its read-only header at index 0, for the accessors of {@code BatchHeader}; for an intact marker, the whole batch
+     * @param problem what is wrong with it; if its length is invalid, it is the last one listed and its header is meaningless
      */
     public record Batch(long position, long sizeBytes, ByteBuffer header, Optional<String> problem) {
         public long baseOffset() {
@@ -57,7 +57,7 @@ public final class SegmentDump {
         }
     }
 
-    /** Shows every batch in the order of the file. */
+    /** Visits every batch in file order. */
     public static void read(FileStore files, Path segment, Consumer<Batch> visitor) throws LogException {
         try (StoreFile file = files.open(segment, FileStore.Mode.READ)) {
             SegmentDump dump = new SegmentDump(file);

@@ -8,10 +8,10 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Reads every byte of a data directory, or of one log in it, and says what is wrong. Changes nothing and takes no lock: of a node that runs, what is just
- * being written may look torn.
+ * Reads a whole storage directory, or one log in it, and reports its problems. It changes nothing and takes no lock, so on a running node a
+ * write in progress may look torn.
  *
- * <p><i>confined to one thread</i>
+ * <p><i>Confined to one thread.</i>
  */
 public final class StorageCheck {
     private final List<Finding> findings = new ArrayList<>();
@@ -19,25 +19,25 @@ public final class StorageCheck {
     private long bytes;
     private long batches;
 
-    /** How bad it is. */
+    /** The severity of a finding. */
     public enum Severity {
-        /** Worth knowing, and as it may be: a torn end after a crash, something that was set aside. */
+        /** An expected state that is worth knowing, such as a torn write after a crash or a log that was moved aside. */
         NOTE,
-        /** Not what was written, and made good by a start of the node without another node. */
+        /** Damage that the node repairs by itself, without another replica. */
         REBUILT,
-        /** Not what was written, and only another replica, or a person, can make it good. */
+        /** Damage that only another replica or an operator can repair. */
         DAMAGED
     }
 
     /**
-     * One thing that is wrong.
+     * One problem.
      *
-     * @param position byte in the file, -1 if it is about all of it
-     * @param offset of the first record that is concerned, -1 if that cannot be said
+     * @param position the byte position in the file, or -1 if the problem concerns the whole file
+     * @param offset the offset of the first affected record, or -1 if it is unknown
      */
     public record Finding(Path file, Severity severity, long position, long offset, String problem, String remedy) {}
 
-    /** Looks at a directory as {@link DataDirectory} describes it, or at one below its {@code logs}. */
+    /** Checks a storage directory (see {@link DataDirectory}), or the directory of one log under its {@code logs}. */
     public static StorageCheck of(FileStore files, Path path) throws LogException {
         StorageCheck check = new StorageCheck();
         DirectoryCheck.check(files, path, check);
@@ -48,7 +48,7 @@ public final class StorageCheck {
         findings.add(finding);
     }
 
-    /** A file was read. */
+    /** Counts a file that was read. */
     public void read(long fileBytes, long fileBatches) {
         fileCount++;
         bytes += fileBytes;
@@ -59,7 +59,7 @@ public final class StorageCheck {
         return findings;
     }
 
-    /** How many findings are more than notes. */
+    /** Returns the number of findings that are more severe than a note. */
     public long problems() {
         return findings.stream()
                 .filter(finding -> finding.severity() != Severity.NOTE)

@@ -21,7 +21,7 @@ public final class TailCache implements AutoCloseable {
         this.budget = budget;
     }
 
-    /** The tail of one more log, empty. */
+    /** Returns an empty tail for another log. */
     public LogTail newTail() {
         return new LogTail(this);
     }

@@ -2,8 +2,9 @@
 package io.varve.storage;
 
 /**
- * The first record at or after an asked-for time: its offset, its own timestamp (milliseconds since 1970) and the leader epoch of its batch.
+ * The result of a lookup by time: the offset of the first record at or after that time, the record's timestamp in milliseconds since the
+ * Unix epoch, and the leader epoch of its batch.
  *
- * <p><i>immutable</i>
+ * <p><i>Immutable.</i>
  */
 public record TimestampOffset(long offset, long timestampMillis, int leaderEpoch) {}

@@ -16,16 +16,17 @@ import java.util.TreeSet;
 import java.util.UUID;
 
 /**
- * Which logs the directory has. An entry says that one came or went; a log that comes back under its old id has a higher incarnation.
+ * The list of the logs in a storage directory. Each entry records that a log was added or removed. A log that is recreated under the same
+ * id gets a higher incarnation.
  *
  * <pre>
- * 0  kind         int32  1 came, 2 went
+ * 0  kind         int32  1 added, 2 removed
  * 4  topic id     16 bytes
  * 20 partition    int32
- * 24 incarnation  int64  never the same twice in one directory
+ * 24 incarnation  int64  unique within the directory
  * </pre>
  *
- * <i>thread-safe</i>
+ * <p><i>Thread-safe.</i>
  */
 final class Catalogue implements AutoCloseable {
     private static final long MAGIC = 0x5652_5643_4154_4131L; // VRVCATA1
@@ -50,7 +51,7 @@ final class Catalogue implements AutoCloseable {
         return of(EntryFile.open(files, path, MAGIC, PAYLOAD_BYTES));
     }
 
-    /** Only reads. */
+    /** Reads the file without changing it. */
     static Catalogue inspect(FileStore files, Path path) throws IOException {
         return of(EntryFile.inspect(files, path, MAGIC, PAYLOAD_BYTES));
     }
@@ -88,12 +89,12 @@ final class Catalogue implements AutoCloseable {
         return List.copyOf(incarnations.keySet());
     }
 
-    /** Whether the log went and nothing came after it: files that are left of it are to be deleted. */
+    /** Returns whether the log's last entry was a removal when the file was opened. Any remaining files of such a log must be deleted. */
     boolean wasRemoved(LogId id) {
         return removed.contains(id);
     }
 
-    /** Durable when it returns. */
+    /** Durably adds the logs. */
     void add(Collection<LogId> ids) throws IOException {
         List<ByteBuffer> added = new ArrayList<>();
         synchronized (this) {
@@ -105,7 +106,7 @@ final class Catalogue implements AutoCloseable {
         }
     }
 
-    /** Durable when it returns. */
+    /** Durably removes the log. */
     void remove(LogId id) throws IOException {
         entries.append(entry(REMOVED, id, 0));
         synchronized (this) {
@@ -113,7 +114,12 @@ final class Catalogue implements AutoCloseable {
         }
     }
 
-    /** Drops what is history, when half of the file is, or it was damaged, or {@code anyway}; {@code adopted} were found without an entry. */
+    /**
+     * Rewrites the file without its obsolete entries if they are the majority, if the file is damaged, if logs are adopted, or if
+     * {@code force} is set.
+     *
+     * @param adopted the logs that were found on disk without an entry
+     */
     synchronized void compact(List<LogId> adopted, boolean force) throws IOException {
         for (LogId id : adopted) {
             incarnations.put(id, ++lastIncarnation);

@@ -26,29 +26,32 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The checkpoint file: for each log topic id, partition (int32), high watermark, recovery point and log start (int64). Beside it lies a ballast file,
- * given up when the disk is full: without a checkpoint or an entry in the catalogue nothing may be deleted, and only deleting makes room.
+ * The checkpoint file. For each log it stores the topic id, the partition (int32), and the high watermark, recovery point and log start
+ * offset (each int64).
  *
- * <p><i>thread-safe</i>
+ * <p>A ballast file next to it is deleted when the disk is full. Only deleting data can free space, but no data may be deleted before a
+ * checkpoint or a catalogue entry has been written, and those need space too.
+ *
+ * <p><i>Thread-safe.</i>
  */
 final class Checkpoints {
     private static final Logger LOG = LoggerFactory.getLogger(Checkpoints.class);
     private static final long MAGIC = 0x5652_5643_484b_5031L; // VRVCHKP1
     private static final int ENTRY_BYTES = 2 * Long.BYTES + Integer.BYTES + 3 * Long.BYTES;
     private static final int BALLAST_BYTES = 256 << 10;
-    /** With less it would only be taken from those who need it. */
+    /** The ballast is recreated only with this much free space, because with less the logs need it more. */
     private static final int ROOM_FOR_BALLAST_BYTES = 64 * BALLAST_BYTES;
 
     private final FileStore files;
     private final Path path;
     private final Path ballast;
     private final AtomicLong requests = new AtomicLong();
-    /** Of logs that are gone, as far as the file may still have them. */
+    /** The removed logs that the file may still list. */
     private final Set<LogId> removedLogs = ConcurrentHashMap.newKeySet();
 
-    private long coveredRequest; // guarded by this; of those who asked, the last one whose news are written
+    private long coveredRequest; // guarded by this; the last request that a completed write covers
     private @Nullable ByteBuffer lastContent; // guarded by this
-    private boolean ballastReleased; // guarded by this; and room for another one was not there yet
+    private boolean ballastReleased; // guarded by this; true until there is room to recreate it
 
     Checkpoints(FileStore files, Path directory) {
         this.files = files;
@@ -56,7 +59,7 @@ final class Checkpoints {
         ballast = directory.resolve(".ballast");
     }
 
-    /** What the file says; empty if it was lost. */
+    /** Returns the stored checkpoints, or empty if the file is missing or damaged. */
     Optional<Map<LogId, Checkpoint>> read() throws IOException {
         Optional<ByteBuffer> content = SmallFile.read(files, path, MAGIC);
         if (content.isEmpty()) {
@@ -72,9 +75,10 @@ final class Checkpoints {
     }
 
     /**
-     * Durable when it returns. Those who wait for the same write share the next one: when many logs delete files at once, each writes for all of them.
+     * Durably writes the checkpoints. Callers that wait for a write in progress share the next one, so many logs that delete segments at
+     * the same time need few writes.
      *
-     * @param current what there is to say at the moment when it is called
+     * @param current returns the checkpoints as of the moment when it is called
      */
     void write(Supplier<Map<LogId, Checkpoint>> current) throws IOException {
         long request = requests.incrementAndGet();
@@ -82,7 +86,7 @@ final class Checkpoints {
             if (request <= coveredRequest) {
                 return;
             }
-            long lastRequest = requests.get(); // before the logs are asked
+            long lastRequest = requests.get(); // must be read before the checkpoints are collected
             List<LogId> removed = List.copyOf(removedLogs);
             replaceIfChanged(current.get());
             removed.forEach(removedLogs::remove);
@@ -90,12 +94,12 @@ final class Checkpoints {
         }
     }
 
-    /** The log is gone, and nothing more is to be said of it. Of thousands at once each would write the file for all others. */
+    /** Records that a log was removed. The file is not written now, because removing thousands of logs would rewrite it for each of them. */
     void markRemoved(LogId id) {
         removedLogs.add(id);
     }
 
-    /** Makes sure that the file has nothing of a log that comes back under this id: it would be taken for a damaged one. */
+    /** Ensures that the file has no checkpoint of an earlier log with this id, which would make the new, empty log look damaged. */
     void purge(LogId id, Supplier<Map<LogId, Checkpoint>> current) throws IOException {
         if (removedLogs.contains(id)) {
             write(current);
@@ -114,7 +118,7 @@ final class Checkpoints {
         if (content.equals(lastContent)) {
             return;
         }
-        lastContent = null; // after a failure nobody knows which of both is there
+        lastContent = null; // after a failure, the file may have the old or the new content
         try {
             SmallFile.replace(files, path, MAGIC, content);
         } catch (IOException e) {
@@ -129,7 +133,7 @@ final class Checkpoints {
         }
     }
 
-    /** Whether the disk was full and has room again, because the ballast went: then it is worth to try again. */
+    /** Deletes the ballast if {@code failure} is a full disk. Returns whether it did, in which case the caller should retry. */
     synchronized boolean releaseBallastIfFull(IOException failure) throws IOException {
         if (LogException.of("checkpoint", failure).kind() != Kind.DISK_FULL || !files.exists(ballast)) {
             return false;
@@ -140,7 +144,7 @@ final class Checkpoints {
         return true;
     }
 
-    /** Whether the file can be read; if not, the next {@link #write} replaces it, whatever it has to say. */
+    /** Returns whether the file can be read. If not, the next {@link #write} replaces it even if no checkpoint has changed. */
     synchronized boolean isIntact() throws IOException {
         boolean intact = SmallFile.read(files, path, MAGIC).isPresent();
         if (!intact) {
@@ -149,7 +153,7 @@ final class Checkpoints {
         return intact;
     }
 
-    /** Makes sure that the ballast is there, if there is room for it. */
+    /** Creates the ballast if it is missing and there is room for it. */
     synchronized void ensureBallast() {
         try {
             if (!files.exists(ballast)) {
@@ -160,7 +164,7 @@ final class Checkpoints {
             ballastReleased = false;
         } catch (IOException e) {
             try {
-                files.delete(ballast); // a partial one takes the room of something better
+                files.delete(ballast); // a partial ballast only wastes space
             } catch (IOException deleteFailure) {
                 LOG.warn("{}: {}", ballast, deleteFailure.toString());
             }

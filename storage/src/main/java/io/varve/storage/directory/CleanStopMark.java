@@ -8,10 +8,10 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 
 /**
- * Says that a directory was closed with every log flushed and checkpointed. Gone, durably, before anything of the directory is written again, so it
- * speaks only of what lies there; without it, opening makes everything durable once more.
+ * The marker file of a clean shutdown, after which every log is flushed and checkpointed. It is durably deleted before anything else in the
+ * directory is written, so it is never stale. Without it, recovery flushes everything again.
  *
- * <p><i>confined to the thread that opens or closes the directory</i>
+ * <p><i>Confined to the thread that opens or closes the directory.</i>
  */
 final class CleanStopMark {
     private static final long MAGIC = 0x5652_5643_4c4e_5331L; // VRVCLNS1
@@ -30,7 +30,7 @@ final class CleanStopMark {
         SmallFile.replace(files, path, MAGIC, ByteBuffer.allocate(0));
     }
 
-    /** Whether it was there; it is not from now on. */
+    /** Deletes the marker, and returns whether it existed and was intact. */
     boolean take() throws IOException {
         if (!files.exists(path)) {
             return false;

@@ -17,7 +17,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/** Every file of a data directory, read only. <i>Confined to one thread.</i> */
+/** Checks every file of a storage directory, without changing any. <i>Confined to one thread.</i> */
 public final class DirectoryCheck {
     private final FileStore files;
     private final Path path;

@@ -74,9 +74,9 @@ public final class DirectoryDump {
     }
 
     /**
-     * Visits each readable batch of a log once, in the order of their offsets.
+     * Visits each readable batch of a log once, in offset order.
      *
-     * @param folder with the log's segments
+     * @param folder the directory that contains the log's segments
      * @return the offsets that cannot be read, such as {@code offsets 10 to 19}; empty if the log is complete
      */
     public List<String> read(LogId id, Path folder, Visitor visitor) throws IOException {
@@ -93,7 +93,7 @@ public final class DirectoryDump {
         return walk.finish(checkpoints.getOrDefault(id, Checkpoint.NONE).recoveryPoint());
     }
 
-    /** Returns the log's batches in the journal, and those that a start has copied from there because the log is damaged. */
+    /** Returns the log's batches in the journal, and those that recovery has copied from there because the log is damaged. */
     private List<JournaledBatch> journaled(LogId id, Path folder) throws IOException {
         List<JournaledBatch> batches = new ArrayList<>(journal.apply(id));
         for (String name : files.list(folder)) {

@@ -10,7 +10,7 @@ import java.util.List;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Looks whether the files that all logs share still say what was written to them. <i>Confined to one call.</i> */
+/** Verifies the files that all logs share, and rewrites the damaged ones. <i>Confined to one call.</i> */
 final class DirectoryScrub {
     private static final Logger LOG = LoggerFactory.getLogger(DirectoryScrub.class);
 
@@ -19,7 +19,7 @@ final class DirectoryScrub {
     private final DirectoryIdentity identity;
     private final List<String> damaged = new ArrayList<>();
 
-    /** Looks at a file that its owner guards, and writes it anew if need be. */
+    /** Verifies a file under its owner's lock, and rewrites it if it is damaged. */
     interface FileCheck {
         boolean isIntact() throws IOException;
     }
@@ -30,7 +30,7 @@ final class DirectoryScrub {
         this.identity = identity;
     }
 
-    /** Names of those that were damaged, and are written anew. */
+    /** Returns the names of the files that were damaged and have been rewritten. */
     List<String> run(Catalogue catalogue, EpochFile epochs, FileCheck checkpoints) throws IOException {
         report("catalogue", catalogue.scrub());
         report("epochs", epochs.scrub());

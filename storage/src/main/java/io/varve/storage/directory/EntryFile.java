@@ -15,27 +15,27 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A file of entries of one size that only grows, each durable when its append returns. Appends of many threads share one flush.
+ * An append-only file of fixed-size entries. An entry is durable when its append returns, and concurrent appends share one flush.
  *
  * <pre>
- * 0   magic          int64   what the file is, with its version
+ * 0   magic          int64   the file's type and version
  * 8   payload bytes  int32   per entry
  * 12  reserved       int32
  * 16  entries        payload, CRC32C of (index of the entry, payload) uint32
  * </pre>
  *
- * The entries have one size so that a torn end can be told from damage. A power loss keeps any subset of the sectors of an append, and the others read as
- * zeros, so good entries may follow a hole. A hole may also be a durable sector that
- * the disk lost, so the owner recovers as from damage; {@link #hasOnlyHoles} tells it that a power loss is a possible cause.
+ * <p>The fixed size makes it possible to distinguish a torn write at the end from damage. A power loss keeps any subset of the sectors of
+ * an append, and the others read as zeros, so valid entries may follow a hole. A hole may also be a durable sector that the disk lost, so
+ * the owner recovers as from damage; {@link #hasOnlyHoles} tells it that a power loss is a possible cause.
  *
- * <p><i>thread-safe</i>
+ * <p><i>Thread-safe.</i>
  */
 final class EntryFile implements AutoCloseable {
     private static final int HEADER_BYTES = 16;
     private static final int CRC_BYTES = Integer.BYTES;
     private static final int SECTOR_BYTES = 512;
 
-    /** The entries of one append on their way. */
+    /** The entries of one append in flight. */
     private static final class Pending {
         final List<ByteBuffer> payloads;
         boolean done; // guarded by writing
@@ -53,7 +53,7 @@ final class EntryFile implements AutoCloseable {
     private final long magic;
     private final int entryBytes;
     private final ArrayList<ByteBuffer> loadedEntries = new ArrayList<>();
-    /** What the file must say, up to the position; of one that is only inspected or damaged, what it says. */
+    /** The expected content of the file, up to the buffer's position. For a file that is damaged or only inspected, the actual content. */
     private ByteBuffer content = ByteBuffer.allocate(0); // guarded by writing
 
     private boolean damaged;
@@ -61,7 +61,7 @@ final class EntryFile implements AutoCloseable {
     private final ReentrantLock writing = new ReentrantLock();
     private List<Pending> pending = new ArrayList<>(); // guarded by this
     private @Nullable StoreFile file; // guarded by writing
-    private int count; // guarded by writing; entries that are durable
+    private int count; // guarded by writing; the number of durable entries
     private boolean writeFailed; // guarded by writing
     private boolean flushFailed; // guarded by writing
 
@@ -72,14 +72,14 @@ final class EntryFile implements AutoCloseable {
         entryBytes = payloadBytes + CRC_BYTES;
     }
 
-    /** Reads the file and cuts a torn end off. An absent one counts as damaged: it was made when the directory was formatted. */
+    /** Reads the file and truncates a torn write at its end. A missing file counts as damaged, because formatting the directory created it. */
     static EntryFile open(FileStore files, Path path, long magic, int payloadBytes) throws IOException {
         EntryFile opened = new EntryFile(files, path, magic, payloadBytes);
         opened.load();
         return opened;
     }
 
-    /** Only reads: what it returns takes no appends. */
+    /** Reads the file without changing it. The result accepts no appends. */
     static EntryFile inspect(FileStore files, Path path, long magic, int payloadBytes) throws IOException {
         EntryFile inspected = new EntryFile(files, path, magic, payloadBytes);
         inspected.parse();
@@ -91,28 +91,28 @@ final class EntryFile implements AutoCloseable {
         SmallFile.replaceRaw(files, path, created.bytes(List.of()));
     }
 
-    /** What was in the file when it was opened, in order. */
+    /** Returns the valid entries that the file contained when it was opened, in order. */
     List<ByteBuffer> loadedEntries() {
         return loadedEntries;
     }
 
-    /** Its owner has seen what was found. */
+    /** Frees the {@link #loadedEntries} once the owner has replayed them. */
     void releaseLoadedEntries() {
         loadedEntries.clear();
         loadedEntries.trimToSize();
     }
 
-    /** Whether entries, or all of them, were lost to something other than a torn end. */
+    /** Returns whether entries were lost for another reason than a torn write at the end. */
     boolean damaged() {
         return damaged;
     }
 
-    /** Whether a power loss during one append explains all that is {@link #damaged}. */
+    /** Returns whether a power loss during one append can explain all the damage. */
     boolean hasOnlyHoles() {
         return onlyHoles;
     }
 
-    /** Fills {@link #found} and the content; changes no file. */
+    /** Fills {@link #loadedEntries} and {@link #content} without changing the file. */
     private void parse() throws IOException {
         ByteBuffer all = files.exists(path) ? SmallFile.readRaw(files, path) : ByteBuffer.allocate(0);
         if (all.limit() < HEADER_BYTES || all.getLong(0) != magic || all.getInt(8) != entryBytes - CRC_BYTES) {
@@ -137,7 +137,10 @@ final class EntryFile implements AutoCloseable {
         content = all;
     }
 
-    /** Whether a bad entry lacks its end, or the part that lies in its first sector. An entry begins with its kind, which is never zero. */
+    /**
+     * Returns whether an invalid entry has zeros in place of its end, or of the part in its first sector. An entry begins with its kind,
+     * which is never zero.
+     */
     private boolean isUnfinished(ByteBuffer all, int at) {
         int inFirstSector = Math.min(2 * Long.BYTES, SECTOR_BYTES - at % SECTOR_BYTES);
         return all.getInt(at + entryBytes - CRC_BYTES) == 0
@@ -147,7 +150,7 @@ final class EntryFile implements AutoCloseable {
     private void load() throws IOException {
         parse();
         if (damaged) {
-            return; // rewritten by the owner, who knows what should be there
+            return; // the owner rebuilds the entries and rewrites the file
         }
         count = loadedEntries.size();
         content.position((int) position());
@@ -183,12 +186,12 @@ final class EntryFile implements AutoCloseable {
         into.put(payload.duplicate()).putInt(crc(index, payload));
     }
 
-    /** Durable when it returns. After a failed flush every further append fails, too (P36). */
+    /** Durably appends an entry. After a failed flush, every later append fails too (P36). */
     void append(ByteBuffer payload) throws IOException {
         appendAll(List.of(payload));
     }
 
-    /** The same with one flush for all. */
+    /** Durably appends several entries with one flush. */
     void appendAll(List<ByteBuffer> payloads) throws IOException {
         if (payloads.isEmpty()) {
             return;
@@ -199,7 +202,7 @@ final class EntryFile implements AutoCloseable {
         }
         writing.lock();
         try {
-            if (!request.done) { // else another thread's flush took it along
+            if (!request.done) { // otherwise another thread's flush has included them
                 writeGroup();
             }
             IOException failure = request.failure;
@@ -239,7 +242,7 @@ final class EntryFile implements AutoCloseable {
         for (ByteBuffer payload : payloads) {
             put(bytes, index++, payload);
         }
-        if (writeFailed) { // whole entries of it may be there, and would count behind these
+        if (writeFailed) { // the failed write may have left whole entries, which would be replayed after these
             open.truncate(position());
         }
         writeFailed = true;
@@ -263,7 +266,7 @@ final class EntryFile implements AutoCloseable {
         content.limit(content.capacity()).put(more);
     }
 
-    /** Whether the file says what was written to it; if not, it is written anew. Not after a failed flush (P36). */
+    /** Returns whether the file has its expected content, and rewrites it if not. It does nothing after a failed flush (P36). */
     boolean scrub() throws IOException {
         writing.lock();
         try {
@@ -287,7 +290,7 @@ final class EntryFile implements AutoCloseable {
                 && actual.slice(0, expected.limit()).equals(expected);
     }
 
-    /** Replaces the whole file, durably. */
+    /** Durably replaces the whole file. */
     void rewrite(List<ByteBuffer> payloads) throws IOException {
         writing.lock();
         try {

@@ -15,17 +15,17 @@ import java.util.TreeMap;
 import java.util.UUID;
 
 /**
- * The epoch chains of all logs. An entry adds a link to one log's chain, or cuts the chain.
+ * The epoch chains of all logs. An entry either adds a leader epoch to one log's chain or truncates that chain.
  *
  * <pre>
- * 0  kind       int32  1 an epoch began, 2 the links from an offset on are gone
+ * 0  kind       int32  1 an epoch starts at the offset, 2 the epochs from the offset on are removed
  * 4  topic id   16 bytes
  * 20 partition  int32
- * 24 epoch      int32  0 for a cut
+ * 24 epoch      int32  0 for a truncation
  * 28 offset     int64
  * </pre>
  *
- * <i>thread-safe</i>
+ * <p><i>Thread-safe.</i>
  */
 final class EpochFile implements AutoCloseable {
     private static final long MAGIC = 0x5652_5645_504f_4331L; // VRVEPOC1
@@ -50,7 +50,7 @@ final class EpochFile implements AutoCloseable {
         return of(EntryFile.open(files, path, MAGIC, PAYLOAD_BYTES));
     }
 
-    /** Only reads. */
+    /** Reads the file without changing it. */
     static EpochFile inspect(FileStore files, Path path) throws IOException {
         return of(EntryFile.inspect(files, path, MAGIC, PAYLOAD_BYTES));
     }
@@ -74,12 +74,12 @@ final class EpochFile implements AutoCloseable {
                 entry.getInt(0) == STARTED ? chain.with(new EpochEntry(entry.getInt(24), offset)) : chain.truncatedTo(offset));
     }
 
-    /** Chains are then built anew from the batches. */
+    /** Returns whether the file is damaged, in which case the chains are rebuilt from the batches. */
     boolean damaged() {
         return damaged;
     }
 
-    /** The chain that was in the file when it was opened. */
+    /** Returns the log's chain as it was when the file was opened. */
     EpochChain chain(LogId id) {
         return chains.getOrDefault(id, EpochChain.EMPTY);
     }
@@ -92,7 +92,10 @@ final class EpochFile implements AutoCloseable {
         entries.append(entry(TRUNCATED, id, 0, endOffset));
     }
 
-    /** Writes these chains in place of the whole file, when it was damaged, mostly history, knows logs that are gone, or {@code anyway}. */
+    /**
+     * Rewrites the file with the {@code live} chains if it is damaged, is mostly obsolete, has chains of removed logs, or if {@code force}
+     * is set.
+     */
     void compact(Map<LogId, List<EpochEntry>> live, boolean force) throws IOException {
         List<ByteBuffer> kept = new ArrayList<>();
         live.forEach((id, chain) ->
@@ -102,7 +105,7 @@ final class EpochFile implements AutoCloseable {
         if (force || damaged || hasRemovedLogs || entries.loadedEntries().size() > 2 * kept.size() + 64) {
             entries.rewrite(kept);
         }
-        chains.clear(); // logs have their chains
+        chains.clear(); // each log now has its own chain
         entries.releaseLoadedEntries();
     }
 

@@ -9,10 +9,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * An empty file that says: a flush has failed. After that the page cache shows bytes as clean that never reached the disk, to the next process as well, and a
- * later flush of them succeeds without doing anything. The file is not flushed: it needs to live only as long as the page cache that it warns of.
+ * An empty marker file that records a failed flush. After such a failure, the page cache can treat pages as clean that never reached the
+ * disk, even for the next process, and a later flush succeeds without writing them. The marker is not flushed, because it is needed only
+ * for as long as that page cache exists.
  *
- * <p><i>thread-safe</i>
+ * <p><i>Thread-safe.</i>
  */
 final class FlushFailureMark {
     private static final Logger LOG = LoggerFactory.getLogger(FlushFailureMark.class);
@@ -31,7 +32,10 @@ final class FlushFailureMark {
         return files.exists(path);
     }
 
-    /** More than once if need be: it is a disk with errors, and without the mark the next start takes lost bytes for flushed ones. */
+    /**
+     * Creates the marker. It retries, because the disk is already failing and without the marker the next start would consider lost bytes
+     * flushed.
+     */
     void set() {
         for (int attempt = 1; attempt <= ATTEMPTS; attempt++) {
             try {

@@ -10,9 +10,9 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * The logs of a directory as its journal sees them.
+ * Gives the journal access to the logs of its directory.
  *
- * <p><i>thread-safe</i>
+ * <p><i>Thread-safe.</i>
  */
 record JournaledLogs(Map<LogId, SegmentedLog> logs, LogHome home) implements Journal.Logs {
 

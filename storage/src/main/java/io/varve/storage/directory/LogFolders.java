@@ -17,10 +17,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The directories below {@code logs}: {@code ID} of a log, {@code ID.deleted} on its way out, {@code ID.MILLIS.stray} set aside, {@code ID.MILLIS.damaged}
- * set aside because another copy took its place.
+ * Manages the directories under {@code logs}. A live log is named {@code ID}, and a log that is being deleted {@code ID.deleted}. A log
+ * that was moved aside is named {@code ID.MILLIS.stray} if the metadata does not list it, and {@code ID.MILLIS.damaged} if an empty log has
+ * replaced it.
  *
- * <p><i>thread-safe</i>
+ * <p><i>Thread-safe.</i>
  */
 final class LogFolders {
     private static final Logger LOG = LoggerFactory.getLogger(LogFolders.class);
@@ -38,7 +39,10 @@ final class LogFolders {
         this.clock = clock;
     }
 
-    /** Finishes what a crash interrupted, and returns the logs that the catalogue does not know: it lost them, for a folder comes after its entry. */
+    /**
+     * Finishes the deletions that a crash interrupted, and returns the logs that have a directory but no catalogue entry. Such an entry was
+     * lost, because it is written before the directory is created.
+     */
     List<LogId> reconcile(Catalogue catalogue) throws IOException {
         if (!files.isDirectory(logs)) {
             throw new LogException(Kind.FOREIGN, logs + " is not a directory");
@@ -76,7 +80,7 @@ final class LogFolders {
     }
 
     void delete(LogId id) throws IOException {
-        deleteFolder(logs.resolve(id + DELETED)); // of an earlier time, which did not come to its end
+        deleteFolder(logs.resolve(id + DELETED)); // left by an interrupted deletion
         renameLog(id, id + DELETED);
         deleteFolder(logs.resolve(id + DELETED));
     }
@@ -89,7 +93,7 @@ final class LogFolders {
         moveAside(id, DAMAGED);
     }
 
-    /** Under a name that none has: the clock may have been set back. */
+    /** Moves the log to an unused name. The current time may be in use, because the clock can move backwards. */
     private void moveAside(LogId id, String suffix) throws IOException {
         long millis = clock.millis();
         while (files.exists(logs.resolve(id + "." + millis + suffix))) {
@@ -113,7 +117,10 @@ final class LogFolders {
         return delete(DAMAGED, age, most);
     }
 
-    /** Oldest first. */
+    /**
+     * Deletes, oldest first, the logs with this suffix that are older than {@code age} or in excess of {@code most}, and returns their
+     * number.
+     */
     private int delete(String suffix, Duration age, int most) throws LogException {
         long limit = clock.millis() - age.toMillis();
         int count = 0;
@@ -133,7 +140,7 @@ final class LogFolders {
 
     private record MovedLog(String name, long millis) {}
 
-    /** What was set aside for this reason, oldest first. */
+    /** Returns the logs that were moved aside with this suffix, oldest first. */
     private List<MovedLog> setAside(String suffix) throws IOException {
         List<MovedLog> aside = new ArrayList<>();
         for (String name : files.list(logs)) {

@@ -14,7 +14,10 @@ import java.nio.file.Path;
 import java.util.Properties;
 import java.util.zip.CRC32C;
 
-/** {@code meta.properties}: text, so that an operator can read whose directory it is; the last line is a CRC32C of the lines before it. */
+/**
+ * The file {@code meta.properties}. It is text, so that an operator can read which cluster and node the directory belongs to. The last line
+ * is the CRC32C of the preceding lines.
+ */
 final class MetaFile {
     static final String NAME = "meta.properties";
     private static final String CRC_LINE = "crc=";
@@ -44,7 +47,7 @@ final class MetaFile {
         }
     }
 
-    /** Whether the file says this; if not, it is written anew. For whoever holds the directory's lock. */
+    /** Returns whether the file contains {@code identity}, and rewrites it if not. The caller must hold the directory's lock. */
     static boolean scrub(FileStore files, Path directory, DirectoryIdentity identity) throws IOException {
         try {
             if (read(files, directory).equals(identity)) {
@@ -63,12 +66,12 @@ final class MetaFile {
         Properties properties = new Properties();
         try {
             properties.load(new StringReader(whole));
-        } catch (IllegalArgumentException e) { // an escape that nobody wrote
+        } catch (IllegalArgumentException e) { // a malformed Unicode escape
             throw new LogException(
                     Kind.DAMAGED, path + " is damaged, so the cluster and node of this directory are unknown", e);
         }
         String version = properties.getProperty("version", "");
-        // before the CRC: a newer version may have another one
+        // Before the CRC, which a newer version may compute differently.
         if (version.matches("[0-9]{1,9}") && Integer.parseInt(version) > DirectoryIdentity.FORMAT_VERSION) {
             throw new LogException(
                     Kind.FOREIGN,

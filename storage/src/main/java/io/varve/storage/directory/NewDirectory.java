@@ -9,9 +9,9 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Set;
 
-/** A data directory before it is opened: made of an empty one, or asked whose it is. */
+/** The operations on a storage directory that is not open: formatting it, and reading its identity and its number of logs. */
 public final class NewDirectory {
-    /** What the file system, the operator's certificates or an interrupted format may have put into a new directory. */
+    /** The names that the file system, the operator's certificates or an interrupted format may have left in a new directory. */
     private static final Set<String> TOLERATED = Set.of("lost+found", "tls", "raft", "catalogue", "epochs", "logs");
 
     private NewDirectory() {}
@@ -28,7 +28,7 @@ public final class NewDirectory {
             files.createDirectories(path.resolve("logs"));
             Catalogue.create(files, path.resolve("catalogue"));
             EpochFile.create(files, path.resolve("epochs"));
-            MetaFile.write(files, path, identity); // last: it makes the directory a formatted one
+            MetaFile.write(files, path, identity); // last, because it marks the directory as formatted
             Path parent = path.getParent();
             if (parent != null) {
                 files.forceDirectory(parent);

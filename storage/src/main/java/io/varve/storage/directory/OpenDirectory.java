@@ -37,7 +37,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A data directory under its lock. See {@link DataDirectory} for the contract. */
+/** An open, locked storage directory. See {@link DataDirectory} for the contract. */
 public final class OpenDirectory implements DataDirectory, LogHome {
     private static final Logger LOG = LoggerFactory.getLogger(OpenDirectory.class);
 
@@ -56,9 +56,9 @@ public final class OpenDirectory implements DataDirectory, LogHome {
     private final CleanStopMark cleanStop;
     private boolean closedCleanly;
     private final ConcurrentSkipListMap<LogId, SegmentedLog> logs = new ConcurrentSkipListMap<>();
-    /** Of damaged logs, as they were found: they stay in the file, or the damage would be forgotten. */
+    /** The checkpoints that damaged logs had at recovery. They stay in the checkpoint file, so that the next start detects the damage again. */
     private final Map<LogId, Checkpoint> damagedCheckpoints = new ConcurrentSkipListMap<>();
-    /** On their way out: what the disk refused of that, the next attempt does. */
+    /** The logs whose removal has begun. If it fails, the next attempt completes it. */
     private final Set<LogId> removing = ConcurrentHashMap.newKeySet();
 
     private @Nullable LogException failure; // guarded by this
@@ -90,7 +90,7 @@ public final class OpenDirectory implements DataDirectory, LogHome {
     }
 
     public static DataDirectory open(FileStore files, Path path, DirectorySettings settings) throws LogException {
-        MetaFile.read(files, path); // before the lock: it would leave a file in a directory that is not ours
+        MetaFile.read(files, path); // before locking, which would leave a file in a foreign directory
         Closeable lock = DirectoryLock.take(files, path);
         boolean opened = false;
         try {
@@ -99,7 +99,7 @@ public final class OpenDirectory implements DataDirectory, LogHome {
             opened = true;
             return directory;
         } catch (IOException e) {
-            new FlushFailureMark(files, path).set(); // perhaps it was a flush
+            new FlushFailureMark(files, path).set(); // the failed operation may have been a flush
             throw LogException.of(path + ": opening", e);
         } finally {
             if (!opened) {
@@ -115,7 +115,8 @@ public final class OpenDirectory implements DataDirectory, LogHome {
         }
         closedCleanly = cleanStop.take() && found.isPresent();
         journal.discardScanIf(closedCleanly);
-        // A crash may have come before their name was flushed: what recovery deletes must not be missing if they go.
+        // A crash may have left the checkpoint file's rename unflushed. It must be durable before recovery deletes
+        // segments that it declares obsolete.
         files.forceDirectory(path);
         catalogue.compact(folders.reconcile(catalogue), flushFailedBefore);
         Map<LogId, CompletableFuture<SegmentedLog>> opening = new TreeMap<>();
@@ -177,7 +178,7 @@ public final class OpenDirectory implements DataDirectory, LogHome {
 
     @Override
     public Map<LogId, PartitionLog> logs() {
-        return Collections.unmodifiableMap(new TreeMap<>(logs)); // in order of id, for runs that are repeated
+        return Collections.unmodifiableMap(new TreeMap<>(logs)); // sorted, so that simulations are repeatable
     }
 
     @Override
@@ -239,10 +240,11 @@ public final class OpenDirectory implements DataDirectory, LogHome {
         try {
             await(damaged.abandon());
             journal.truncate(id, 0);
-            folders.setAsideDamaged(id); // from here on the log is damaged because it has no files, until a checkpoint
+            // Until the next checkpoint, a restart finds the log damaged, because it has no files.
+            folders.setAsideDamaged(id);
             epochs.truncate(id, 0);
             SegmentedLog fresh = SegmentedLog.open(id, this, damaged.settings(), Checkpoint.NONE, EpochChain.EMPTY);
-            logs.put(id, fresh); // first: what is kept of a log counts only while the log has nothing to say
+            logs.put(id, fresh); // first, so that every checkpoint has an entry for this id
             damagedCheckpoints.remove(id);
             checkpoint();
             return fresh;
@@ -274,7 +276,10 @@ public final class OpenDirectory implements DataDirectory, LogHome {
         void run() throws IOException;
     }
 
-    /** First nobody uses it, then the catalogue forgets it, then its traces go: a crash in between is finished at the next start. */
+    /**
+     * Closes the log, removes it from the catalogue, and then removes its files and epochs. The next start completes a removal that a crash
+     * interrupted.
+     */
     private void remove(LogId id, IoAction files) throws LogException {
         SegmentedLog log = logs.get(id);
         if (log == null && !removing.contains(id)) {
@@ -313,10 +318,13 @@ public final class OpenDirectory implements DataDirectory, LogHome {
 
     private void recordRemoval(LogId id) throws IOException {
         catalogue.remove(id);
-        journal.truncate(id, 0); // or a log that comes back under this id would get its batches back
+        journal.truncate(id, 0); // otherwise a log recreated under this id would recover the old batches
     }
 
-    /** The catalogue takes nothing more after a failed flush (P36), so only a full disk may be tried again. */
+    /**
+     * Wraps a failure, and takes the directory offline after an I/O error. The catalogue accepts no writes after a failed flush (P36), so
+     * only an operation that found the disk full can be retried.
+     */
     private LogException failed(String doing, IOException e) {
         LogException cause = LogException.of(path + ": " + doing, e);
         if (cause.kind() == Kind.IO) {
@@ -466,7 +474,7 @@ public final class OpenDirectory implements DataDirectory, LogHome {
         for (CompletableFuture<Void> each : closing.values()) {
             first = attempt(first, () -> await(each));
         }
-        if (failure().isEmpty()) { // what failed once is not written again (P36)
+        if (failure().isEmpty()) { // nothing is written again after a failed flush (P36)
             first = attempt(first, this::checkpoint);
         }
         first = attempt(first, journal::close);

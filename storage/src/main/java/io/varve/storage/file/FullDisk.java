@@ -9,20 +9,20 @@ import java.nio.file.StandardOpenOption;
 import java.util.Locale;
 
 /**
- * Tells a full disk from every other trouble. All that the JDK passes on of an error is the system's sentence for it, in whatever language the process
- * was started; so the system is asked for the sentence once, by a device that refuses every write for want of space.
+ * Distinguishes a full disk from other I/O errors. The JDK reports only the operating system's message, in the language of the process's
+ * locale. This class learns that message once by writing to {@code /dev/full}, where every write fails with ENOSPC.
  */
 public final class FullDisk {
     private static final Path ALWAYS_FULL = Path.of("/dev/full");
     private static final String NO_SPACE = "no space left";
-    /** For a quota there is no such device: the launcher starts nodes in English. */
+    /** No device produces a quota error, so this relies on the launcher, which starts nodes with English messages. */
     private static final String NO_QUOTA = "quota exceeded";
 
     private static final String NO_SPACE_LOCALIZED = probeMessage();
 
     private FullDisk() {}
 
-    /** Whether an operation failed because there is no space, inode or quota left. */
+    /** Returns whether an operation failed because no space, inode or quota is left. */
     public static boolean isCauseOf(IOException failure) {
         String message = String.valueOf(failure.getMessage());
         String lowerCase = message.toLowerCase(Locale.ROOT);
@@ -36,7 +36,7 @@ public final class FullDisk {
             String message = e.getMessage();
             if (message != null
                     && !message.isBlank()
-                    && !message.contains(ALWAYS_FULL.toString())) { // else it could not be opened
+                    && !message.contains(ALWAYS_FULL.toString())) { // otherwise open() failed
                 return message;
             }
         }

@@ -23,9 +23,10 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The machine's file system. Files are 0600, directories 0700; the last part of a path is never followed when it is a link.
+ * The machine's file system. Files are created with mode 0600 and directories with 0700. A symbolic link in the last component of a path is
+ * never followed.
  *
- * <p><i>thread-safe</i>
+ * <p><i>Thread-safe.</i>
  */
 public final class RealFiles implements FileStore {
     private static final FileAttribute<Set<PosixFilePermission>> PRIVATE_FILE =
@@ -113,8 +114,9 @@ public final class RealFiles implements FileStore {
             channel.truncate(0);
             channel.write(
                     StandardCharsets.US_ASCII.encode(ProcessHandle.current().pid() + "\n"), 0);
-            return channel; // closing it gives the lock back; the file stays, or two could hold locks on two files of
-            // one name
+            // Closing the channel releases the lock. The file is never deleted, because two processes could then lock
+            // two different files of the same name.
+            return channel;
         } catch (IOException e) {
             channel.close();
             throw e;
@@ -142,7 +144,7 @@ public final class RealFiles implements FileStore {
 
     private static final class RealFile implements StoreFile {
         private final FileChannel channel;
-        /** Where the kernel's file position stands: spares a system call per write. Used by the one writer only. */
+        /** The channel's file position, cached to save a system call per write. Only the single writer uses it. */
         private long position;
 
         RealFile(FileChannel channel) {

@@ -14,8 +14,9 @@ import java.util.TreeMap;
 import java.util.zip.CRC32C;
 
 /**
- * A file that is replaced as a whole, so that either the old or the new content is there at any moment, even after a power loss (P35). A replacement is
- * durable when the call returns. There are three formats, each with a CRC32C. The text formats write it as eight hexadecimal digits.
+ * A file that is replaced atomically, so that it has either the old or the new content at any moment, even after a power loss (P35). A
+ * replacement is durable when the call returns. There are three formats, each with a CRC32C. The text formats write it as eight hexadecimal
+ * digits.
  *
  * <ul>
  *   <li>Line: {@code TEXT CRC} and a newline.
@@ -23,12 +24,7 @@ import java.util.zip.CRC32C;
  *   <li>Binary, as follows.
  * </ul>
  *
- * <pre>
- * 0   magic    int64   the file's type and version
- * 8   length   int32   of the content
- * 12  crc      uint32  of the preceding fields and the content
- * 16  content
- * </pre>
+ * <p>%PRE
  */
 public final class SmallFile {
     private static final int LENGTH_AT = Long.BYTES;

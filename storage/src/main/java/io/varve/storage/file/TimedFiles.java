@@ -9,15 +9,15 @@ import java.util.List;
 import java.util.function.LongConsumer;
 
 /**
- * Another file system, with a listener that hears how long each flush of a file took, also one that failed.
+ * Wraps a file system, and reports the duration of each file flush, including failed ones.
  *
- * <p><i>thread-safe</i>
+ * <p><i>Thread-safe.</i>
  */
 public final class TimedFiles implements FileStore {
     private final FileStore files;
     private final LongConsumer onFlush;
 
-    /** @param onFlush hears nanoseconds, on the thread that flushed */
+    /** @param onFlush receives the duration in nanoseconds, on the thread that flushed */
     public TimedFiles(FileStore files, LongConsumer onFlush) {
         this.files = files;
         this.onFlush = onFlush;

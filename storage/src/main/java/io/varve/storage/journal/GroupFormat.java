@@ -8,18 +8,19 @@ import java.util.UUID;
 import java.util.zip.CRC32C;
 
 /**
- * A group in a file of the journal. Groups follow each other, each at the beginning of a block of 4 KiB.
+ * The format of a group, which is the unit that the journal writes and flushes. Each group begins at a multiple of 4 KiB in its file.
  *
  * <pre>
  * 0  magic           int32
- * 4  crc             uint32  CRC32C of (directory id, the rest of this but the batches, which have their own): what a producer wrote, or another
- *                            directory, is no group
- * 8  sequence        int64   higher than of any group before, across files
- * 16 previous        int64   the group before that was flushed: one in between was given up
+ * 4  crc             uint32  CRC32C of the directory id and the following fields, without the batches, which have their own CRCs.
+ *                            The id keeps a producer's bytes, or another directory's group, from passing as a group.
+ * 8  sequence        int64   higher than that of every earlier group, across files
+ * 16 previous        int64   the sequence of the last flushed group; any groups in between failed
  * 24 floor           int64   the lowest sequence that is still needed
- * 32 entries         int32
+ * 32 entry count     int32
  * 36 reserved        int32
- * 40 entries         topic id (16), partition int32, size int32 (bytes of a batch, or CUT), offset int64, the batch's own CRC32C uint32, reserved int32
+ * 40 entries         topic id (16), partition int32, size int32 (bytes of a batch, or TRUNCATION), offset int64,
+ *                    the batch's own CRC32C uint32, reserved int32
  *    batches         in the order of the entries
  * </pre>
  */
@@ -33,13 +34,16 @@ final class GroupFormat {
     static final int COUNT_AT = FLOOR_AT + Long.BYTES;
     static final int ENTRIES_AT = COUNT_AT + 2 * Integer.BYTES;
     static final int ENTRY_BYTES = 2 * Long.BYTES + 2 * Integer.BYTES + Long.BYTES + 2 * Integer.BYTES;
-    /** The size of an entry that ends what the journal says of a log: from its offset on, the batches of entries before it are not the log's any more. */
+    /** The size field of a truncation entry. It cancels the log's earlier batches in the journal from the entry's offset on. */
     static final int TRUNCATION = -1;
 
-    /** More than one group ever has: a count above it is damage. */
+    /** No group has this many entries, so a higher count is corrupt. */
     static final int MAX_ENTRIES = 64 << 10;
 
-    /** One line of a group: a batch, or a cut. The CRC tells a batch from another one of the same place that was there in an earlier life of the file. */
+    /**
+     * One entry of a group: a batch or a truncation. The CRC distinguishes the batch from one that an earlier use of the file left at the
+     * same position.
+     */
     record Entry(LogId log, int sizeBytes, long offset, int crc) {
         static Entry truncation(LogId log, long offset) {
             return new Entry(log, TRUNCATION, offset, 0);
@@ -65,7 +69,7 @@ final class GroupFormat {
         return header.putInt(CRC_AT, crc(directoryId, header)).flip();
     }
 
-    /** The entry at {@code index} of a whole header. */
+    /** Returns the entry at {@code index} of a complete header. */
     static Entry entry(ByteBuffer header, int index) {
         int at = ENTRIES_AT + index * ENTRY_BYTES;
         UUID topic = new UUID(header.getLong(at), header.getLong(at + Long.BYTES));

@@ -26,26 +26,26 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Makes the batches of many logs durable with one write and one flush. A log writes the same batches to its own file, usually later and in larger
- * pieces ({@link WriteBehindBudget}), and flushes that file before a file of the journal is reused. After a crash or a power loss, recovery restores
- * from the journal what a log's own file lacks.
+ * Makes the batches of many logs durable with one write and one flush. A log writes the same batches to its own segment, usually later and
+ * in larger pieces ({@link WriteBehindBudget}), and flushes that segment before the journal file is reused. After a crash or a power loss,
+ * recovery restores from the journal what a segment lacks.
  *
- * <p>Rules:
+ * <p>Invariants:
  *
  * <ul>
- *   <li>A flush of a log's own file covers everything before it; so what only the journal has is a run of batches up to the log's end.
- *   <li>What is cut off a log is cut here first ({@link #cut}), or a later recovery would bring it back.
- *   <li>Opening a directory ends with every log flushed and the journal empty.
- *   <li>Whatever is in the way (no file is free, the disk is full), the log flushes its own file instead: nothing ever waits for the journal.
+ *   <li>A flush of a segment covers all earlier batches, so the batches that only the journal has are consecutive and end at the log's end.
+ *   <li>A truncation is recorded here first ({@link #truncate}). Otherwise a later recovery would restore the truncated batches.
+ *   <li>After the directory has been opened, every log is flushed and the journal is empty.
+ *   <li>A log never waits for journal space. If no file is free or the disk is full, it flushes its own segment instead.
  * </ul>
  *
- * <p><i>thread-safe</i>
+ * <p><i>Thread-safe.</i>
  */
 public final class Journal {
     private static final Logger LOG = LoggerFactory.getLogger(Journal.class);
 
     private static final String SUFFIX = ".journal";
-    /** Groups that find no room before the logs of full files are flushed once more: some of them may have failed the last time. */
+    /** Reclaiming is retried after this many groups have found no room, because a log's flush may have failed in the previous attempt. */
     private static final int DECLINED_BETWEEN_RETRIES = 1024;
 
     /** Full files are kept until they have this much for each of their logs, because freeing them costs one flush per log. */
@@ -63,29 +63,32 @@ public final class Journal {
     /** A third or later file is created only while the disk has room for this many. */
     private static final int ROOM_IN_FILES = 64;
 
-    /** What became of a turn. */
+    /** The result of a {@link FlushRequest}. */
     public enum Outcome {
         DURABLE,
-        /** Nothing was done: the log flushes its own file. */
+        /** The journal has no room and stored nothing, so the log must flush its own segment. */
         DECLINED,
         /** The journal's flush failed, and the directory is offline (P36). */
         FAILED
     }
 
-    /** A group of one log that waits to be durable. */
+    /** One log's group of batches that waits to be made durable. */
     public interface FlushRequest {
         LogId id();
 
-        /** In order, each retained until {@link #ended}. */
+        /** Returns the batches in offset order. They stay retained until {@link #onComplete}. */
         List<Chunk> chunks();
 
-        /** Called once, on an I/O thread. */
+        /** Receives the result. It is called once, on an I/O thread. */
         void onComplete(Outcome outcome, @Nullable LogException cause);
     }
 
-    /** What the journal needs of its directory. */
+    /** The operations that the journal needs from its directory. */
     public interface Logs {
-        /** Flushes the log's own file, if it was not flushed to {@code endOffset}; completes at once if it was, or if there is no such log. */
+        /**
+         * Flushes the log's segment. It completes at once if the segment is already flushed up to {@code endOffset}, or if the log does not
+         * exist.
+         */
         CompletableFuture<Void> flush(LogId id, long endOffset);
 
         void goOffline(LogException cause);
@@ -100,19 +103,19 @@ public final class Journal {
     private final ActiveLogs activeLogs = new ActiveLogs();
     private final WriteBehindBudget writeBehind;
     private final JournalQueue queue;
-    private volatile boolean usable; // volatile: set once open, and off again by a failure, read by every log
+    private volatile boolean usable; // volatile: read by every log; false until start(), and after a failure or close()
     private final ReentrantLock writing = new ReentrantLock();
     private final List<JournalFile> all = new ArrayList<>(); // guarded by writing
-    /** Full, and needed by some log; oldest first. */
+    /** The full files that some log still needs, oldest first. */
     private final ArrayDeque<JournalFile> full = new ArrayDeque<>(); // guarded by writing
 
     private final ArrayDeque<JournalFile> spare = new ArrayDeque<>(); // guarded by writing
     private @Nullable JournalFile current; // guarded by writing
     private int declined; // guarded by writing
     private boolean reclaiming; // guarded by writing
-    private long lastSequence; // guarded by writing; also of one that was given up
+    private long lastSequence; // guarded by writing; includes groups whose write failed
     private long flushedSequence; // guarded by writing
-    /** What the last group that was flushed says is needed: a file with older groups may be used again only when this lies behind them. */
+    /** The floor in the last flushed group. A file may be reused only when all its groups are below this sequence. */
     private long flushedFloor; // guarded by writing
 
     private @Nullable JournalFile lastWritten; // guarded by writing
@@ -130,7 +133,7 @@ public final class Journal {
         queue = new JournalQueue(ioPool, this::commit);
     }
 
-    /** Reads what is there; it stays until {@link #begin}. */
+    /** Opens the journal and scans its files. Their batches are available to recovery until {@link #start}. */
     public static Journal open(
             FileStore files, Path directory, UUID directoryId, JournalSettings settings, IoPool ioPool, Logs logs)
             throws IOException {
@@ -154,26 +157,29 @@ public final class Journal {
         return paths;
     }
 
-    /** The batches that the journal had of a log when it was opened, in order; empty after {@link #begin}. */
+    /** Returns the log's batches that the journal contained when it was opened, in offset order. The list is empty after {@link #start}. */
     public List<JournaledBatch> recoveredBatches(LogId id) {
         JournalScan scan = openingScan;
         return scan == null ? List.of() : scan.of(id);
     }
 
-    /** Whether a part of the journal was lost, as it was found. */
+    /** Returns whether the scan at opening found that a part of the journal is lost. */
     public boolean isDamaged() {
         JournalScan scan = openingScan;
         return scan != null && scan.damaged();
     }
 
-    /** If the directory was closed with every log flushed, what is in the journal is history. */
+    /** Discards the scanned batches after a clean shutdown, because every log has then flushed them to its segments. */
     public void discardScanIf(boolean closedCleanly) {
         openingScan = closedCleanly ? null : openingScan;
     }
 
     /**
-     * Begins to take turns, after durably forgetting what was found, at once for who looks after a crash. Every log has it in its own files by now; if
-     * one could not take it because it is damaged, the files are set aside as {@code journal.damaged}, in the place of older ones.
+     * Discards the old journal files, atomically and durably, and starts to accept requests. Call it after recovery has copied their
+     * batches to the segments.
+     *
+     * @param setAside true if a damaged log could not take its batches; the files are then kept as {@code journal.damaged}, replacing any
+     *     older ones
      */
     public void start(boolean setAside) throws IOException {
         boolean keep = setAside && openingScan != null;
@@ -226,7 +232,7 @@ public final class Journal {
         return segmentBytes >= settings.writeBehindFromBytes() && wants(0);
     }
 
-    /** Frees the reserved disk space, and has all logs write their deferred batches into it (P36). */
+    /** Frees the reserved disk space, and makes all logs write their deferred batches, which that space was reserved for (P36). */
     public void useReserve() {
         if (writeBehind.releaseDiskSpace()) {
             Map<LogId, Long> ends = new TreeMap<>();
@@ -242,7 +248,7 @@ public final class Journal {
         }
     }
 
-    /** Queues a turn without blocking. The turn may end on another thread before this returns. */
+    /** Queues a request without blocking. It may complete on another thread before this method returns. */
     public void submit(FlushRequest request) {
         queue.add(request);
     }
@@ -254,7 +260,7 @@ public final class Journal {
             outcome = write(requests);
         } catch (IOException e) {
             cause = offline(e);
-        } catch (Throwable e) { // whatever it is: logs that stood still in silence would be worse
+        } catch (Throwable e) { // any failure must be reported, or the logs would stall silently
             cause = offline(new IOException(e.toString(), e));
         }
         for (FlushRequest request : requests) {
@@ -262,7 +268,7 @@ public final class Journal {
         }
     }
 
-    /** One log that fails must not strand the others. */
+    /** Completes a request. A failure in one log's callback must not keep the other requests from completing. */
     private static void complete(FlushRequest request, Outcome outcome, @Nullable LogException cause) {
         try {
             request.onComplete(outcome, cause);
@@ -290,7 +296,7 @@ public final class Journal {
         }
     }
 
-    /** Returns false if there is no room for it now. */
+    /** Writes and flushes one group. Returns false if there is no room for it. */
     private boolean writeGroup(List<GroupFormat.Entry> entries, List<ByteBuffer> batches, boolean mustHaveRoom)
             throws IOException {
         if (!usable) {
@@ -309,7 +315,7 @@ public final class Journal {
             return true;
         } catch (JournalFlushException e) {
             throw e.failure;
-        } catch (IOException e) { // the next group does not know this one
+        } catch (IOException e) { // the next group's previous field skips this one
             if (mustHaveRoom || LogException.of("journal", e).kind() != Kind.DISK_FULL) {
                 throw e;
             }
@@ -343,8 +349,8 @@ public final class Journal {
     }
 
     /**
-     * Before a file is used again, a group that was flushed says that its old ones are not needed. Else, if the power went during the first write into
-     * it, the last group left would ask for what was overwritten.
+     * Flushes an empty group that raises the floor above the groups of a file that is about to be reused. Otherwise, after a power loss
+     * during the first write to that file, the last surviving group would require groups that were overwritten.
      */
     private void raiseFloor() throws IOException {
         long floor = floor(lastSequence + 1);
@@ -363,7 +369,7 @@ public final class Journal {
             return active;
         }
         if (active != null && (!fits || !spare.isEmpty())) {
-            current = null; // it is full; also when there is no other one yet
+            current = null; // even if no other file is available yet
             full.add(active);
             active = null;
             declined = 0;
@@ -372,7 +378,7 @@ public final class Journal {
             startReclaiming();
         }
         if (active != null) {
-            return null; // an extra file, for cuts only
+            return null; // an extra file accepts only truncations
         }
         JournalFile next = spare.peek();
         if (next != null) {
@@ -410,7 +416,7 @@ public final class Journal {
                 || (count <= settings.files() && files.freeBytes(directory) / ROOM_IN_FILES >= settings.fileBytes());
     }
 
-    /** At the latest, freeing begins when two files are left to write into. */
+    /** Returns whether to reclaim the full files now. At the latest, that is when two files are left to write to. */
     private boolean isReclaimDue() throws IOException {
         return !reclaiming
                 && !full.isEmpty()
@@ -424,7 +430,7 @@ public final class Journal {
         Map<LogId, Long> ends = new TreeMap<>(); // sorted, so that simulations are repeatable
         full.forEach(file -> file.addEndsTo(ends));
         JournalReclaimer reclaimer = new JournalReclaimer(logs, ends, failure -> onReclaimed(count, failure));
-        // through the pool: this thread holds the lock, and a log's task may want it for a cut
+        // This runs on the pool, because this thread holds the lock, and a log's task may need it for a truncation.
         ioPool.execute(Step.FLUSH, reclaimer::startFlushes);
     }
 
@@ -436,7 +442,7 @@ public final class Journal {
                 LOG.warn("{} cannot be reused yet: {}", full.element().path(), failure.getMessage());
                 return;
             }
-            for (int i = 0; i < count; i++) { // in order: a cut stays as long as what it cuts
+            for (int i = 0; i < count; i++) { // oldest first, so that a truncation outlives the batches that it cancels
                 spare.add(full.remove());
             }
             declined = 0;
@@ -446,8 +452,8 @@ public final class Journal {
     }
 
     /**
-     * What the journal has of the log from {@code offset} on, the edge of a batch, is not the log's any more; durable when this returns. The log has
-     * flushed its own file, or what the journal loses here would be lost with it.
+     * Durably cancels the log's batches in the journal from {@code offset} on, which must be a batch boundary. The log must have flushed
+     * its segment, because the journal may otherwise have the only durable copy of those batches.
      */
     public void truncate(LogId id, long offset) throws LogException {
         writing.lock();
@@ -481,7 +487,7 @@ public final class Journal {
         return cause;
     }
 
-    /** Nothing waits any more; every log is closed and has flushed its own file. */
+    /** Closes the files. Every log must already be closed and flushed, so no request is pending. */
     public void close() throws IOException {
         usable = false;
         writeBehind.close();

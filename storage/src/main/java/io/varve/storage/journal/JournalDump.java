@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.UUID;
 import java.util.function.Function;
 
-/** Locates the batches in the journal of a directory that is not open. Only reads. Stateless. */
+/** Locates the batches in the journal of a directory that is not open. It is stateless and changes no file. */
 public final class JournalDump {
     private JournalDump() {}
 

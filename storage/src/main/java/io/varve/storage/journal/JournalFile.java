@@ -12,9 +12,9 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * One file of the journal, written from its beginning to its end, then again from its beginning once no log needs it any more.
+ * One journal file. It is written sequentially, and is reused from its beginning once no log needs its groups.
  *
- * <p><i>confined to the journal's write lock</i>
+ * <p><i>Confined to the journal's write lock.</i>
  */
 final class JournalFile {
     /** Recovery keeps every entry on the heap, so a file of very small batches is full early. */
@@ -26,7 +26,7 @@ final class JournalFile {
     private int entries;
     private long position;
     private long firstSequence;
-    /** Made because a cut had to go somewhere: takes nothing else until it is used again. */
+    /** Whether the file was created beyond the limits in order to record a truncation. It accepts no batches until it is reused. */
     private boolean extra;
 
     private JournalFile(Path path, StoreFile file) {
@@ -47,7 +47,7 @@ final class JournalFile {
         return path;
     }
 
-    /** Begins anew, with the group of this sequence. */
+    /** Starts to write from the beginning of the file. {@code sequence} is that of the first group. */
     void begin(long sequence) {
         firstSequence = sequence;
         position = 0;
@@ -71,7 +71,7 @@ final class JournalFile {
         return position + groupBytes <= fileBytes && entries < MAX_ENTRIES;
     }
 
-    /** Writes a group; it counts only after {@link #flushed}. */
+    /** Writes a group at the current position, which only {@link #flushed} advances. */
     void write(ByteBuffer[] group) throws IOException {
         long at = position;
         int done = 0;
@@ -90,7 +90,7 @@ final class JournalFile {
         }
     }
 
-    /** Its logs may give the same offsets to other batches, so recovery must not find it. */
+    /** Removes a partly written group. Its logs may assign the same offsets to other batches, so recovery must not find it. */
     private void removePartialGroup() throws JournalFlushException {
         try {
             file.truncate(position);
@@ -113,12 +113,12 @@ final class JournalFile {
                 new LogException(LogException.Kind.IO, path + ": " + operation + " failed: " + e.getMessage(), e));
     }
 
-    /** The group of this many bytes is durable. */
+    /** Advances the position past a group that is now durable. */
     void flushed(long groupBytes) {
         position = GroupFormat.aligned(position + groupBytes);
     }
 
-    /** A batch of the log is in this file. */
+    /** Counts an entry that is written to this file, and records how far its log's batches reach. */
     void recordEntry(GroupFormat.Entry entry) {
         entries++;
         if (entry.sizeBytes() != GroupFormat.TRUNCATION) {

@@ -4,7 +4,7 @@ package io.varve.storage.journal;
 import io.varve.storage.LogException;
 import java.io.IOException;
 
-/** A flush failed, whatever the reason: a full disk is no excuse then (P36). */
+/** A flush of the journal failed. This is fatal whatever the cause, even if it is a full disk (P36). */
 final class JournalFlushException extends IOException {
     private static final long serialVersionUID = 1L;
 

@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * The logs that wait for the journal. One task takes all of them as a group, and those that arrive meanwhile form the next group.
+ * The requests that wait for the journal. One task takes all of them as a group, and those that arrive meanwhile form the next group.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -27,7 +27,7 @@ final class JournalQueue {
     private final ArrayDeque<FlushRequest> waiting = new ArrayDeque<>(); // guarded by this
     private boolean scheduled; // guarded by this
 
-    /** @param commit writes a group and ends its turns; it does not throw */
+    /** @param commit writes a group and completes its requests; it does not throw */
     JournalQueue(IoPool ioPool, Consumer<List<FlushRequest>> commit) {
         this.ioPool = ioPool;
         this.commit = commit;

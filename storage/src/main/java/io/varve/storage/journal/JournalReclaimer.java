@@ -10,10 +10,10 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Has the logs flush their own files, some at a time: in the background, beside what they are used for. One at a time would take a thousand turns of the I/O
- * pool for a thousand logs, and the journal would be full meanwhile.
+ * Makes logs flush their segments in the background, so that full journal files can be reused. Several flushes are in flight at once: one
+ * at a time, a thousand logs would queue in the I/O pool a thousand times, and the journal would fill up meanwhile.
  *
- * <p><i>thread-safe</i>
+ * <p><i>Thread-safe.</i>
  */
 final class JournalReclaimer {
     private static final int MAX_IN_FLIGHT = 32;
@@ -23,11 +23,11 @@ final class JournalReclaimer {
     private final Consumer<@Nullable Throwable> onComplete;
     private int inFlight; // guarded by this
     private boolean completed; // guarded by this
-    private @Nullable Throwable failure; // guarded by this; then no further log is asked
+    private @Nullable Throwable failure; // guarded by this; once it is set, no more flushes start
 
     /**
-     * @param ends up to where each log must be flushed
-     * @param over hears once why a log could not, or null
+     * @param ends the offset up to which each log must be flushed
+     * @param onComplete called once, with the first failure or null
      */
     JournalReclaimer(Logs logs, Map<LogId, Long> ends, Consumer<@Nullable Throwable> onComplete) {
         this.logs = logs;
@@ -35,11 +35,11 @@ final class JournalReclaimer {
         this.onComplete = onComplete;
     }
 
-    /** Asks as many logs as it may; those that end later go on with it. */
+    /** Starts as many flushes as the limit allows. A flush that completes later calls this method again. */
     void startFlushes() {
         for (Map.Entry<LogId, Long> next = next(); next != null; next = next()) {
             CompletableFuture<Void> flush = logs.flush(next.getKey(), next.getValue());
-            if (flush.isDone()) { // no recursion: there may be thousands of them
+            if (flush.isDone()) { // avoids recursion, which could be thousands of calls deep
                 flush.whenComplete((done, cause) -> flushed(cause));
             } else {
                 var unused = flush.whenComplete((done, cause) -> {

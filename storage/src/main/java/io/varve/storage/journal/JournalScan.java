@@ -18,12 +18,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads what a process that has ended left in the journal: for each log the batches in their order, without those that were cut. Batches are only
- * located here; who uses one checks it.
+ * Reads the journal that the previous process left, and lists each log's batches in order, without those that were truncated. It only
+ * locates the batches; the caller must verify them.
  *
- * <p>Files hold remains of their earlier lives. The last group says from which one on all must be there.
+ * <p>A reused file still contains stale groups. The floor in the newest group tells from which sequence on all groups must be present.
  *
- * <p><i>confined to one thread</i>
+ * <p><i>Confined to one thread.</i>
  */
 final class JournalScan {
     private static final Logger LOG = LoggerFactory.getLogger(JournalScan.class);
@@ -32,7 +32,7 @@ final class JournalScan {
         long endPosition() {
             long end = position + header.capacity();
             for (int i = 0; i < count(); i++) {
-                end += Math.max(0, GroupFormat.entry(header, i).sizeBytes()); // a cut has no batch
+                end += Math.max(0, GroupFormat.entry(header, i).sizeBytes()); // a truncation has no batch
             }
             return end;
         }
@@ -65,7 +65,7 @@ final class JournalScan {
             return;
         }
         Group last = groups.lastEntry().getValue();
-        ArrayDeque<Group> chain = new ArrayDeque<>(); // backwards: the last group says what was before it
+        ArrayDeque<Group> chain = new ArrayDeque<>(); // built backwards: each group names its predecessor
         chain.push(last);
         long floor = last.header().getLong(GroupFormat.FLOOR_AT);
         long previous = last.header().getLong(GroupFormat.PREVIOUS_AT);
@@ -85,12 +85,12 @@ final class JournalScan {
         groups.clear();
     }
 
-    /** Of one log, in the order of their offsets. */
+    /** Returns the log's batches in offset order. */
     List<JournaledBatch> of(LogId id) {
         return batches.getOrDefault(id, List.of());
     }
 
-    /** Whether a group is missing that was needed: nobody knows whose flushes it held. */
+    /** Returns whether a required group is missing. It is unknown which logs had batches in it. */
     boolean damaged() {
         return damaged;
     }
@@ -129,7 +129,7 @@ final class JournalScan {
         return whole ? new Group(path, position, header) : null;
     }
 
-    /** {@code proven}: a later group exists, which was written only after this one was flushed. */
+    /** Applies a group's entries. {@code proven} means that a later group exists, which proves that this one was flushed. */
     private void take(Group group, boolean proven) {
         long at = group.position() + group.header().capacity();
         for (int i = 0; i < group.count(); i++) {

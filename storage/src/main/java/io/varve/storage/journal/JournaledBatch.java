@@ -11,11 +11,13 @@ import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A batch that the journal has of a log.
+ * The location of one batch in the journal.
  *
- * @param crc the batch's own
- * @param proven a later group exists, so this one was flushed: that its batch is whole is certain, and if it is not, it was damaged
- *     <p><i>immutable</i>
+ * <p><i>Immutable.</i>
+ *
+ * @param crc the CRC in the batch's header
+ * @param proven whether a later group exists, which proves that this batch was flushed; if it is invalid, it is then damaged and not merely
+ *     torn
  */
 public record JournaledBatch(long baseOffset, Path file, long position, int sizeBytes, int crc, boolean proven) {
     /** Reads the batch, or returns null if the journal does not have it intact. */

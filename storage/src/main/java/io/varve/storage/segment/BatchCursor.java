@@ -8,14 +8,14 @@ import java.nio.ByteBuffer;
 import java.util.List;
 
 /**
- * Goes through the batches of neighbouring sealed segments a little at a time, and checks each in full (I22). Between two turns it holds no file.
+ * Visits the batches of consecutive sealed segments in steps, and fully verifies each batch (I22). It holds no file between steps.
  *
- * <p><i>confined to one thread</i>
+ * <p><i>Confined to one thread.</i>
  */
 final class BatchCursor {
-    /** Sees one batch after another. */
+    /** Receives the batches in offset order. */
     interface Visitor {
-        /** False to see no more; this batch counts as not seen. */
+        /** Returns false to stop. The cursor then stays before this batch. */
         boolean visit(ByteBuffer batch, int at) throws IOException;
     }
 
@@ -26,14 +26,14 @@ final class BatchCursor {
     private long offset;
     private boolean stopped;
 
-    /** From the first batch of the first segment on. */
+    /** Starts at the first batch of the first segment. */
     BatchCursor(LogState state, List<Segment> segments) {
         this.state = state;
         this.segments = segments;
         offset = segments.get(0).baseOffset();
     }
 
-    /** From the batch on that holds {@code from}, which must lie in one of the segments. */
+    /** Returns a cursor at the batch that contains {@code from}, which must be in one of the segments. */
     static BatchCursor from(LogState state, List<Segment> segments, long from, BatchFinder finder) throws IOException {
         BatchCursor cursor = new BatchCursor(state, segments);
         while (segments.get(cursor.index).endOffset() <= from) {
@@ -55,7 +55,7 @@ final class BatchCursor {
         return stopped || index == segments.size();
     }
 
-    /** Goes on until at least {@code maxBytes} were read or it is at the end; returns the bytes read. */
+    /** Continues until at least {@code maxBytes} were read or the end is reached, and returns the number of bytes read. */
     long advance(long maxBytes, Visitor visitor) throws IOException {
         int maxBatchBytes = state.settings().maxBatchBytes();
         long read = 0;

@@ -12,29 +12,33 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds where in a segment's file the batch of an offset stands: by remembering where the last readers stopped, or by the index and a short walk.
+ * Finds the file position of the batch that contains an offset. It uses the position at which a recent read ended, or else the index and a
+ * short walk over batch headers.
  *
- * <p><i>thread-safe</i>
+ * <p><i>Thread-safe.</i>
  */
 final class BatchFinder {
     private static final Logger LOG = LoggerFactory.getLogger(BatchFinder.class);
-    /** Readers that each go on where they stopped, and are remembered. */
+    /** The number of cached positions at which sequential readers will continue. */
     private static final int CACHED_POSITIONS = 16;
 
     private record ReadPosition(Segment segment, long offset, long position) {}
 
     private final LogState state;
-    /** Where readers take what makes no sense to them. */
+    /** Confirms the damage that readers suspect. */
     private final DamageVerifier verifier;
-    /** Made by the first reader; most logs have none. Two who are the first at once may make one each: then one of them is not remembered. */
-    private volatile @Nullable AtomicReferenceArray<ReadPosition> readPositions; // volatile: any reader
+    /**
+     * Allocated by the first read, because most logs are never read from disk. If two threads race to allocate it, one cached position is
+     * lost.
+     */
+    private volatile @Nullable AtomicReferenceArray<ReadPosition> readPositions; // volatile: set by any reader
 
     BatchFinder(LogState state, DamageVerifier verifier) {
         this.state = state;
         this.verifier = verifier;
     }
 
-    /** A reader stopped before {@code offset}, which begins at {@code position}. */
+    /** Caches that a read ended before {@code offset}, whose batch begins at {@code position}. */
     void remember(Segment segment, long offset, long position) {
         AtomicReferenceArray<ReadPosition> known = readPositions;
         if (known == null) {
@@ -48,7 +52,7 @@ final class BatchFinder {
         return (int) (offset & (CACHED_POSITIONS - 1));
     }
 
-    /** A walk whose loaded header is the batch that holds {@code offset}, which must lie in the segment. */
+    /** Returns a walk that has loaded the header of the batch that contains {@code offset}, which must be in the segment. */
     HeaderWalk find(Segment segment, StoreFile file, long offset) throws IOException {
         AtomicReferenceArray<ReadPosition> known = readPositions;
         ReadPosition cached = known == null ? null : known.get(slot(offset));
@@ -98,7 +102,7 @@ final class BatchFinder {
         }
     }
 
-    /** An offset of this segment before which every record is older than {@code timestamp}. */
+    /** Returns an offset in this segment below which every record is older than {@code timestamp}. */
     long offsetBefore(Segment segment, StoreFile file, long timestamp) throws IOException {
         try {
             return segment.index().offsetBefore(timestamp);
@@ -140,7 +144,10 @@ final class BatchFinder {
         return walk.problem() == null;
     }
 
-    /** Builds a sealed segment's index anew; the active one's is left to grow again. One thread does it, others walk from the start meanwhile. */
+    /**
+     * Rebuilds the index of a sealed segment. The index of the active segment is discarded instead, and grows again with new batches. Only
+     * one thread rebuilds an index; meanwhile, other readers walk from the segment's start.
+     */
     void rebuild(Segment segment, StoreFile file) {
         rebuild(segment, file, segment.index().hasVerifiedTimes());
     }
@@ -151,7 +158,8 @@ final class BatchFinder {
         }
         try {
             List<Segment> sealed = state.segments().sealed();
-            if (!sealed.contains(segment)) { // also one that was compacted: the files are those of another
+            if (!sealed.contains(segment)) {
+                // Or compaction has replaced it, and the index files belong to its successor.
                 segment.index().invalidate();
                 return;
             }
@@ -163,7 +171,7 @@ final class BatchFinder {
             if (walk.problem() == null) {
                 segment.index().seal(walk.offset(), (int) walk.position(), builder.newestTimestamp());
             }
-        } catch (IOException e) { // a full disk, perhaps: the walk from the start answers, too
+        } catch (IOException e) { // the disk may be full; reads still work by walking from the start
             LOG.warn("{}: could not build its index: {}", segment, e.toString());
             segment.index().invalidate();
         } finally {

@@ -10,9 +10,9 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads and fully checks one batch after another: what recovery does above the recovery point (P33).
+ * Reads consecutive batches of one file and fully verifies each, as recovery does above the recovery point (P33).
  *
- * <p><i>confined to one thread</i>
+ * <p><i>Confined to one thread.</i>
  */
 final class BatchScan implements AutoCloseable {
     private static final int BUFFER_BYTES = 1 << 20;
@@ -42,7 +42,7 @@ final class BatchScan implements AutoCloseable {
         buffer.limit(0);
     }
 
-    /** Loads and checks the next batch; false at the limit and at the first wrong one. */
+    /** Loads and verifies the next batch. Returns false at the limit and at the first invalid batch. */
     boolean next() throws IOException {
         if (position >= limit || problem != null) {
             return false;
@@ -53,7 +53,7 @@ final class BatchScan implements AutoCloseable {
         }
         if (available() >= BatchHeader.SIZE_BYTES) {
             long size = (long) buffer.getInt(at() + BatchHeader.LENGTH_AT) + BatchHeader.PREFIX_BYTES;
-            // a length that cannot be right is left to the verdict: no memory for it
+            // No memory is allocated for an impossible length. The check below rejects it.
             if (size > available() && size <= remaining && size <= maxBatchBytes) {
                 reserve((int) size);
                 load(remaining);
@@ -83,7 +83,7 @@ final class BatchScan implements AutoCloseable {
         bufferPosition = position;
     }
 
-    /** Steps over the batch that was loaded. */
+    /** Advances past the loaded batch. */
     void step() {
         offset = BatchHeader.nextOffset(buffer, at());
         position += sizeBytes;
@@ -105,13 +105,13 @@ final class BatchScan implements AutoCloseable {
         return offset;
     }
 
-    /** Why {@link #next} stopped before the limit. */
+    /** Returns why {@link #next} stopped before the limit, or null if it did not. */
     @Nullable
     String problem() {
         return problem;
     }
 
-    /** Whether only zeros follow, which a file may end in: space that was made ready and not used. */
+    /** Returns whether the rest of the file is all zeros, which is space that was allocated but never written. */
     boolean onlyZerosFollow() throws IOException {
         ByteBuffer block = ByteBuffer.allocate(64 * 1024);
         long at = position;

@@ -6,11 +6,11 @@ import io.varve.record.BatchHeader;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
-/** Whether bytes are the batch that must stand at their place: size, CRC, density (I9) and the epoch chain. Together they cover every byte (I22). */
+/** Verifies a stored batch: its size, its CRC, its base offset (I9) and its leader epoch. Together, these checks cover every byte (I22). */
 final class BatchVerifier {
     private BatchVerifier() {}
 
-    /** What is wrong with the batch at {@code at}, or null. */
+    /** Returns what is wrong with the batch at index {@code at}, or null if it is valid. */
     static @Nullable String problem(
             ByteBuffer b, int at, int available, int maxBatchBytes, long expectedOffset, EpochChain chain) {
         BatchCheck check = BatchCheck.check(b, at, available, maxBatchBytes);

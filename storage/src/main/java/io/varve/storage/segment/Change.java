@@ -6,14 +6,14 @@ import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** Something done to a log's files in turn with its writes. */
+/** An operation on a log's files that is serialized with the log's writes. */
 final class Change<T extends @Nullable Object> {
-    /** The change itself. */
+    /** An operation with a result. */
     interface Body<T extends @Nullable Object> {
         T run() throws IOException;
     }
 
-    /** A change without a result. */
+    /** An operation without a result. */
     interface Action {
         void run() throws IOException;
     }
@@ -39,7 +39,10 @@ final class Change<T extends @Nullable Object> {
         result.completeExceptionally(cause);
     }
 
-    /** Runs the body and returns the completion of its future: callers' code must not run under way. */
+    /**
+     * Runs the operation, and returns a task that completes its future. This keeps the callers' callbacks from running as part of the
+     * operation.
+     */
     Runnable run() throws IOException {
         T value = body.run();
         return () -> result.complete(value);

@@ -2,17 +2,19 @@
 package io.varve.storage.segment;
 
 /**
- * What the checkpoint file says of one log. Invariant: highWatermark <= recoveryPoint: only flushed records count, so that a log that ends
- * below either has lost something that was durable, and not just the tail that a power loss may take.
- * The recovery point is the edge of a batch; it lies below the log's start only while a truncation to that start is under way.
+ * One log's entry in the checkpoint file.
  *
- * <p>A negative recovery point says that the log begins anew at its start and that its files, as far as they are still there, are not its any more:
- * whoever finds it removes them, and has an empty log that has lost nothing.
+ * <p>Invariant: {@code highWatermark <= recoveryPoint}. Both cover only flushed records, so a log that ends below either has lost durable
+ * data, and not just the unflushed tail that a power loss may remove. The recovery point is a batch boundary. It is below the log start
+ * offset only during a truncation to that offset.
  *
- * <p><i>immutable</i>
+ * <p>A negative recovery point means that the log is being reset to its start offset. Recovery then deletes any remaining files, and the
+ * result is an empty, undamaged log.
+ *
+ * <p><i>Immutable.</i>
  */
 public record Checkpoint(long highWatermark, long recoveryPoint, long logStartOffset) {
-    /** Of a log that no checkpoint has seen. */
+    /** The checkpoint of a log that the file does not list. */
     public static final Checkpoint NONE = new Checkpoint(0, 0, 0);
 
     private static final long RESET_IN_PROGRESS = -1;

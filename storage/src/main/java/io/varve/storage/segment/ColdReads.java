@@ -14,10 +14,10 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 
 /**
- * Reads from the files, beside whatever else happens to the log: positions only grow within a segment, a deleted segment's bytes stay until its readers
- * leave, and a reader that a truncation overtook looks again.
+ * Reads batches from segment files, concurrently with every other operation on the log. This is safe because a segment only grows at its
+ * end, a deleted segment stays readable until its last reader releases it, and a read that races with a truncation is retried.
  *
- * <p><i>thread-safe</i>
+ * <p><i>Thread-safe.</i>
  */
 final class ColdReads {
     private static final int ATTEMPTS = 3;
@@ -37,7 +37,7 @@ final class ColdReads {
         return finder;
     }
 
-    /** Some reading of one segment: of the one that was asked for, or of what compaction has put in its place. */
+    /** A read of one segment. It receives the requested segment, or the one that has replaced it through compaction. */
     interface SegmentRead<T> {
         T read(Segment segment, StoreFile file) throws IOException;
     }
@@ -63,7 +63,7 @@ final class ColdReads {
             throws LogException {
         state.health.requireReadable();
         int truncationStamp = state.offsets.truncationStamp();
-        long written = state.offsets.writtenEnd(); // before the segments: they are published first
+        long written = state.offsets.writtenEnd(); // read before the segments, which are published first
         long end = Math.min(endOffsetExclusive, written);
         if (offset < state.offsets.start() || offset > written) {
             throw new LogException(
@@ -117,7 +117,7 @@ final class ColdReads {
                     read = extend(file, position, bytes, at + size, wanted);
                 }
                 if (at > 0 && size > read - at) {
-                    break; // the rest of it did not fit, or its length is wrong: the next read tells
+                    break; // the batch does not fit, or its length is corrupt, which the next read detects
                 }
                 String problem = BatchVerifier.problem(bytes, at, read - at, Integer.MAX_VALUE, offset, chain);
                 if (problem != null) {
@@ -152,7 +152,7 @@ final class ColdReads {
         return read;
     }
 
-    /** Shows every batch header that ends above {@code fromOffset}, and at or below {@code endOffset}. */
+    /** Visits the header of every batch that ends above {@code fromOffset} and at or below {@code endOffset}. */
     void replay(long fromOffset, long endOffset, BatchVisitor visitor) throws LogException {
         state.health.requireReadable();
         long written = state.offsets.writtenEnd();
@@ -163,7 +163,7 @@ final class ColdReads {
             next = withSegmentTransient(segmentOf(from), (segment, file) -> {
                 HeaderWalk walk = finder.find(segment, file, from);
                 while (walk.offset() < end && walk.next()) {
-                    if (walk.nextOffset() > written) { // else what comes after it would be passed over in silence
+                    if (walk.nextOffset() > written) { // otherwise the following batches would be skipped silently
                         throw finder.damaged(
                                 segment,
                                 walk.offset(),
@@ -188,7 +188,7 @@ final class ColdReads {
         }
     }
 
-    /** Returns the whole batch at which the walk stands, from index 0. It must be as small as a marker. */
+    /** Returns the walk's current batch, whole and verified, at index 0. It must be as small as a marker. */
     ByteBuffer checkedMarker(Segment segment, HeaderWalk walk) throws IOException {
         ByteBuffer batch = walk.smallBatch();
         String problem = BatchVerifier.problem(batch, 0, batch.limit(), Integer.MAX_VALUE, walk.offset(), state.chain());
@@ -202,7 +202,7 @@ final class ColdReads {
         return withSegment(segment, true, reading);
     }
 
-    /** Leaves a file closed that nobody else has read lately. */
+    /** Reads like {@link #withSegment}, but closes the file afterwards unless another reader has used it recently. */
     <T> T withSegmentTransient(Segment segment, SegmentRead<T> reading) throws LogException {
         return withSegment(segment, false, reading);
     }
@@ -215,7 +215,7 @@ final class ColdReads {
                     file = keepOpen ? current.acquire() : current.acquireTransient();
                 } catch (LogException deleted) {
                     if (current.successor() != null) {
-                        continue; // compacted in this moment
+                        continue; // compaction has just replaced it
                     }
                     throw deleted;
                 }

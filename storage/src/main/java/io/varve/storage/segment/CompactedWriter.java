@@ -11,13 +11,14 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 
 /**
- * Writes the file of a compacted segment. Neighbouring batches that nothing is left of become one empty batch, as far as one epoch and 32 bits go.
+ * Writes the file of a compacted segment. Adjacent batches without remaining records are merged into one empty batch, as long as they have
+ * the same leader epoch and their offset range fits into 32 bits.
  *
- * <p><i>confined to one thread</i>
+ * <p><i>Confined to one thread.</i>
  */
 final class CompactedWriter implements AutoCloseable {
     private static final int BUFFER_BYTES = 256 * 1024;
-    /** Little by little, so that the flushes of others never wait for a whole segment. */
+    /** The file is flushed after this many bytes, so that the flushes of other logs never wait for a whole segment. */
     private static final long FLUSH_BYTES = 4 << 20;
 
     private final StoreFile file;
@@ -25,7 +26,7 @@ final class CompactedWriter implements AutoCloseable {
     private long position;
     private long flushedPosition;
     private long newestTimestamp = SegmentIndex.NO_TIMESTAMP;
-    // the run of offsets without records that was not written yet
+    // The range of offsets without records that has not been written yet.
     private long emptyFrom;
     private long emptyUntil;
     private int emptyEpoch;
@@ -35,14 +36,14 @@ final class CompactedWriter implements AutoCloseable {
         file = files.open(path, FileStore.Mode.REPLACE);
     }
 
-    /** A batch that stays as it is in {@code batch}. */
+    /** Appends a batch unchanged. */
     void add(ByteBuffer batch, int at) throws IOException {
         writeEmpty();
         newestTimestamp = Math.max(newestTimestamp, BatchTimes.newestOfStored(batch, at));
         write(batch, at, BatchHeader.sizeInBytes(batch, at));
     }
 
-    /** A batch of which only its offsets stay, and its time: how old a segment is must not depend on what was compacted. */
+    /** Appends only the offsets and the timestamp of a batch. The timestamp is kept so that compaction does not change a segment's age. */
     void addEmpty(ByteBuffer batch, int at) throws IOException {
         long from = BatchHeader.baseOffset(batch, at);
         long until = BatchHeader.nextOffset(batch, at);
@@ -98,7 +99,7 @@ final class CompactedWriter implements AutoCloseable {
         flushedPosition = position;
     }
 
-    /** Everything is durable when it returns, but for the file's name. */
+    /** Writes and flushes the remaining data. The file's name is not durable yet. */
     void finish() throws IOException {
         writeEmpty();
         drain();

@@ -11,9 +11,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The file {@code compaction} of a log: its {@link CompactionMark}. A log without one was never compacted.
+ * The file {@code compaction}, which stores a log's {@link CompactionMark}. A log without this file has never been compacted.
  *
- * <p><i>thread-safe</i>
+ * <p><i>Thread-safe.</i>
  */
 final class CompactionFile {
     static final String NAME = "compaction";
@@ -22,13 +22,13 @@ final class CompactionFile {
     private static final long MAGIC = 0x5652_5643_4f4d_5031L; // VRVCOMP1
 
     private final LogState state;
-    private volatile CompactionMark mark = CompactionMark.NONE; // volatile: changed under this, read by anybody
+    private volatile CompactionMark mark = CompactionMark.NONE; // volatile: written under this, read by any thread
 
     CompactionFile(LogState state) {
         this.state = state;
     }
 
-    /** Made when it is needed: most logs have no such file. */
+    /** Computes the path on demand, because most logs have no such file. */
     private Path path() {
         return state.directory.resolve(NAME);
     }
@@ -41,7 +41,7 @@ final class CompactionFile {
         return mark;
     }
 
-    /** Reads it when the log was recovered. A damaged one means a whole pass again, and that any tombstone may be missing. */
+    /** Loads the file after recovery. If it is damaged, the next pass covers the whole log, and any tombstone is assumed to be missing. */
     synchronized void load() throws IOException {
         FileStore files = state.home.files();
         Path path = path();
@@ -63,14 +63,17 @@ final class CompactionFile {
         }
     }
 
-    /** Tombstones below {@code horizon} may be missing. Durable before anybody reads a log that lacks them. */
+    /** Durably records that tombstones below {@code horizon} may be missing. Call it before a log that lacks them becomes readable. */
     synchronized void raiseHorizon(long horizon) throws IOException {
         if (horizon > mark.tombstoneHorizon()) {
             store(mark.withHorizon(horizon));
         }
     }
 
-    /** Returns false, and notes nothing, if the log was cut or began anew since there were {@code cuts}: what the pass found out is not true any more. */
+    /**
+     * Durably records a finished pass. If the log was truncated or reset since {@code truncationStamp} was read, the pass's results are
+     * obsolete; it then records nothing and returns false.
+     */
     synchronized boolean recordPass(int truncationStamp, CompactionMark.Pass pass, long firstTombstone, long retentionMillis)
             throws IOException {
         if (truncationStamp != state.offsets.truncationStamp()) {
@@ -80,7 +83,7 @@ final class CompactionFile {
         return true;
     }
 
-    /** Before the log is cut there: recovery, too, must not take what comes then for compacted. */
+    /** Lowers the mark before the log is truncated to {@code endOffset}, so that later records never count as compacted, even after a crash. */
     synchronized void truncateTo(long endOffset) throws IOException {
         CompactionMark truncated = mark.truncatedTo(endOffset);
         if (truncated != mark) {
@@ -88,7 +91,7 @@ final class CompactionFile {
         }
     }
 
-    /** The log begins anew, and its files are gone. */
+    /** Clears the mark after a reset has deleted the log's files. */
     synchronized void clear() {
         mark = CompactionMark.NONE;
     }

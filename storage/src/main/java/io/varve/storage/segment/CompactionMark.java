@@ -6,13 +6,14 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * How far a log was compacted.
+ * The progress of a log's compaction.
  *
- * @param compactedTo below it only the last record of each key is left
- * @param tombstoneHorizon no tombstone at or above it was ever removed from this log: whoever has everything below knows of every deletion
- * @param firstTombstone the lowest tombstone below {@code compactedTo}, {@link #NONE_LEFT} if there is none
- * @param passes when passes ended and how far they had come, oldest first: since when a tombstone has nothing left to delete
- *     <p><i>immutable</i>
+ * <p><i>Immutable.</i>
+ *
+ * @param compactedTo the offset below which only the last record of each key remains
+ * @param tombstoneHorizon no tombstone at or above this offset was ever removed, so a replica whose log reaches it misses no deletion
+ * @param firstTombstone the offset of the first tombstone below {@code compactedTo}, or {@link #NONE_LEFT}
+ * @param passes the end offsets and times of recent passes, oldest first; a tombstone's retention starts with the first pass that covers it
  */
 record CompactionMark(long compactedTo, long tombstoneHorizon, long firstTombstone, List<Pass> passes) {
     static final long NONE_LEFT = -1;
@@ -20,17 +21,17 @@ record CompactionMark(long compactedTo, long tombstoneHorizon, long firstTombsto
     static final CompactionMark NONE = new CompactionMark(0, 0, NONE_LEFT, List.of());
 
     private static final int MAX_PASSES = 16;
-    /** Passes closer to each other than this part of the retention count as the later one. */
+    /** Passes that are closer together than the delete retention divided by this number are merged into the later one. */
     private static final int PASSES_PER_RETENTION = 8;
 
-    /** Below {@code endOffset} the log was compact at {@code atMillis}. */
+    /** The log was compacted up to {@code endOffset} at {@code atMillis}. */
     record Pass(long endOffset, long atMillis) {}
 
     CompactionMark {
         passes = List.copyOf(passes);
     }
 
-    /** Whether a tombstone at {@code offset} has had its time. */
+    /** Returns whether the delete retention of a tombstone at {@code offset} has elapsed. */
     boolean isTombstoneExpired(long offset, long nowMillis, long retentionMillis) {
         for (Pass pass : passes) {
             if (pass.endOffset > offset && nowMillis - pass.atMillis >= retentionMillis) {
@@ -40,7 +41,7 @@ record CompactionMark(long compactedTo, long tombstoneHorizon, long firstTombsto
         return false;
     }
 
-    /** Whether there is a tombstone that has had its time. */
+    /** Returns whether the delete retention of any tombstone has elapsed. */
     boolean hasExpiredTombstone(long nowMillis, long retentionMillis) {
         return firstTombstone != NONE_LEFT && isTombstoneExpired(firstTombstone, nowMillis, retentionMillis);
     }
@@ -49,7 +50,10 @@ record CompactionMark(long compactedTo, long tombstoneHorizon, long firstTombsto
         return new CompactionMark(compactedTo, Math.max(tombstoneHorizon, horizon), firstTombstone, passes);
     }
 
-    /** After a pass. The list of passes stays short: what one forgets counts from the next one on. */
+    /**
+     * Returns the mark after a pass. The list of passes is bounded: when one is dropped, the retention of its tombstones starts with the
+     * next one.
+     */
     CompactionMark after(Pass done, long firstTombstoneLeft, long retentionMillis) {
         List<Pass> next = new ArrayList<>(passes);
         while (next.size() > 1 && done.atMillis - next.get(1).atMillis >= retentionMillis) {
@@ -62,7 +66,8 @@ record CompactionMark(long compactedTo, long tombstoneHorizon, long firstTombsto
             next.remove(size - 1);
         }
         next.add(done);
-        boolean beyond = firstTombstoneLeft == NONE_LEFT && firstTombstone >= done.endOffset; // it was not looked at
+        // The pass ended before it.
+        boolean beyond = firstTombstoneLeft == NONE_LEFT && firstTombstone >= done.endOffset;
         return new CompactionMark(
                 Math.max(compactedTo, done.endOffset),
                 tombstoneHorizon,
@@ -70,7 +75,7 @@ record CompactionMark(long compactedTo, long tombstoneHorizon, long firstTombsto
                 next);
     }
 
-    /** Of a log that was cut: what comes there is new. */
+    /** Returns the mark after a truncation to {@code endOffset}. Records appended from there on are not compacted. */
     CompactionMark truncatedTo(long endOffset) {
         if (compactedTo <= endOffset) {
             return this;

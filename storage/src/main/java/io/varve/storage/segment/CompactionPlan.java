@@ -10,12 +10,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What a pass would look at: sealed segments below the last stable offset that are old enough.
+ * The input of a compaction pass: the sealed segments below the last stable offset that are old enough.
  *
- * @param segments from the log's start on, oldest first
- * @param dirtyFrom what was compacted before ends here
- * @param dirtyUntil where the last of them ends
- *     <p><i>immutable</i>
+ * <p><i>Immutable.</i>
+ *
+ * @param segments the segments from the log's start on, oldest first
+ * @param dirtyFrom the first offset that has not been compacted yet
+ * @param dirtyUntil the end offset of the last segment
  */
 record CompactionPlan(List<Segment> segments, long dirtyFrom, long dirtyUntil) {
     private static final Logger LOG = LoggerFactory.getLogger(CompactionPlan.class);
@@ -43,7 +44,7 @@ record CompactionPlan(List<Segment> segments, long dirtyFrom, long dirtyUntil) {
         }
     }
 
-    /** Empty if no pass is due. */
+    /** Returns the plan of the next pass, or empty if no pass is due. */
     static Optional<CompactionPlan> find(LogState state, long now, long stableOffset) {
         CompactionSettings settings = state.settings().compaction();
         CompactionMark mark = state.compaction.mark();
@@ -82,7 +83,7 @@ record CompactionPlan(List<Segment> segments, long dirtyFrom, long dirtyUntil) {
         return Optional.of(new CompactionPlan(List.copyOf(clean), from, until));
     }
 
-    /** What is rewritten into one segment each: neighbours that fit into one. */
+    /** Divides the segments below {@code endOffset} into groups of adjacent segments, each of which is rewritten into one segment. */
     List<List<Segment>> groups(long endOffset, long segmentSizeBytes) {
         List<List<Segment>> groups = new ArrayList<>();
         List<Segment> group = new ArrayList<>();

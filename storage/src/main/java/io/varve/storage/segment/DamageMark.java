@@ -11,8 +11,8 @@ import java.nio.file.Path;
 import java.util.Optional;
 
 /**
- * The file that says of a log: bytes of it are wrong that were once durable (P34). It lies among the log's files, so that it goes where they go, and what
- * was found by a read or by the scrub is known after a restart, too.
+ * The marker file which records that durable data of a log is corrupt (P34). It preserves damage that a read or the scrub found across a
+ * restart. It is in the log's directory, so it is moved and deleted with the log.
  */
 final class DamageMark {
     static final String NAME = "damaged";
@@ -20,7 +20,7 @@ final class DamageMark {
 
     private DamageMark() {}
 
-    /** A mark that cannot be read is a mark all the same. */
+    /** Returns the recorded damage, if any. A marker that cannot be read still marks the log as damaged. */
     static Optional<Damage> read(FileStore files, Path log) throws IOException {
         Path path = log.resolve(NAME);
         if (!files.exists(path)) {
@@ -33,7 +33,7 @@ final class DamageMark {
                 .orElseGet(() -> new Damage(0, path + " marks the log as damaged, but its details cannot be read")));
     }
 
-    /** Durable when it returns; nothing is written for a log that has no files. */
+    /** Durably writes the marker, unless the log has no directory. */
     static void write(FileStore files, Path log, Damage damage) throws IOException {
         if (files.isDirectory(log)) {
             byte[] detail = damage.detail().getBytes(StandardCharsets.UTF_8);

@@ -13,10 +13,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What readers found wrong is looked at again in turn with everything that changes files: a reader that a truncation or another change overtook has seen
- * nothing. What is still wrong then is damage (P34), and the listener hears of it; the log goes on until somebody marks it.
+ * Confirms the damage that a reader suspects. A reader that races with a truncation or another change can see invalid bytes in an intact
+ * log, so the batch is read again, serialized with all changes. If it is still invalid, it is damaged (P34) and the listener is notified.
+ * The log stays in service until it is marked as damaged.
  *
- * <p><i>thread-safe</i>
+ * <p><i>Thread-safe.</i>
  */
 final class DamageVerifier {
     private static final Logger LOG = LoggerFactory.getLogger(DamageVerifier.class);
@@ -32,7 +33,7 @@ final class DamageVerifier {
         this.reads = reads;
     }
 
-    /** A reader could not make sense of what holds {@code offset}. One look at a time: what is wrong elsewhere too is found again. */
+    /** Schedules a check of the batch that contains {@code offset}, unless a check is pending. A later read finds any other damage again. */
     void suspect(long offset) {
         if (!state.health.isReadable() || !checking.compareAndSet(false, true)) {
             return;
@@ -53,7 +54,7 @@ final class DamageVerifier {
         try {
             reads.withSegment(reads.segmentOf(offset), (segment, file) -> damageAt(segment, file, offset))
                     .ifPresent(this::found);
-        } catch (LogException e) { // a disk that cannot be read now says nothing about what is on it
+        } catch (LogException e) { // a read error does not prove that the data is corrupt
             LOG.warn("log {}: could not check offset {} again for damage: {}", state.id, offset, e.getMessage());
         }
     }

@@ -6,14 +6,14 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Which leader epoch wrote which offsets. Invariant (I8): epochs and start offsets strictly increase. An epoch that began where the next one does has
- * no record and is left out.
+ * The start offset of each leader epoch of a log, like Kafka's leader epoch cache. Invariant (I8): epochs and start offsets strictly
+ * increase. An epoch that starts at the same offset as the next one has no records and is omitted.
  *
- * <p><i>immutable</i>
+ * <p><i>Immutable.</i>
  */
 public final class EpochChain {
     public static final EpochChain EMPTY = new EpochChain(List.of());
-    /** The epoch of offsets before the first link. */
+    /** The epoch of the offsets before the first entry. */
     static final int NO_EPOCH = 0;
 
     private final List<EpochEntry> entries;
@@ -30,7 +30,7 @@ public final class EpochChain {
         return entries.isEmpty() ? NO_EPOCH : entries.get(entries.size() - 1).leaderEpoch();
     }
 
-    /** Adds a link. Links that begin at its start or above have no record and go. */
+    /** Returns the chain with {@code next} appended. Entries that start at or above its start offset have no records and are dropped. */
     public EpochChain with(EpochEntry next) {
         EpochChain kept = truncatedTo(next.startOffset());
         if (next.leaderEpoch() <= kept.lastEpoch()) {
@@ -42,7 +42,10 @@ public final class EpochChain {
         return new EpochChain(longer);
     }
 
-    /** Without the links that begin at {@code endOffset} or above (also when that is the log's end, or an epoch without records would stay). */
+    /**
+     * Returns the chain without the entries that start at or above {@code endOffset}. At the log end offset, this drops an epoch without
+     * records.
+     */
     public EpochChain truncatedTo(long endOffset) {
         int keep = entries.size();
         while (keep > 0 && entries.get(keep - 1).startOffset() >= endOffset) {
@@ -55,7 +58,7 @@ public final class EpochChain {
         return EpochEntry.epochAt(entries, offset);
     }
 
-    /** Whether this chain says that epoch wrote the whole of [baseOffset, endOffset). */
+    /** Returns whether all offsets in [{@code baseOffset}, {@code endOffset}) belong to {@code leaderEpoch}. */
     boolean matches(long baseOffset, long endOffset, int leaderEpoch) {
         return epochAt(baseOffset) == leaderEpoch && epochAt(endOffset - 1) == leaderEpoch;
     }

@@ -6,7 +6,7 @@ import io.varve.storage.file.StoreFile;
 import java.io.IOException;
 import java.nio.file.Path;
 
-/** A flush failed, whatever the reason: what the disk holds is not known any more, and trying again proves nothing (P36). */
+/** A flush failed. Whatever the cause, the contents of the disk are now unknown, and a successful retry would prove nothing (P36). */
 final class FlushFailedException extends IOException {
     private static final long serialVersionUID = 1L;
 

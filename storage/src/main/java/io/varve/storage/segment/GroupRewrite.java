@@ -13,12 +13,12 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes neighbouring segments into one file without the records that are not needed any more.
+ * Rewrites adjacent segments into one file, without the records that compaction removes.
  *
- * <p><i>confined to one thread</i>
+ * <p><i>Confined to one thread.</i>
  */
 final class GroupRewrite implements AutoCloseable {
-    /** What decides about a record. */
+    /** The inputs that decide whether a record is retained. */
     record Rules(
             KeyMap latest,
             long endOffset,
@@ -51,7 +51,7 @@ final class GroupRewrite implements AutoCloseable {
         writer = new CompactedWriter(state.home.files(), path);
     }
 
-    /** Rewrites until about {@code maxBytes} were read and written; returns how many were. */
+    /** Continues until about {@code maxBytes} were read and written, and returns the actual number. */
     long advance(long maxBytes) throws IOException {
         long before = writer.sizeBytes();
         long read = cursor.advance(maxBytes / 2 + 1, this::rewrite);
@@ -117,7 +117,8 @@ final class GroupRewrite implements AutoCloseable {
         }
         try {
             return BatchFilter.thin(batch, at, LogCompaction.MAX_DECOMPRESSED_BYTES, this::retains);
-        } catch (InvalidBatchException unreadable) { // nobody can read its records, so nobody misses the others
+        } catch (InvalidBatchException unreadable) {
+            // Its records cannot be decoded, so the batch is retained unchanged.
             return null;
         }
     }
@@ -148,7 +149,7 @@ final class GroupRewrite implements AutoCloseable {
         return true;
     }
 
-    /** Makes the file durable; null if it says the same as the segment that it was made from. */
+    /** Flushes the file and returns it as a segment, or returns null if it is identical to the one segment that it was made from. */
     @Nullable
     Segment finish() throws IOException {
         writer.finish();
@@ -191,12 +192,12 @@ final class GroupRewrite implements AutoCloseable {
         return removedTombstonesEnd;
     }
 
-    /** The lowest tombstone that stays, {@link CompactionMark#NONE_LEFT} if none does. */
+    /** Returns the offset of the first retained tombstone, or {@link CompactionMark#NONE_LEFT}. */
     long firstTombstone() {
         return firstTombstone;
     }
 
-    /** Removes the file unless it has become a segment. */
+    /** Deletes the file unless it has become a segment. */
     @Override
     public void close() throws IOException {
         writer.close();

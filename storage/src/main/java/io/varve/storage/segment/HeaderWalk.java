@@ -9,13 +9,13 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Steps from batch header to batch header of one segment without reading the records: cheap, and so a check of structure only. It believes a header
- * that has the right format version, begins at the expected offset and ends within the limit.
+ * Iterates over the batch headers of one segment without reading the records. This is cheap, but checks only the structure: it accepts a
+ * header that has the right magic byte, has the expected base offset, and whose batch ends within the limit.
  *
- * <p><i>confined to one thread</i>
+ * <p><i>Confined to one thread.</i>
  */
 final class HeaderWalk {
-    /** Several headers when batches are small, and not much waste when they are large. */
+    /** One read covers several headers if batches are small, and wastes little if they are large. */
     private static final int BLOCK_BYTES = 8 * 1024;
 
     /** No CRC has confirmed a batch's length, so the memory that is allocated for it is limited. */
@@ -32,7 +32,7 @@ final class HeaderWalk {
     private int sizeBytes;
     private @Nullable String problem;
 
-    /** Begins at a batch that stands at {@code position} and must begin at {@code offset}. */
+    /** Starts at the batch at {@code position}, whose base offset must be {@code offset}. */
     HeaderWalk(StoreFile file, long position, long limit, long offset) {
         this.file = file;
         this.position = position;
@@ -41,7 +41,7 @@ final class HeaderWalk {
         block.limit(0);
     }
 
-    /** Loads the next header; false at the limit, and at a header that cannot be believed. */
+    /** Loads the next header. Returns false at the limit and at an invalid header. */
     boolean next() throws IOException {
         if (position >= limit || problem != null) {
             return false;
@@ -81,7 +81,7 @@ final class HeaderWalk {
         blockPosition = position;
     }
 
-    /** Steps over the batch whose header is loaded. */
+    /** Advances past the batch whose header is loaded. */
     void step() {
         previousPosition = position;
         previousOffset = offset;
@@ -97,12 +97,12 @@ final class HeaderWalk {
         return (int) (position - blockPosition);
     }
 
-    /** Where the walk stands in the file. */
+    /** Returns the file position of the current batch. */
     long position() {
         return position;
     }
 
-    /** The offset that begins there. */
+    /** Returns the base offset of the current batch. */
     long offset() {
         return offset;
     }
@@ -111,7 +111,10 @@ final class HeaderWalk {
         return BatchHeader.nextOffset(block, at());
     }
 
-    /** The newest timestamp of the batch. Reads its records if an earlier release stored it without a plausible max timestamp. */
+    /**
+     * Returns the newest timestamp of the batch. It reads the records if an earlier release stored the batch without a plausible max
+     * timestamp.
+     */
     long newestTimestamp() throws IOException {
         if (BatchTimes.hasPlausibleMax(block, at()) || at() + (long) sizeBytes <= block.limit()) {
             return BatchTimes.newestOfStored(block, at());
@@ -140,7 +143,7 @@ final class HeaderWalk {
         return BatchHeader.partitionLeaderEpoch(block, at());
     }
 
-    /** Where the batch stands that was stepped over last, -1 if none was. */
+    /** Returns the file position of the previous batch, or -1 before the first {@link #step}. */
     long previousPosition() {
         return previousPosition;
     }
@@ -149,7 +152,7 @@ final class HeaderWalk {
         return previousOffset;
     }
 
-    /** Why {@link #next} stopped before the limit. */
+    /** Returns why {@link #next} stopped before the limit, or null if it did not. */
     @Nullable
     String problem() {
         return problem;

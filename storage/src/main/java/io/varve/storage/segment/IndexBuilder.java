@@ -9,9 +9,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sees the batches of one segment in order, as they are written or found, and gives its index an entry every so many bytes.
+ * Receives the batches of one segment in order, as they are written or recovered, and adds an index entry after each index interval.
  *
- * <p><i>confined to one thread</i>
+ * <p><i>Confined to one thread.</i>
  */
 final class IndexBuilder {
     private static final Logger LOG = LoggerFactory.getLogger(IndexBuilder.class);
@@ -26,7 +26,7 @@ final class IndexBuilder {
         this.intervalBytes = intervalBytes;
     }
 
-    /** Goes on behind what is published of a segment. */
+    /** Returns a builder that continues after the segment's published batches. */
     static IndexBuilder resume(Segment segment, int intervalBytes) {
         IndexBuilder builder = new IndexBuilder(segment, intervalBytes);
         builder.lastEntryPosition = segment.index().lastPosition();
@@ -42,7 +42,7 @@ final class IndexBuilder {
         addBatch(offset, position, BatchTimes.newestOfStored(batch, at));
     }
 
-    /** The next batch. A full disk costs index entries, never the log. */
+    /** Takes the next batch. If the disk is full, index entries are lost, but the log does not fail. */
     void addBatch(long offset, long position, long maxTimestamp) {
         if (position > lastEntryPosition && position - lastEntryPosition >= intervalBytes) {
             lastEntryPosition = position;
@@ -55,7 +55,7 @@ final class IndexBuilder {
         newestTimestamp = Math.max(newestTimestamp, maxTimestamp);
     }
 
-    /** Builds the index of a whole segment anew; the walk says how far that went. */
+    /** Rebuilds the index of the whole segment. The returned walk shows where it stopped. */
     HeaderWalk walkAll(StoreFile file, long sizeBytes) throws IOException {
         segment.index().reset();
         HeaderWalk walk = new HeaderWalk(file, 0, sizeBytes, segment.baseOffset());
@@ -63,12 +63,12 @@ final class IndexBuilder {
         return walk;
     }
 
-    /** Walks to {@code offset} from the last index entry that can be trusted, completing the index on the way. */
+    /** Walks to {@code offset} from the last valid index entry, and adds the missing entries on the way. */
     HeaderWalk walkTo(StoreFile file, long sizeBytes, long offset) throws IOException {
         IndexEntry start = segment.index().recoverPrefix(offset, sizeBytes);
         HeaderWalk walk = new HeaderWalk(file, start.position(), sizeBytes, start.offset());
         if (start.position() > 0 && !walk.next()) {
-            segment.index().reset(); // the entry is intact and of another log: begin at the beginning
+            segment.index().reset(); // the entry has a valid CRC but belongs to another log
             start = new IndexEntry(segment.baseOffset(), 0, SegmentIndex.NO_TIMESTAMP);
             walk = new HeaderWalk(file, 0, sizeBytes, start.offset());
         }

@@ -2,8 +2,8 @@
 package io.varve.storage.segment;
 
 /**
- * A batch begins at this offset and position, and no record before it is newer than {@code newestBefore}.
+ * A batch begins at this offset and file position, and no earlier record of the segment is newer than {@code newestBefore}.
  *
- * <p><i>immutable</i>
+ * <p><i>Immutable.</i>
  */
 record IndexEntry(long offset, int position, long newestBefore) {}

@@ -9,15 +9,16 @@ import java.nio.file.Path;
 import java.util.zip.CRC32C;
 
 /**
- * A file of sorted pairs, looked up by halving in the file itself. It is open only while it is used: a node has thousands of them.
+ * A file of sorted key-value pairs, which is searched with a binary search on disk. It is open only during an operation, because a node has
+ * thousands of them.
  *
  * <pre>
- * 0  key    int64   never falls from entry to entry
+ * 0  key    int64   never decreases from entry to entry
  * 8  value  int32
- * 12 crc    uint32  CRC32C of the segment's base offset, key and value: tells a torn or foreign entry
+ * 12 crc    uint32  CRC32C of the segment's base offset, key and value, which detects a torn or foreign entry
  * </pre>
  *
- * <i>immutable</i>; the file grows by one writer
+ * <p><i>Immutable</i>; a single writer appends to the file.
  */
 final class IndexFile {
     static final int VALUE_AT = Long.BYTES;
@@ -36,7 +37,7 @@ final class IndexFile {
         this.baseOffset = baseOffset;
     }
 
-    /** Made when it is needed: a node has thousands of index files that nobody touches. */
+    /** Computes the path on demand, to save heap: a node has thousands of idle index files. */
     Path path() {
         return directory.resolve(SegmentNames.of(baseOffset, suffix));
     }
@@ -47,16 +48,16 @@ final class IndexFile {
         into.putInt(crc(into, start));
     }
 
-    /** Writes whole entries after the first {@code count} ones; what stood there is overwritten. */
+    /** Writes whole entries after the first {@code count} entries, overwriting what is there. */
     void write(ByteBuffer entries, int count) throws IOException {
-        // the first entries also end a file that somebody else has left
+        // The first write also empties any stale file of the same name.
         FileStore.Mode mode = count > 0 ? FileStore.Mode.WRITE : FileStore.Mode.REPLACE;
         try (StoreFile file = files.open(path(), mode)) {
             file.writeFully(entries, (long) count * ENTRY_BYTES);
         }
     }
 
-    /** Position of the buffer: the last of the first {@code count} entries whose key is at most {@code key}; limit 0 if there is none. */
+    /** Returns the last of the first {@code count} entries whose key is at most {@code key}, or an empty buffer if there is none. */
     ByteBuffer floor(long key, int count) throws IOException, DamagedIndexException {
         ByteBuffer probe = ByteBuffer.allocate(ENTRY_BYTES);
         ByteBuffer found = ByteBuffer.allocate(ENTRY_BYTES).limit(0);
@@ -83,7 +84,7 @@ final class IndexFile {
         return found;
     }
 
-    /** The whole file; empty if there is none. */
+    /** Returns the whole file, or an empty buffer if it is missing. */
     ByteBuffer readAll() throws IOException {
         if (!files.exists(path())) {
             return ByteBuffer.allocate(0);
@@ -95,7 +96,7 @@ final class IndexFile {
         }
     }
 
-    /** The bytes of the first entry of a file that exists; check them with {@link #isEntry}. */
+    /** Returns the first entry of an existing file. The caller must verify it with {@link #isEntry}. */
     ByteBuffer first() throws IOException {
         ByteBuffer entry = ByteBuffer.allocate(ENTRY_BYTES);
         try (StoreFile file = files.open(path(), FileStore.Mode.READ)) {
@@ -104,7 +105,7 @@ final class IndexFile {
         return entry.flip();
     }
 
-    /** The last entry of a file that is whole entries long; limit 0 if there is none, or if it is damaged. */
+    /** Returns the last entry, or an empty buffer if it is missing or damaged, or if the file ends with a partial entry. */
     ByteBuffer last() throws IOException {
         ByteBuffer entry = ByteBuffer.allocate(ENTRY_BYTES);
         if (files.exists(path())) {
@@ -124,7 +125,7 @@ final class IndexFile {
         }
     }
 
-    /** Cuts the file to its first {@code count} entries, durably: an old entry must not come back behind new ones. */
+    /** Truncates the file to {@code count} entries. This is durable, because an old entry must not reappear after new ones. */
     void truncate(int count) throws IOException {
         if (!files.exists(path())) {
             return;

@@ -15,10 +15,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes behind what a log's last file still has those batches that were flushed to the directory's journal only. A flush of the log's own file covers
- * everything before it, so what is missing is one run of batches up to the log's end.
+ * Appends to a log's last segment the batches that were flushed only in the journal. A flush of a segment covers all earlier batches, so
+ * the missing batches are consecutive and end at the log's end.
  *
- * <p><i>confined to one thread</i>
+ * <p><i>Confined to one thread.</i>
  */
 final class JournalReplay {
     private final FileStore files;
@@ -31,8 +31,8 @@ final class JournalReplay {
     private @Nullable String damage;
 
     /**
-     * @param pieces all that the journal has of the log, in order
-     * @param chainRebuilt from what the log's own files hold: the journal's batches may be of later epochs
+     * @param batches all batches of the log in the journal, in offset order
+     * @param chainRebuilt whether the chain was rebuilt from the segments, so that it may lack the epochs of the journal's batches
      */
     JournalReplay(
             FileStore files, List<JournaledBatch> batches, int maxBatchBytes, EpochChain chain, boolean chainRebuilt) {
@@ -43,7 +43,7 @@ final class JournalReplay {
         this.chainRebuilt = chainRebuilt;
     }
 
-    /** Goes on from where the file ends, at an offset and a position; returns whether there was anything. */
+    /** Appends the missing batches at the end of the segment's valid data, and returns whether it appended any. */
     boolean replay(StoreFile into, long fromOffset, long fromPosition, IndexBuilder index) throws IOException {
         offset = fromOffset;
         position = fromPosition;
@@ -69,7 +69,7 @@ final class JournalReplay {
         return position > fromPosition;
     }
 
-    /** Returns false at a batch that is not whole. */
+    /** Copies one batch, or returns false if it is not intact. */
     private boolean copy(JournaledBatch piece, StoreFile into, IndexBuilder index) throws IOException {
         ByteBuf memory = UnpooledByteBufAllocator.DEFAULT.directBuffer(Math.max(piece.sizeBytes(), 1));
         try (StoreFile from = files.open(piece.file(), FileStore.Mode.READ)) {
@@ -83,13 +83,13 @@ final class JournalReplay {
             if (problem == null
                     && (BatchHeader.crc(batch, 0) != piece.crc()
                             || BatchHeader.sizeInBytes(batch, 0) != piece.sizeBytes())) {
-                problem = "the journal has a different batch at this position"; // of an earlier life of the file
+                problem = "the journal has a different batch at this position"; // left by an earlier use of the file
             }
             if (problem != null) {
                 if (piece.proven()) {
                     damage = piece.file() + " at byte " + piece.position() + ": " + problem;
                 }
-                return false; // the journal's last group was on its way when the power went: nobody was told of it
+                return false; // unless it is proven, a power loss tore its group, and it was never reported as flushed
             }
             if (into.size() > position) {
                 into.truncate(position);
@@ -110,12 +110,12 @@ final class JournalReplay {
         }
     }
 
-    /** With the epochs of the batches that were written, if it was rebuilt. */
+    /** Returns the epoch chain. A rebuilt chain now includes the epochs of the appended batches. */
     EpochChain chain() {
         return chain;
     }
 
-    /** Where the log ends now. */
+    /** Returns the new log end offset. */
     long offset() {
         return offset;
     }
@@ -124,7 +124,7 @@ final class JournalReplay {
         return position;
     }
 
-    /** What was flushed and is not there any more. */
+    /** Describes the flushed data that is lost, or returns null if none is. */
     @Nullable
     String damage() {
         return damage;

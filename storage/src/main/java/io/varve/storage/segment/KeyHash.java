@@ -5,10 +5,11 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 
 /**
- * MurmurHash3 (x64, 128 bits) of a key. Keys with the same hash are taken for the same key: among 10^9 keys of a log the odds are below 10^-20. It is
- * not proof against whoever makes keys collide on purpose; such a one may write to the topic, and could as well write the other's key.
+ * The 128-bit MurmurHash3 (x64) of a key. Keys with the same hash are treated as equal; among 10^9 keys, the probability of a collision is
+ * below 10^-20. The hash does not resist deliberate collisions, but a client that can write a colliding key to the topic could just as well
+ * write the key itself.
  *
- * <p><i>confined to one thread</i>
+ * <p><i>Confined to one thread.</i>
  */
 final class KeyHash {
     private static final long C1 = 0x87c37b91114253d5L;
@@ -26,7 +27,7 @@ final class KeyHash {
         return low;
     }
 
-    /** Computes the hash of {@code length} bytes from {@code at} on. */
+    /** Computes the hash of the {@code length} bytes at index {@code at}. */
     void of(ByteBuffer memory, int at, int length) {
         boolean swap = memory.order() == ByteOrder.BIG_ENDIAN;
         long h1 = 0;

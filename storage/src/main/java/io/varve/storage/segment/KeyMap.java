@@ -4,9 +4,10 @@ package io.varve.storage.segment;
 import io.varve.storage.CompactionRequest;
 
 /**
- * The highest offset of each key, by its hash: one array, open addressing, as many keys as its bytes allow and not one more. No object per key.
+ * Maps the hash of each key to its highest offset. It is a single array with open addressing and a fixed size, and allocates no object per
+ * key.
  *
- * <p><i>confined to one thread</i>
+ * <p><i>Confined to one thread.</i>
  */
 final class KeyMap {
     static final long ABSENT = -1;
@@ -14,7 +15,7 @@ final class KeyMap {
     private static final int SLOT_LONGS = 3;
     private static final int SLOT_BYTES = SLOT_LONGS * Long.BYTES;
 
-    // per slot: the hash's halves, both 0 when it is free, and the offset
+    // Each slot has the two halves of the hash, which are both 0 if it is free, and the offset.
     private final long[] slots;
     private final int capacity;
     private final long maxKeys;
@@ -30,7 +31,7 @@ final class KeyMap {
         return keys;
     }
 
-    /** Notes an offset of a key unless a higher one is known; false, and nothing is noted, if the key is new and the map is full. */
+    /** Records the key's offset unless a higher one is known. Returns false, and records nothing, if the key is new and the map is full. */
     boolean put(KeyHash hash, long offset) {
         int at = find(hash);
         if (isFree(at)) {
@@ -47,7 +48,7 @@ final class KeyMap {
         return true;
     }
 
-    /** The highest offset noted, {@link #ABSENT} if none was. */
+    /** Returns the key's highest offset, or {@link #ABSENT}. */
     long get(KeyHash hash) {
         int at = find(hash);
         return isFree(at) ? ABSENT : slots[at + 2];

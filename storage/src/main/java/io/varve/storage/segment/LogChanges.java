@@ -15,21 +15,22 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What changes a log's files other than an append: shortening at either end, beginning anew, and reopening.
+ * The changes to a log's files other than appends: truncation, advancing the log start offset, reset, and reopening.
  *
- * <p><i>confined to the log's I/O task</i>
+ * <p><i>Confined to the log's I/O task.</i>
  */
 final class LogChanges {
     private static final Logger LOG = LoggerFactory.getLogger(LogChanges.class);
-    private static final Queue<Segment> NO_PENDING_DELETES = new ArrayDeque<>(0); // nobody adds to it
+    private static final Queue<Segment> NO_PENDING_DELETES = new ArrayDeque<>(0); // shared, and always empty
 
     private final LogState state;
     private final LogWriter writer;
     private final ColdReads reads;
     private final ProducerSnapshots producers;
     private final FileStore files;
-    /** Segments below the start whose files are not deleted yet. */
-    private volatile Queue<Segment> pendingDeletes = NO_PENDING_DELETES; // volatile: made by the I/O task, read by who deletes
+    /** The segments below the log start offset whose files have not been deleted yet. */
+    // volatile: set by the I/O task, read by the deleting task
+    private volatile Queue<Segment> pendingDeletes = NO_PENDING_DELETES;
 
     LogChanges(LogState state, LogWriter writer, ColdReads reads, ProducerSnapshots producers) {
         this.state = state;
@@ -40,8 +41,9 @@ final class LogChanges {
     }
 
     /**
-     * P10. In this order, so that a crash between any two steps leaves a log that recovers: the checkpoint falls first (or recovery would take the shorter
-     * log for a damaged one), then the newest segments go one by one, then the one that holds {@code offset} is cut, then the epochs.
+     * Truncates the log (P10). A crash between any two steps leaves a recoverable log. First the checkpoint is lowered, because recovery
+     * would otherwise consider the shorter log damaged. Then the later segments are deleted, newest first, then the segment that contains
+     * {@code offset} is truncated, and finally the epochs are.
      */
     long truncateTo(long offset) throws IOException {
         state.health.requireUsable();
@@ -49,7 +51,7 @@ final class LogChanges {
         long written = state.offsets.writtenEnd();
         long start = state.offsets.start();
         if (offset >= written) {
-            removeEpochsFrom(written); // also when nothing is cut: one without records may begin there
+            removeEpochsFrom(written); // an epoch without records may start at the log end offset
             return written;
         }
         if (offset < start) {
@@ -64,7 +66,8 @@ final class LogChanges {
         HeaderWalk at = reads.withSegment(segment, (s, file) -> reads.finder().find(s, file, offset));
         long end = Math.max(at.offset(), start);
         LOG.info("log {}: truncated to {}; the log end offset was {}", state.id, end, written);
-        // a batch that reaches below the log's start cannot stay without its end, nor the log end below its start
+        // If the batch begins below the log start offset, all segments are deleted: a batch cannot be kept in part, and
+        // the log cannot end below its start.
         int keep = at.offset() < end ? 0 : index + 1;
         truncateJournal(at.offset());
         state.offsets.beginTruncation(at.offset(), end);
@@ -72,12 +75,12 @@ final class LogChanges {
             writer.closeActive();
             state.compaction.truncateTo(end);
             if (keep == 0) {
-                deletePending(); // nothing would be left that tells recovery that they lie below the start
+                deletePending(); // without a later segment, recovery could not tell that they are obsolete
             }
             state.publish(before.first(keep));
             for (int i = before.all().size() - 1; i >= keep; i--) {
                 before.all().get(i).delete();
-                files.forceDirectory(state.directory); // or an older one could go and a newer one come back
+                files.forceDirectory(state.directory); // so that a crash cannot leave a gap between segments
             }
             if (keep > 0) {
                 truncate(segment, at);
@@ -101,8 +104,8 @@ final class LogChanges {
     }
 
     /**
-     * What the journal has from {@code offset} on must not come back after a power loss. The log's own files have it first: if what follows fails, the
-     * log stays as it was, and nothing that it reported as flushed may be missing.
+     * Cancels the log's batches in the journal from {@code offset} on, so that they do not reappear after a power loss. The segment is
+     * flushed first: if a later step fails, the log stays unchanged and must still have everything that it reported as flushed.
      */
     void truncateJournal(long offset) throws IOException {
         if (state.offsets.segmentFlushedEnd() < state.offsets.flushedEnd()) {
@@ -120,7 +123,10 @@ final class LogChanges {
         }
     }
 
-    /** The file of epochs takes nothing more after a failed flush (P36): if that went on, every cut of every log here would fail for ever. */
+    /**
+     * Removes the epochs that start at or above {@code end}. An I/O error takes the directory offline, because the epoch file accepts no
+     * writes after a failed flush (P36), and every later truncation of every log would fail.
+     */
     private void removeEpochsFrom(long end) throws IOException {
         try {
             state.truncateEpochs(end);
@@ -132,16 +138,16 @@ final class LogChanges {
     }
 
     /**
-     * Begins the log anew at another offset (P8):
+     * Resets the log to {@code offset} (P8), in these steps:
      *
-     * <pre>
-     * the checkpoint says that the log begins there and has no files    from here on, recovery finishes it
-     * all files go at once
-     * the epochs go
-     * the checkpoint says that the log is empty there
-     * </pre>
+     * <ol>
+     *   <li>A checkpoint records the reset. From here on, recovery completes it.
+     *   <li>All files are deleted atomically.
+     *   <li>The epochs are removed.
+     *   <li>A checkpoint records that the log is empty at {@code offset}.
+     * </ol>
      *
-     * So whatever stops it, there is the old log or the new one, and never one that looks whole and has less than either.
+     * <p>An interruption therefore leaves the old log or the new one, and never a partial log that looks intact.
      */
     long resetTo(long offset) throws IOException {
         state.health.requireUsable();
@@ -179,12 +185,16 @@ final class LogChanges {
         try {
             state.offsets.completeReset();
         } catch (IOException e) {
-            writer.failAndThrow("reset to " + offset, e); // the mark stays, so that reopening finishes it
+            // The checkpoint still records the reset, so reopening completes it.
+            writer.failAndThrow("reset to " + offset, e);
         }
         return offset;
     }
 
-    /** P37. The start is durable before anything below it goes, and in any case if that is asked for. */
+    /**
+     * Advances the log start offset (P37). The new start is made durable before any segment is deleted, and always if {@code durably} is
+     * set.
+     */
     long advanceLogStart(long offset, long highWatermark, boolean durably) throws IOException {
         state.health.requireUsable();
         long highest = Math.min(highWatermark, state.offsets.writtenEnd());
@@ -197,14 +207,14 @@ final class LogChanges {
         }
         Segment last = state.segments().last();
         if (last != null && last.sizeBytes() > 0 && last.endOffset() <= start) {
-            writer.roll(); // or the bytes of a log without a record would stay
+            writer.roll(); // otherwise the active segment would keep the bytes of deleted records
         }
         List<Segment> all = state.segments().all();
         int count = 0;
         while (count + 1 < all.size() && all.get(count + 1).baseOffset() <= start) {
             count++;
         }
-        boolean behind = start > state.offsets.durableStart(); // also when a checkpoint failed before
+        boolean behind = start > state.offsets.durableStart(); // also if an earlier checkpoint failed
         if (behind && (durably || count > 0)) {
             state.offsets.checkpointStart();
         }
@@ -215,7 +225,7 @@ final class LogChanges {
             pendingDeletes.addAll(all.subList(0, count));
             state.publish(state.segments().withoutFirst(count));
             LOG.info("log {}: deleted {} segments below offset {}", state.id, count, start);
-            // removing a large file takes a while, and nobody waits for it
+            // Deleting a large file is slow, so it runs in the background.
             state.home.ioPool().execute(Step.DELETE, this::deleteInBackground);
         }
         return start;
@@ -239,7 +249,7 @@ final class LogChanges {
         }
     }
 
-    /** Recovers in place. What was reported as flushed is this log's recovery point. */
+    /** Recovers a failed log in place. The recovery point is the offset up to which its segments were flushed. */
     long reopen() throws IOException {
         state.health.requireReadable();
         LogException offline = state.home.failure().orElse(null);
@@ -250,7 +260,7 @@ final class LogChanges {
         if (state.health.failure() == null) {
             return state.offsets.writtenEnd();
         }
-        if (state.offsets.start() > state.offsets.durableStart()) { // recovery removes what lies below it
+        if (state.offsets.start() > state.offsets.durableStart()) { // recovery deletes the segments below it
             state.offsets.checkpointStart();
         }
         long written = state.offsets.writtenEnd();
@@ -263,7 +273,7 @@ final class LogChanges {
         } catch (IOException e) {
             LogException cause = LogException.of("log " + state.id + ": recovery", e);
             if (cause.kind() == Kind.DISK_FULL && !(e instanceof FlushFailedException)) {
-                throw cause; // the log stays as it was, to be reopened when there is room
+                throw cause; // the log is unchanged, and can be reopened when there is room
             }
             throw writer.offline("recovery", e);
         }

@@ -16,9 +16,9 @@ import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Every file of one log, read only. What is damage here, and what a torn end, is as in {@link LogRecovery}.
+ * Checks every file of one log, without changing any. It distinguishes damage from a torn write in the same way as {@link LogRecovery}.
  *
- * <p><i>confined to one thread</i>
+ * <p><i>Confined to one thread.</i>
  */
 public final class LogCheck {
     private static final String REMEDY_FROM_REPLICA =
@@ -33,8 +33,8 @@ public final class LogCheck {
     private boolean chainIsKnown;
 
     /**
-     * @param chain null if it is not known: then epochs must only not fall
-     * @param checkpoint null if it is not known
+     * @param chain null if it is unknown, in which case the only check of epochs is that they do not decrease
+     * @param checkpoint null if it is unknown
      */
     public LogCheck(
             FileStore files,
@@ -60,7 +60,7 @@ public final class LogCheck {
         }
         DamageMark.read(files, log).ifPresent(this::reportMark);
         while (checkpoint != null && bases.size() > 1 && bases.get(1) <= checkpoint.logStartOffset()) {
-            bases.remove(0); // deleted before a crash: the next start finishes it
+            bases.remove(0); // a crash interrupted its deletion, which the next start completes
         }
         if (!chainIsKnown) {
             chain = chainOf(bases);
@@ -85,7 +85,7 @@ public final class LogCheck {
 
     private void checkOtherFile(String name, boolean segment) throws IOException {
         boolean index = SegmentNames.offset(name, SegmentNames.INDEX).isPresent()
-                || SegmentNames.offset(name, SegmentNames.TIME_INDEX).isPresent(); // with their segment
+                || SegmentNames.offset(name, SegmentNames.TIME_INDEX).isPresent(); // checked with their segment
         OptionalLong snapshot = SegmentNames.offset(name, SegmentNames.PRODUCERS);
         if (snapshot.isPresent()) {
             Path path = log.resolve(name);
@@ -159,7 +159,11 @@ public final class LogCheck {
         return next;
     }
 
-    /** @param until where the next one begins, negative for the last one; returns where this one ends */
+    /**
+     * Checks one segment, and returns the offset at which the log continues.
+     *
+     * @param until the base offset of the next segment, or a negative number for the last segment
+     */
     private long segment(long base, long until) throws IOException {
         Segment segment = new Segment(files, log, base);
         try (StoreFile file = files.open(segment.path(), FileStore.Mode.READ)) {

@@ -22,19 +22,20 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A pass: see {@link CompactionPass}.
+ * Implements a {@link CompactionPass} in these phases:
  *
  * <pre>
  * PRODUCERS   the last batches of each producer and the outcomes of transactions, from the headers and markers of the whole log
- * KEYS        the last offset of each key, by the records that were not compacted yet
+ * KEYS        the last offset of each key, from the records that were not compacted yet
  * REWRITE     one group of segments into a new file     +
- * SWAP        the new file takes their place            +-- for each group
+ * SWAP        the new file replaces the group           +-- for each group
  * DONE
  * </pre>
  *
- * Groups go from the log's start upwards, and each is in its place for good before the next one is: so when a tombstone goes, what it deletes has gone.
+ * <p>Groups are processed from the log's start upwards, and each is durably replaced before the next. A tombstone is therefore removed only
+ * after the records that it deletes.
  *
- * <p><i>confined to one thread at a time</i>
+ * <p><i>Confined to one thread at a time.</i>
  */
 final class LogCompaction implements CompactionPass {
     static final int MAX_DECOMPRESSED_BYTES = 64 << 20;
@@ -76,7 +77,7 @@ final class LogCompaction implements CompactionPass {
     private long firstTombstone = CompactionMark.NONE_LEFT;
     private boolean complete;
     private boolean closed;
-    // of the report
+    // The totals for the report.
     private long bytesRead;
     private long bytesWritten;
     private long recordsRemoved;
@@ -99,7 +100,7 @@ final class LogCompaction implements CompactionPass {
                 plan.dirtyFrom(), plan.dirtyUntil(), request.keyMapBytes() / MAP_BYTES_PER_TRANSACTION);
         markers = new MarkerExpiry(
                 mark.compactedTo(), state.settings().compaction().deleteRetentionMillis());
-        long neededBytes = (plan.dirtyUntil() - plan.dirtyFrom() + 2) * BYTES_PER_KEY; // a key per offset, and no more
+        long neededBytes = (plan.dirtyUntil() - plan.dirtyFrom() + 2) * BYTES_PER_KEY; // at most one key per offset
         latest = new KeyMap(Math.min(request.keyMapBytes(), Math.max(CompactionRequest.KEY_MAP_BYTES_MIN, neededBytes)));
         endOffset = plan.dirtyUntil();
     }
@@ -145,7 +146,8 @@ final class LogCompaction implements CompactionPass {
             outcomes.note(batch, at);
         });
         if (headers.isAtEnd()) {
-            // T19: no outcome is known behind damage, and the search for keys would not meet damage below its start.
+            // T19: no outcome is known beyond damage, and the KEYS phase would not detect damage below the offset at
+            // which it starts.
             endOffset = headers.endedAtDamageBelow(plan.dirtyFrom()) ? plan.dirtyFrom() : outcomes.decidedEndOffset();
             phase = Phase.KEYS;
         }
@@ -221,12 +223,12 @@ final class LogCompaction implements CompactionPass {
             rewritten = current.finish();
             recordsRemoved += current.removed();
             recordsWithoutKey += current.withoutKey();
-            state.compaction.raiseHorizon(current.removedTombstonesEnd()); // before anybody misses them
+            state.compaction.raiseHorizon(current.removedTombstonesEnd()); // before the swap makes the removal visible
             phase = Phase.SWAP;
         }
     }
 
-    /** Without what retention has deleted meanwhile; empty after the last one. */
+    /** Returns the next group, without the segments that retention has deleted meanwhile. The result is empty after the last group. */
     private List<Segment> nextGroup() {
         while (nextGroup < groups.size()) {
             List<Segment> left = new ArrayList<>(groups.get(nextGroup++));
@@ -338,7 +340,7 @@ final class LogCompaction implements CompactionPass {
             state.compacting.set(false);
         } else if (waiting == null) {
             discard(unfinished);
-        } else { // it may yet take its place, and the next pass would write a file of the same name
+        } else { // The pending swap may still use the file, and the next pass would write one of the same name.
             var unused = waiting.whenComplete((outcome, failure) -> discard(unfinished));
         }
     }

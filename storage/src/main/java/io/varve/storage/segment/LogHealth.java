@@ -8,17 +8,18 @@ import io.varve.storage.LogId;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What is wrong with a log. One that has failed may be reopened (not after a failed flush, P36); one that is damaged or closed stays so.
+ * Tracks whether a log has failed, is damaged or is closed. A failed log can be reopened, except after a failed flush (P36). Damage and
+ * closing are permanent.
  *
- * <p>Anybody may ask. Changes are for the log's I/O task, but for {@link #close} when the process died.
+ * <p>Any thread may read the state. Only the log's I/O task changes it, except that a simulated crash calls {@link #close}.
  */
 final class LogHealth {
     private final LogId id;
     private final LogOffsets offsets;
     private volatile @Nullable Damage damage;
-    /** What a read or the scrub found last while the log was in service; a mark names its place. */
+    /** The latest damage that a read or the scrub confirmed while the log was in service. {@link #mark} records its offset. */
     private volatile @Nullable Damage found;
-    /** What the checkpoint file goes on saying of a log whose damage was found while it was open. */
+    /** The checkpoint that is kept for a log whose damage was found while it was open. */
     private volatile @Nullable Checkpoint checkpointBefore;
 
     private volatile @Nullable LogException failure;
@@ -39,12 +40,12 @@ final class LogHealth {
         return failure;
     }
 
-    /** Neither damaged nor closed: it can be read. */
+    /** Returns whether the log can be read: it is neither damaged nor closed. */
     boolean isReadable() {
         return damage == null && !closed;
     }
 
-    /** Neither failed nor closed: its files can be written. */
+    /** Returns whether the log's files can be written: it has not failed and is not closed. */
     boolean isRunning() {
         return failure == null && !closed;
     }
@@ -82,18 +83,18 @@ final class LogHealth {
         return new LogException(Kind.DAMAGED, "log " + id + ": damaged at offset " + at.offset() + ": " + at.detail());
     }
 
-    /** What the checkpoint file is to say; null for a log that was opened damaged, whose last checkpoint stays as it is. */
+    /** Returns the checkpoint to store. It is null for a log that was already damaged when it was opened, whose stored checkpoint is kept. */
     @Nullable
     Checkpoint checkpoint() {
         return damage != null ? checkpointBefore : offsets.checkpoint();
     }
 
-    /** The log goes on until somebody marks it. */
+    /** Records confirmed damage. The log stays in service until {@link #mark} is called. */
     void found(Damage confirmed) {
         found = confirmed;
     }
 
-    /** The next start must not find the log whole: the checkpoint file goes on saying what it says now. */
+    /** Takes the log out of service and freezes its checkpoint, so that the next start does not consider the log intact. */
     Damage mark(String detail) {
         Damage known = found;
         Damage marked = new Damage(known == null ? offsets.start() : known.offset(), detail);
@@ -101,7 +102,7 @@ final class LogHealth {
         return marked;
     }
 
-    /** In this order: whoever sees the damage sees the checkpoint. */
+    /** Sets the checkpoint before the damage, so that a thread that sees the damage also sees the checkpoint. */
     void damaged(Damage at, @Nullable Checkpoint before) {
         checkpointBefore = before;
         damage = at;

@@ -12,43 +12,46 @@ import java.nio.file.Path;
 import java.util.Optional;
 
 /**
- * What a log needs of the directory that it lives in.
+ * The services that a storage directory provides to its logs.
  *
- * <p><i>thread-safe</i>
+ * <p><i>Thread-safe.</i>
  */
 public interface LogHome {
     FileStore files();
 
-    /** The directory that holds one directory per log. */
+    /** Returns the directory that contains one subdirectory per log. */
     Path logsDirectory();
 
     IoPool ioPool();
 
-    /** Flushes many logs at once. */
+    /** Returns the journal, which flushes many logs together. */
     Journal journal();
 
-    /** Durable when it returns. */
+    /** Durably records the start of a leader epoch. */
     void appendEpoch(LogId id, EpochEntry entry) throws IOException;
 
-    /** Forgets the epochs that begin at {@code endOffset} or above; durable when it returns. */
+    /** Durably removes the epochs that start at or above {@code endOffset}. */
     void truncateEpochs(LogId id, long endOffset) throws IOException;
 
-    /** Removes all files of a log, at once for who looks after a crash; durable when it returns. */
+    /** Deletes all files of a log, atomically and durably. */
     void deleteFiles(LogId id) throws IOException;
 
-    /** Writes the checkpoints of all logs; durable when it returns. */
+    /** Durably writes the checkpoints of all logs. */
     void checkpoint() throws LogException;
 
     /**
-     * Whether a flush failed in the life of this page cache: the kernel may then show bytes as clean that never reached the disk, and only writing them
-     * again gets them there.
+     * Returns whether a flush failed before this directory was opened, possibly with the same page cache. The kernel may then treat pages
+     * as clean that never reached the disk, and they must be written again before a flush makes them durable.
      */
     boolean flushFailedBefore();
 
-    /** Whether the process before closed this directory with every log flushed: no file and no name is left to be made durable. */
+    /**
+     * Returns whether the previous process closed this directory with every log flushed, so that recovery need not flush any file or
+     * directory.
+     */
     boolean closedCleanly();
 
-    /** A flush failed: nothing in this directory can be trusted to become durable any more (P36). */
+    /** Takes the directory offline after a failed flush, because no later write can be trusted to become durable (P36). */
     void goOffline(LogException cause);
 
     Optional<LogException> failure();

@@ -5,31 +5,31 @@ import io.varve.storage.LogException;
 import io.varve.storage.LogException.Kind;
 
 /**
- * Where a log begins and ends, and what the checkpoint file says of that. Invariant (I10): start <= segmentFlushedEnd <= flushedEnd <= writtenEnd <=
- * stagedEnd.
+ * The start and end offsets of a log, and the checkpoint that is derived from them. Invariant (I10):
+ * {@code start <= segmentFlushedEnd <= flushedEnd <= writtenEnd <= stagedEnd}.
  *
- * <p>Anybody may look, without a lock, and see one of them changed and the next one not yet. So the order of writes matters: what rises does so from the
- * staged end down, what falls from the start up.
+ * <p>Any thread may read the offsets without a lock, and may see an update half done. To preserve the invariant, offsets are raised from
+ * {@code stagedEnd} down to {@code start}, and lowered in the opposite order.
  *
- * <p>{@link #staged} and {@link #raiseHighWatermark} are for the loop, all other changes for the log's I/O task: the loop waits while that cuts, resets or
- * reopens the log.
+ * <p>The partition loop calls {@link #staged} and {@link #raiseHighWatermark}. The log's I/O task makes all other changes, and the loop
+ * waits while that task truncates, resets or reopens the log.
  */
 final class LogOffsets {
     private static final long NO_RESET = -1;
 
     private final LogHome home;
     private volatile long start;
-    /** What the checkpoint file is known to say of the start; never above it, but while the log is reset. */
+    /** The log start offset that is known to be in the checkpoint file. It exceeds {@link #start} only during a reset. */
     private volatile long durableStart;
-    /** What the log's own files have on disk. */
+    /** The offset below which all records are flushed in the segments. */
     private volatile long segmentFlushedEnd;
-    /** What is on disk, be it in the directory's journal. */
+    /** The offset below which all records are flushed, either in the segments or in the journal. */
     private volatile long flushedEnd;
 
     private volatile long writtenEnd;
     private volatile long stagedEnd;
     private volatile long highWatermark;
-    /** Where the log begins anew, from before its files go until it is empty there; negative at all other times. */
+    /** The target offset of a reset in progress, or {@link #NO_RESET}. */
     private volatile long resetOffset = NO_RESET;
 
     private volatile int truncationStamp;
@@ -66,12 +66,15 @@ final class LogOffsets {
         return highWatermark;
     }
 
-    /** Odd while files are shortened: a reader that saw wrong bytes and another number looks again. */
+    /**
+     * Returns a counter that increases at the beginning and at the end of each truncation or reset, so it is odd during one. A reader that
+     * finds invalid bytes retries if the counter is odd or has changed.
+     */
     int truncationStamp() {
         return truncationStamp;
     }
 
-    /** What the checkpoint file may say: see {@link Checkpoint}. */
+    /** Returns the {@link Checkpoint} that may be stored now. */
     Checkpoint checkpoint() {
         long reset = resetOffset;
         long recoveryPoint = segmentFlushedEnd;
@@ -80,7 +83,7 @@ final class LogOffsets {
                 : new Checkpoint(Math.min(highWatermark, recoveryPoint), recoveryPoint, start);
     }
 
-    /** What the I/O task has taken over; it may have written that before this is said. */
+    /** Records the end of the chunks that were handed to the I/O task, which may already have written them. */
     void staged(long end) {
         stagedEnd = end;
     }
@@ -93,18 +96,18 @@ final class LogOffsets {
         writtenEnd = Math.max(writtenEnd, end);
     }
 
-    /** All that was written is on disk, the end of it in the journal. */
+    /** Records that everything written is durable, the last batches in the journal. */
     void journaled() {
         flushedEnd = writtenEnd;
     }
 
-    /** The log's own files are on disk. */
+    /** Records that the segments are flushed up to {@code end}. */
     void flushed(long end) {
         flushedEnd = end;
         segmentFlushedEnd = end;
     }
 
-    /** Not above what the log's own files have on disk. */
+    /** Sets the log start offset, which must not exceed {@link #segmentFlushedEnd}. */
     void setStart(long to) {
         start = to;
     }
@@ -116,9 +119,10 @@ final class LogOffsets {
     }
 
     /**
-     * The log is about to end at {@code end}, and its files at {@code batchStart}: the edge of a batch, which may lie below the log's start. The checkpoint
-     * falls first, or recovery would take the shorter log for a damaged one; a full disk leaves everything as it was. Until the shorter files are
-     * {@link #flushed}, also if that fails, no later checkpoint says more.
+     * Begins a truncation after which the log ends at {@code end} and its files end at {@code batchStart}, a batch boundary that may be
+     * below the log start offset. The checkpoint is lowered first, because recovery would otherwise consider the shorter log damaged. If
+     * the disk is full, nothing changes. No later checkpoint is higher until the truncated files are {@link #flushed}, even if the
+     * truncation fails.
      */
     void beginTruncation(long batchStart, long end) throws LogException {
         long flushed = flushedEnd;
@@ -133,12 +137,15 @@ final class LogOffsets {
             highWatermark = committed;
             throw e;
         }
-        truncationStamp++; // before the end falls: who still reads above it looks again
+        truncationStamp++; // before the end is lowered, so that a concurrent read above it is retried
         writtenEnd = end;
         stagedEnd = end;
     }
 
-    /** From here on a restart finishes the reset. A full disk leaves everything as it was; after another failure nobody knows what a restart would find. */
+    /**
+     * Begins a reset, which a restart completes from here on. If the disk is full, nothing changes. After any other failure, it is unknown
+     * whether the reset was recorded.
+     */
     void beginReset(long offset) throws LogException {
         resetOffset = offset;
         try {
@@ -153,19 +160,19 @@ final class LogOffsets {
         move(offset, offset, offset);
     }
 
-    /** Of a cut or a reset, whatever became of it. */
+    /** Ends a truncation or the deletions of a reset, whether or not they succeeded. */
     void endTruncation() {
         truncationStamp++;
     }
 
-    /** The log is empty where its reset led to; only when a checkpoint says so may anything be appended. */
+    /** Completes a reset with a checkpoint of the empty log. Nothing may be appended before this has succeeded. */
     void completeReset() throws LogException {
         long offset = resetOffset;
         resetOffset = NO_RESET;
         try {
             checkpointStart();
         } catch (LogException e) {
-            resetOffset = offset; // reopening finishes it
+            resetOffset = offset; // reopening completes the reset
             throw e;
         }
     }
@@ -175,7 +182,7 @@ final class LogOffsets {
         durableStart = start;
     }
 
-    /** All at once, but for who looks in between. */
+    /** Sets all offsets, in an order that preserves the invariant for concurrent readers. */
     private void move(long toStart, long toHighWatermark, long toEnd) {
         if (toStart < start) {
             start = toStart;

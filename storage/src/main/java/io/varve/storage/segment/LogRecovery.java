@@ -20,23 +20,25 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Opens the files of one log. Three zones (P33, P34):
+ * Opens and recovers the files of one log. It distinguishes three zones (P33, P34):
  *
- * <pre>
- * below the recovery point       was flushed: wrong structure is damage, reported and left as it is; contents are checked when they are read
- * from it to the end             may be torn: checked in full, cut at the first wrong byte, but damage if that is below the high watermark
- * zeros at the end               space made ready and not used: cut
- * </pre>
+ * <ul>
+ *   <li>Data below the recovery point was flushed. Invalid structure there is damage, which is reported and not truncated. The contents are
+ *       verified when they are read.
+ *   <li>Data from the recovery point on may be torn. It is fully verified and truncated at the first invalid batch, unless that batch is
+ *       below the high watermark, in which case it is damage.
+ *   <li>Zeros at the end are space that was allocated but never written, and are truncated.
+ * </ul>
  *
- * The recovery point is the checkpointed one, or the base of the last segment if that is higher: a roll flushes the old segment before it creates the
- * next. So only the last segment can end in a torn batch, and what is wrong in others is damage.
+ * <p>The recovery point is the checkpointed one, or the base offset of the last segment if that is higher, because a roll flushes the old
+ * segment before it creates the next. Only the last segment can therefore end in a torn batch, and an invalid batch in any other is damage.
  *
- * <p><i>confined to one thread</i>
+ * <p><i>Confined to one thread.</i>
  */
 final class LogRecovery {
     private static final Logger LOG = LoggerFactory.getLogger(LogRecovery.class);
 
-    /** What was found. With damage, the segments are not to be used. */
+    /** The result of recovery. If it has damage, its segments must not be used. */
     record Recovered(
             Segments segments,
             EpochChain chain,
@@ -71,8 +73,8 @@ final class LogRecovery {
     private boolean chainRebuilt;
 
     /**
-     * @param checkpoint null if the checkpoint file was lost: then only the last segment may be torn
-     * @param chain null if the epoch file was lost, then it is built from the batches; likewise an empty one of a log that has batches
+     * @param checkpoint null if the checkpoint file was lost, in which case only the last segment may be torn
+     * @param chain null if the epoch file was lost. It is then rebuilt from the batches, as is an empty chain of a log that has batches.
      */
     LogRecovery(LogState state, @Nullable Checkpoint checkpoint, @Nullable EpochChain chain) {
         id = state.id;
@@ -106,9 +108,8 @@ final class LogRecovery {
         try {
             List<Segment> segments = new ArrayList<>();
             long end = open(bases, logStart, segments);
-            // a crash may have come between the creation of the last segment, or the deletion of a later one, and the
-            // flush
-            // of its name; the segment that came back would begin in the middle of what is written from now on
+            // A crash may have left the creation of the last segment, or the deletion of a later one, unflushed. A
+            // deleted segment that reappeared would overlap the batches that are written from now on.
             if (!bases.isEmpty() && !home.closedCleanly()) {
                 FlushFailedException.forceDirectory(files, directory);
             }
@@ -137,7 +138,7 @@ final class LogRecovery {
         return new Recovered(Segments.NONE, chain == null ? EpochChain.EMPTY : chain, logStart, end, logStart, damage);
     }
 
-    /** The next start would find the same damage, unless a second one hides it: a lost checkpoint file, say. */
+    /** Writes the damage marker. Without it, a second fault such as a lost checkpoint file could hide the damage from the next start. */
     private void mark(Damage damage) {
         try {
             DamageMark.write(files, directory, damage);
@@ -165,7 +166,8 @@ final class LogRecovery {
                 files.delete(directory.resolve(name));
             }
         }
-        // deleted by retention before a crash: names may come back in any order, so the checkpointed start decides
+        // Retention deleted these segments before a crash. Any of them can reappear, so the checkpointed log start
+        // offset decides.
         while (checkpoint != null && bases.size() > 1 && bases.get(1) <= checkpoint.logStartOffset()) {
             new Segment(files, directory, bases.remove(0)).delete();
         }
@@ -180,7 +182,7 @@ final class LogRecovery {
                         logStart, "the log has no segment, but it was durable up to offset " + durableEnd);
             }
             for (JournaledBatch batch :
-                    home.journal().recoveredBatches(id)) { // the name of a segment is durable before its first batch
+                    home.journal().recoveredBatches(id)) { // a segment's name is durable before its first batch
                 if (batch.baseOffset() >= logStart) {
                     throw new DamagedLogException(
                             logStart, "the log has no segment, but the journal has offset " + batch.baseOffset());
@@ -202,7 +204,8 @@ final class LogRecovery {
         }
         Segment last = openLast(lastBase, durableEnd, chain);
         segments.add(last);
-        if (last.endOffset() < logStart) { // a truncation to the log's start was interrupted: nothing above it is left
+        if (last.endOffset() < logStart) {
+            // A truncation to the log start offset was interrupted, and no record above it remains.
             for (int i = segments.size() - 1; i >= 0; i--) {
                 segments.get(i).delete();
                 FlushFailedException.forceDirectory(files, directory);
@@ -234,7 +237,7 @@ final class LogRecovery {
             }
             try {
                 segment.index().seal(endOffset, (int) size, builder.newestTimestamp());
-            } catch (IOException e) { // only a hint, and a full disk must not keep the log from being read (P36)
+            } catch (IOException e) { // the index is only a hint, and a full disk must not prevent reads (P36)
                 LOG.warn("{}: could not complete its index; the next start tries again: {}", segment, e.toString());
             }
             segment.publish(endOffset, size, builder.newestTimestamp());
@@ -281,9 +284,9 @@ final class LogRecovery {
                 if (rewrite) {
                     rewrite(file, walk.position(), journal.position());
                 }
-                // What is kept may so far be in memory only, and is about to count as flushed. Also where a truncation
-                // ended that was
-                // interrupted: the next segment would begin in the middle of this one.
+                // The recovered data may be only in the page cache, and is about to count as flushed. The same holds
+                // for the size that an interrupted truncation left: if it were lost, the next segment would overlap
+                // this one.
                 boolean proven = home.closedCleanly() && journal.offset() == recoveryPoint && scan.problem() == null;
                 if (!proven || rewrite) {
                     FlushFailedException.force(file);
@@ -304,7 +307,7 @@ final class LogRecovery {
         }
     }
 
-    /** A wrong length of the last batch below the recovery point would let everything after it look torn, so this one is checked in full. */
+    /** Fully verifies the last batch below the recovery point, because a corrupt length in it would make all later batches look torn. */
     private void checkLastDurable(Segment segment, StoreFile file, HeaderWalk walk, EpochChain known)
             throws IOException, DamagedLogException {
         if (walk.previousPosition() < 0) {
@@ -324,7 +327,7 @@ final class LogRecovery {
         }
     }
 
-    /** Makes clean pages dirty, so that the next flush means something. */
+    /** Writes a range again to make its pages dirty, so that the next flush really writes them to disk. */
     private static void rewrite(StoreFile file, long from, long until) throws IOException {
         ByteBuffer block = ByteBuffer.allocate(64 * 1024);
         for (long at = from; at < until; at += block.limit()) {
@@ -364,7 +367,7 @@ final class LogRecovery {
         file.truncate(scan.position());
     }
 
-    /** The epochs that the batch headers tell: surely below the recovery point, as far as they make sense above it. */
+    /** Rebuilds the epoch chain from the batch headers. A decreasing epoch is damage below the recovery point, and ends the chain above it. */
     private EpochChain chainOfBatches(List<Long> bases, long recoveryPoint) throws IOException, DamagedLogException {
         LOG.warn("log {}: rebuilding its leader epochs from its batches", id);
         EpochChain built = EpochChain.EMPTY;

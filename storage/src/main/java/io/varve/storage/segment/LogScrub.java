@@ -11,10 +11,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads again what was written long ago, before somebody needs it: every batch of sealed segments, their indexes, the producer snapshots. What is wrong in a
- * batch is damage; the rest can be built from batches, and is.
+ * Verifies old data before a reader needs it: the batches and indexes of sealed segments, the producer snapshots and the files of aborted
+ * ranges. An invalid batch is damage. The other files are derived from the batches, so they are rebuilt, or deleted to be rebuilt later.
  *
- * <p><i>thread-safe</i>
+ * <p><i>Thread-safe.</i>
  */
 final class LogScrub {
     private static final Logger LOG = LoggerFactory.getLogger(LogScrub.class);
@@ -42,7 +42,7 @@ final class LogScrub {
         try {
             return reads.withSegmentTransient(sealed.get(index), (segment, file) -> scrub(segment, file, offset, maxBytes));
         } catch (LogException e) {
-            if (e.kind() == Kind.OUT_OF_RANGE) { // deleted, or replaced, meanwhile
+            if (e.kind() == Kind.OUT_OF_RANGE) { // the segment was deleted or replaced meanwhile
                 return new Scrubbed(offset, 0, 0, false);
             }
             throw e;
@@ -77,7 +77,7 @@ final class LogScrub {
         return true;
     }
 
-    /** A snapshot that is damaged only takes the place of an older one. */
+    /** Deletes the damaged producer snapshots and files of aborted ranges, which a replay can rebuild. */
     private void scrubSnapshots() throws LogException {
         try {
             producers.deleteDamaged();

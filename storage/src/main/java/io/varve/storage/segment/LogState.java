@@ -10,18 +10,16 @@ import java.nio.file.Path;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
-/**
- * What the sides of one log share: each part has an owner, who says which side may change it. Anybody may look.
- */
+/** The state that a log's loop side, I/O task and readers share. Any thread may read it; each part documents which thread may change it. */
 final class LogState {
     final LogId id;
     final Path directory;
     final LogHome home;
     final LogOffsets offsets;
     final LogHealth health;
-    /** How far the log was compacted. */
+    /** The progress of compaction. */
     final CompactionFile compaction;
-    /** Whether a pass is under way. */
+    /** Whether a compaction pass is running. */
     final AtomicBoolean compacting = new AtomicBoolean();
 
     /** When a pass is due in order to remove markers. It is not stored: after a restart, they wait for a pass that has another reason. */
@@ -53,25 +51,25 @@ final class LogState {
         return chain;
     }
 
-    /** For anybody. */
+    /** Replaces the settings. Any thread may call it. */
     void configure(LogSettings next) {
         settings = next;
     }
 
     /**
-     * For the I/O task: before the written end rises into a new segment, and after it fell below one that goes, as readers take the end first and then
-     * look for the segment.
+     * Replaces the list of segments. Readers get the written end offset first and then look up the segment, so the I/O task must add a
+     * segment before that offset rises into it, and remove a segment only after that offset has fallen below it.
      */
     void publish(Segments next) {
         segments = next;
     }
 
-    /** For the loop. */
+    /** Adds a leader epoch. Only the partition loop calls it. */
     void addEpoch(EpochEntry epoch) {
         chain = chain.with(epoch);
     }
 
-    /** For the I/O task, while the loop waits: forgets the epochs that begin at {@code end} or above, on disk first. */
+    /** Removes the epochs that start at or above {@code end}, first on disk and then in memory. The I/O task calls it while the loop waits. */
     void truncateEpochs(long end) throws IOException {
         EpochChain truncated = chain.truncatedTo(end);
         if (truncated != chain) {
@@ -81,9 +79,10 @@ final class LogState {
     }
 
     /**
-     * For who opens the log, or the I/O task while the loop waits. Damage comes first: no checkpoint may tell of what is left as if it were whole.
+     * Applies the result of recovery. It is called when the log is opened, or by the I/O task while the loop waits. Damage is recorded
+     * first, so that no checkpoint describes the remainder as an intact log.
      *
-     * @param before what the checkpoint file goes on saying of a damaged log, null for what it says already
+     * @param before the checkpoint to keep if the log is damaged, or null to keep the stored one
      */
     void recovered(LogRecovery.Recovered found, @Nullable Checkpoint before) {
         Damage damage = found.damage();

@@ -22,13 +22,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The I/O task of one log: takes all that is staged, writes it with one gathering write per segment, flushes once if the log is {@code flushed}, reports,
- * and begins again while there is more. While many logs are at work, the directory's journal flushes for them all at once. What is staged during a flush goes into the next group: that is group commit. The pool runs one task per log at
- * a time; a log that has more work after a few groups goes to the end of the pool's queue. In a stepwise pool a run is one step: see {@link IoPool}.
+ * The I/O task of one log. It takes the staged chunks as a group, writes them with one gathering write per segment, flushes once if the
+ * durability is {@code flushed}, and reports the progress. Chunks that are staged during a flush form the next group (group commit). While
+ * many logs are active, the directory's journal flushes their groups together.
  *
- * <p>States: RUNNING until a write or flush fails; FAILED then, dropping what is staged and refusing more, until reopened (not after a failed flush, P36).
+ * <p>The pool runs one task per log at a time. A log that still has work after a few groups moves to the end of the pool's queue. In a
+ * stepwise {@link IoPool}, each run is one step.
  *
- * <p><i>confined to the log's I/O task</i> but for {@link #work()} and {@link #attach}
+ * <p>After a failed write or flush, the log drops its staged chunks and refuses new ones until it is reopened. It cannot be reopened after
+ * a failed flush (P36).
+ *
+ * <p><i>Confined to the log's I/O task</i>, except for {@link #work()} and {@link #attach}.
  */
 final class LogWriter implements Runnable, Journal.FlushRequest {
     private static final Logger LOG = LoggerFactory.getLogger(LogWriter.class);
@@ -40,9 +44,9 @@ final class LogWriter implements Runnable, Journal.FlushRequest {
     private final StagedWork work;
     private final boolean stepwise;
     private List<Chunk> group = new ArrayList<>();
-    /** Of the group that is written or flushed. */
+    /** The size of the group that is being written or flushed. */
     private long groupBytes;
-    /** A group was written, and its flush is the next step. */
+    /** Whether a group has been written and must be flushed next. */
     private boolean flushDue;
 
     private boolean journalDeclined;
@@ -50,10 +54,10 @@ final class LogWriter implements Runnable, Journal.FlushRequest {
     /** The writer that publishes the group when the journal has made it durable. It is null if the group is in the log's own file. */
     private @Nullable SegmentWriter deferredTo;
 
-    private volatile LogListener listener = LogListener.NONE; // volatile: attached by anybody
+    private volatile LogListener listener = LogListener.NONE; // volatile: set by any thread
 
     private @Nullable SegmentWriter active;
-    /** Where the log ended when somebody looked whether it is idle. */
+    /** The written end offset at the previous call of {@link #closeIfIdle}. */
     private long endLastSeen = -1;
 
     LogWriter(LogState state) {
@@ -91,7 +95,7 @@ final class LogWriter implements Runnable, Journal.FlushRequest {
         boolean handedOver = false;
         try {
             for (int step = 0; step < (stepwise ? 1 : STEPS_PER_RUN) && !nothingLeft && !handedOver; step++) {
-                // After a hand-over, the log is the journal's until it calls ended().
+                // After a hand-over, the journal owns the log until it calls onComplete().
                 if (flushDue && mayJournal()) {
                     handedOver = true;
                     state.home.journal().submit(this);
@@ -105,15 +109,15 @@ final class LogWriter implements Runnable, Journal.FlushRequest {
                 nothingLeft = !handedOver && !flushDue && work.finished();
             }
         } finally {
-            if (!nothingLeft && !handedOver) { // also when a listener threw an error: the log goes on
+            if (!nothingLeft && !handedOver) { // also if a listener threw an Error, which must not stop the log
                 work.reschedule(flushDue);
             }
         }
     }
 
     /**
-     * Hands the next group to the journal without writing it to the log's own file. This does no I/O, so the thread that would schedule the task
-     * calls it first. If it returns false, the task must run, and writes what this has taken.
+     * Hands the next group to the journal without writing it to the segment. This does no I/O, so the thread that would schedule the task
+     * calls it first. If it returns false, the task must run, and writes any chunks that this method has taken.
      */
     boolean deferGroup() {
         Journal journal = state.home.journal();
@@ -156,7 +160,7 @@ final class LogWriter implements Runnable, Journal.FlushRequest {
             raiseHorizonIfCompacted();
             write(group);
             flushDue = state.settings().durability() == Durability.FLUSHED;
-        } catch (Throwable e) { // whatever it is: a log that stood still in silence would be worse
+        } catch (Throwable e) { // any failure must be reported, or the log would stall silently
             fail("write at " + before + " in " + state.directory, e);
         }
         if (!flushDue) {
@@ -166,7 +170,10 @@ final class LogWriter implements Runnable, Journal.FlushRequest {
         }
     }
 
-    /** What another replica has compacted may lack tombstones; whoever follows this one later has to know. */
+    /**
+     * Raises the tombstone horizon for batches that another replica has compacted. They may lack tombstones, which matters to later
+     * followers of this replica.
+     */
     private void raiseHorizonIfCompacted() throws IOException {
         long thinnedEnd = Chunks.thinnedEnd(group);
         if (thinnedEnd > 0) {
@@ -200,7 +207,7 @@ final class LogWriter implements Runnable, Journal.FlushRequest {
         endGroup();
     }
 
-    /** The journal makes the whole log durable only if everything before the group is flushed. */
+    /** Returns whether the group should go to the journal. That makes the whole log durable only if all earlier batches are flushed. */
     private boolean mayJournal() {
         return !journalDeclined
                 && !group.isEmpty()
@@ -218,7 +225,7 @@ final class LogWriter implements Runnable, Journal.FlushRequest {
         return group;
     }
 
-    /** The journal gives the log back to its task. */
+    /** Receives the journal's result, and resumes the log's I/O task. */
     @Override
     public void onComplete(Journal.Outcome outcome, @Nullable LogException cause) {
         SegmentWriter writer = deferredTo;
@@ -237,7 +244,7 @@ final class LogWriter implements Runnable, Journal.FlushRequest {
                 fail("flush at " + state.offsets.writtenEnd(), new LogException(Kind.IO, why));
             }
             endGroup();
-        } finally { // also when a listener threw an error
+        } finally { // also if a listener threw an Error
             if (!work.finished() && !deferGroup()) {
                 work.reschedule(false);
             }
@@ -256,7 +263,7 @@ final class LogWriter implements Runnable, Journal.FlushRequest {
         }
     }
 
-    /** Whatever became of it: nobody here needs its chunks any more. */
+    /** Releases the group and reports the progress, whether or not the group was written. */
     private void endGroup() {
         journalDeclined = false;
         releaseGroup();
@@ -270,13 +277,13 @@ final class LogWriter implements Runnable, Journal.FlushRequest {
         }
     }
 
-    /** Also of a group that is still on its way, when the process that wrote it has died. */
+    /** Releases the group's chunks. A simulated crash also calls it, for a group that is still in flight. */
     void releaseGroup() {
         group.forEach(Chunk::release);
         if (group.size() <= GROUP_CAPACITY_RETAINED) {
             group.clear();
         } else {
-            group = new ArrayList<>(); // thousands of logs would each keep their largest
+            group = new ArrayList<>(); // otherwise thousands of logs would each keep their largest array
         }
     }
 
@@ -308,11 +315,12 @@ final class LogWriter implements Runnable, Journal.FlushRequest {
     private void createDirectory() throws IOException {
         if (state.segments().isEmpty()) {
             files.createDirectories(state.directory);
-            files.forceDirectory(state.home.logsDirectory()); // also when it exists: a crash may have come in between
+            // Even if it existed: a crash may have preceded this flush.
+            files.forceDirectory(state.home.logsDirectory());
         }
     }
 
-    /** Flushes the full segment before the next one exists: recovery relies on it. */
+    /** Seals the full segment and creates the next. Recovery relies on the full segment being flushed before the next one exists. */
     private SegmentWriter rollFrom(SegmentWriter full) throws IOException {
         flush();
         Segment segment = full.segment();
@@ -331,7 +339,7 @@ final class LogWriter implements Runnable, Journal.FlushRequest {
         return writer;
     }
 
-    /** Makes durable what was written; once, whatever happens. */
+    /** Flushes everything that was written. A failed flush is never retried, and takes the directory offline (P36). */
     private void flush() throws IOException {
         SegmentWriter.writeDeferred(state, active);
         long end = state.offsets.writtenEnd();
@@ -350,7 +358,7 @@ final class LogWriter implements Runnable, Journal.FlushRequest {
         state.offsets.flushed(end);
     }
 
-    /** Of a log that is given up and whose files may be kept: as much as can be had. */
+    /** Tries to flush a log that is being taken out of service, because its files may be kept. A failure is only logged. */
     void flushIfPossible() {
         if (!state.health.isRunning() && !SegmentWriter.canWriteDeferred(state)) {
             return;
@@ -366,7 +374,7 @@ final class LogWriter implements Runnable, Journal.FlushRequest {
         }
     }
 
-    /** For logs whose durability is {@code written}; a failure is the log's. */
+    /** Flushes the active segment, and fails the log if that does not succeed. */
     void flushOrFail() throws LogException {
         state.health.requireRunning();
         try {
@@ -405,7 +413,7 @@ final class LogWriter implements Runnable, Journal.FlushRequest {
             completion = change.run();
         } catch (Throwable e) {
             if (e instanceof Error) {
-                fail("change", e); // it may have come anywhere, half way through
+                fail("change", e); // an Error may have interrupted the change at any point
             }
             LogException cause = asStorageException("change", e);
             completion = () -> change.fail(cause);
@@ -413,13 +421,16 @@ final class LogWriter implements Runnable, Journal.FlushRequest {
         completion.run();
     }
 
-    /** For changes that write: their failure is the log's. */
+    /** Fails the log after a change could not write, and throws the cause. */
     void failAndThrow(String doing, Exception e) throws LogException {
         fail(doing, e);
         throw asStorageException(doing, e);
     }
 
-    /** A flush may have been what failed: what the disk holds is not known any more (P36). */
+    /**
+     * Fails the log and takes the directory offline. The failed operation may have been a flush, so the contents of the disk are unknown
+     * (P36).
+     */
     LogException offline(String doing, IOException e) {
         LogException cause = asStorageException(doing, e);
         state.home.goOffline(cause);
@@ -435,7 +446,7 @@ final class LogWriter implements Runnable, Journal.FlushRequest {
         String message = "log %s: failed after writing up to offset %d and flushing up to offset %d: %s"
                 .formatted(state.id, state.offsets.writtenEnd(), state.offsets.flushedEnd(), cause.getMessage());
         if (state.home.failure().filter(known -> known == cause).isPresent()) {
-            LOG.debug(message); // the directory has said so, and thousands of logs go with it
+            LOG.debug(message); // the directory has logged the cause, and thousands of logs fail with it
         } else {
             LOG.error(message, e instanceof IOException ? null : e);
         }
@@ -454,7 +465,7 @@ final class LogWriter implements Runnable, Journal.FlushRequest {
                 : new LogException(Kind.IO, "log " + state.id + ": " + doing + " failed: " + e, e);
     }
 
-    /** A listener that throws must not stop the log. */
+    /** Calls the listener. An exception from it is logged, and does not stop the log. */
     void notifyListener(Consumer<LogListener> event) {
         try {
             event.accept(listener);
@@ -463,7 +474,7 @@ final class LogWriter implements Runnable, Journal.FlushRequest {
         }
     }
 
-    /** Flushes and closes the active segment if nothing was written since the last call: thousands of idle logs need no descriptor. */
+    /** Flushes and closes the active segment if nothing was written since the previous call, so that idle logs hold no file descriptor. */
     void closeIfIdle() throws LogException {
         SegmentWriter writer = active;
         boolean idle = endLastSeen == state.offsets.writtenEnd();
@@ -480,7 +491,7 @@ final class LogWriter implements Runnable, Journal.FlushRequest {
         closeActive();
     }
 
-    /** The next write opens the last segment again. */
+    /** Closes the active segment's file. The next write reopens it. */
     void closeActive() {
         SegmentWriter writer = active;
         active = null;

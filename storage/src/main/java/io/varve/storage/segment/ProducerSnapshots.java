@@ -14,10 +14,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The {@code .producers} files of one log, named by the end offset of the state inside. A damaged one is as good as none: an older one and a longer
- * replay give the same state (P41). But for the one at the log's start: the batches before it are gone.
+ * The {@code .producers} files of one log, each named by the end offset of the state that it contains. A damaged snapshot is ignored,
+ * because an older one and a longer replay give the same state (P41). The exception is the snapshot at the log start offset, because the
+ * batches before it have been deleted.
  *
- * <p><i>thread-safe</i>
+ * <p><i>Thread-safe.</i>
  */
 final class ProducerSnapshots {
     private static final Logger LOG = LoggerFactory.getLogger(ProducerSnapshots.class);
@@ -51,7 +52,7 @@ final class ProducerSnapshots {
         return Optional.empty();
     }
 
-    /** What is wrong with the one at the log's start, if there is one. */
+    /** Returns the damage of the snapshot at the log start offset, or empty if that snapshot is intact or does not exist. */
     synchronized Optional<Damage> damageAtStart() throws IOException {
         List<Long> ends = ends();
         long start = state.offsets.start();
@@ -64,7 +65,7 @@ final class ProducerSnapshots {
 
     synchronized void write(long endOffset, ByteBuffer bytes) throws IOException {
         if (!files.exists(
-                state.directory)) { // a log that begins anew elsewhere than at 0 has producers before it has a record
+                state.directory)) { // a log that was reset has producer state before it has a record
             files.createDirectories(state.directory);
             files.forceDirectory(state.home.logsDirectory());
         }
@@ -73,8 +74,9 @@ final class ProducerSnapshots {
     }
 
     /**
-     * Of those that no truncation can take only the newest stays, and the newest from which the log's start can be told, also after a crash; and the one
-     * that was just written, to where the start may be about to move.
+     * Deletes the obsolete snapshots. Of those that no truncation can remove, it keeps the newest, the newest at or below the log start
+     * offset, and the newest at or below the durable start offset. It also keeps the one just written, because the start may be about to
+     * move there.
      */
     private void deleteOld(long justWritten) throws IOException {
         List<Long> ends = ends();
@@ -88,7 +90,7 @@ final class ProducerSnapshots {
         }
     }
 
-    /** Index of the last one at or below {@code offset}, -1 if there is none. */
+    /** Returns the index of the last snapshot at or below {@code offset}, or -1. */
     private static int newest(List<Long> ends, long offset) {
         int found = -1;
         for (int i = 0; i < ends.size() && ends.get(i) <= offset; i++) {
@@ -116,7 +118,10 @@ final class ProducerSnapshots {
         }
     }
 
-    /** Those that cannot be read: a later look would warn of them again. The one at the start stays, or nobody would miss it. */
+    /**
+     * Deletes the damaged snapshots, which would otherwise cause repeated warnings. The one at the log start offset is kept, because its
+     * loss would otherwise go undetected.
+     */
     synchronized void deleteDamaged() throws IOException {
         Optional<Damage> atStart = damageAtStart();
         atStart.ifPresent(damage -> LOG.warn("log {}: {}", state.id, damage.detail()));
@@ -137,7 +142,7 @@ final class ProducerSnapshots {
         return SmallFile.read(files, path, MAGIC).isPresent();
     }
 
-    /** For a change that a snapshot must not come in between of. */
+    /** Runs an action while no snapshot is read or written. */
     synchronized void withLock(Change.Action action) throws IOException {
         action.run();
     }

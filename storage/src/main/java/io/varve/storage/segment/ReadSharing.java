@@ -13,7 +13,7 @@ final class ReadSharing {
     /** For how many file reads a log is cached after the last sign of a second reader. */
     private static final int CACHED_READS = 64;
 
-    /** The bytes of a segment change only when its log is cut. Compaction and recovery create new segments. */
+    /** The cache key of a segment's bytes, which change only when the log is truncated. Compaction and recovery create new segments. */
     record Source(Segment segment, int truncationStamp) {}
 
     // Guarded by this.

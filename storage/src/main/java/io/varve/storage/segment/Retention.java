@@ -8,11 +8,11 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What is old enough to go, by time and by size; and when the active segment is old enough to be rolled. Nothing at or above the high watermark goes
- * (P37, I25). Time is a promise about records: it counts batch by batch, in the active segment as in any other. Size counts whole segments, as it is
- * files that take the room.
+ * Computes the log start offset that time-based and size-based retention call for, and rolls the active segment when it is old enough.
+ * Records at or above the high watermark are never deleted (P37, I25). Time-based retention is a guarantee about records, so it works batch
+ * by batch, even in the active segment. Size-based retention deletes whole segments, because only that frees disk space.
  *
- * <p>{@link #start} is <i>thread-safe</i>; the rest is <i>confined to the log's I/O task</i>
+ * <p>{@link #start} is <i>thread-safe</i>. The other methods are <i>confined to the log's I/O task</i>.
  */
 final class Retention {
     private static final long NOT_SEEN = -1;
@@ -23,15 +23,18 @@ final class Retention {
     private final LogState state;
     private final LogWriter writer;
     private final ColdReads reads;
-    /** When a call first found records in the active segment: producers' timestamps may be of any year. */
+    /**
+     * When {@link #tidy} first found records in the active segment. Its age is measured from then, because record timestamps can be
+     * arbitrary.
+     */
     private long activeSeenNanos;
 
     private long activeBaseOffset = NOT_SEEN;
-    private volatile FirstRetained firstRetained = FirstRetained.NOTHING; // volatile: written and read by whoever asks for the start
+    private volatile FirstRetained firstRetained = FirstRetained.NOTHING; // volatile: used by any caller of start()
 
     /**
-     * Why a log begins where it does: the batch there is from {@code newestMillis}. Until that is too old, nobody needs to read it again, so that an
-     * idle log stays closed. Another segment, a truncation, or another start end it.
+     * Caches the timestamp of the first unexpired batch. Until that batch expires, it need not be read again, so the files of an idle log
+     * stay closed. A different segment, a truncation or a different start offset invalidates the entry.
      */
     private record FirstRetained(@Nullable Segment segment, int truncationStamp, long start, long newestMillis) {
         static final FirstRetained NOTHING = new FirstRetained(null, 0, 0, 0);
@@ -41,7 +44,12 @@ final class Retention {
         }
     }
 
-    /** Where batches end that are all too old, 0 for none; and the newest timestamp of the one that is not, {@code NO_TIMESTAMP} if none was met. */
+    /**
+     * The result of a search for expired batches.
+     *
+     * @param end the end offset of the expired batches, or 0 if there are none
+     * @param retainedMillis the newest timestamp of the first unexpired batch, or {@code NO_TIMESTAMP} if none was found
+     */
     private record Expired(long end, long retainedMillis) {}
 
     Retention(LogState state, LogWriter writer, ColdReads reads) {
@@ -50,7 +58,7 @@ final class Retention {
         this.reads = reads;
     }
 
-    /** Rolls a segment that is old, and closes what nobody reads. */
+    /** Rolls the active segment if it is old enough, and closes idle files. */
     void tidy(long monotonicNanos) throws IOException {
         state.health.requireUsable();
         Segment active = state.segments().last();
@@ -72,13 +80,14 @@ final class Retention {
         }
     }
 
-    /** Where the log should begin. */
+    /** Returns the log start offset that retention calls for. */
     long start(long nowMillis, long highWatermark) throws LogException {
         state.health.requireReadable();
-        long end = Math.min(highWatermark, state.offsets.writtenEnd()); // before the segments: they are published first
+        // Read before the segments, which are published first.
+        long end = Math.min(highWatermark, state.offsets.writtenEnd());
         Segments segments = state.segments();
         long start = Math.max(state.offsets.start(), startBySize(segments, end));
-        return startByTime(segments, start, end, nowMillis); // from there on: what size leaves may be old, too
+        return startByTime(segments, start, end, nowMillis); // what the size limit retains may have expired
     }
 
     private long startBySize(Segments segments, long end) {
@@ -114,7 +123,7 @@ final class Retention {
             long until = Math.min(end, segment.endOffset());
             long newest = segment.timestampBound();
             if (newest < 0 || from >= until) {
-                continue; // nothing in it has an age: it goes with the next one that has
+                continue; // without timestamps, it expires with the next batch that has one
             }
             if (newest < cutoff) {
                 start = until;

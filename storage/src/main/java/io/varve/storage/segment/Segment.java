@@ -10,13 +10,13 @@ import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One file of consecutive batches and its index. Readers share one file handle that is opened on first use and counted: a segment can be deleted while it
- * is read, its bytes stay until the last reader leaves.
+ * One file of consecutive batches, and its index. Readers share one reference-counted file handle, which is opened on first use. A segment
+ * can be deleted while it is read; it stays readable until the last reader releases it.
  *
- * <p>Invariant: the bytes below {@link #sizeBytes} are whole batches of the offsets from {@link #baseOffset} to {@link #endOffset}. The last
- * of them may be {@link DeferredBatches}, which the file of {@link #acquire} includes.
+ * <p>Invariant: the bytes below {@link #sizeBytes} are whole batches that cover the offsets from {@link #baseOffset} to {@link #endOffset}.
+ * The last of them may be {@link DeferredBatches}, which the file that {@link #acquire} returns includes.
  *
- * <p><i>thread-safe</i>, with one writer
+ * <p><i>Thread-safe</i>, with a single writer.
  */
 final class Segment {
     private final FileStore files;
@@ -24,11 +24,11 @@ final class Segment {
     private final long baseOffset;
     private final SegmentIndex index;
     private final DeferredBatches deferred = new DeferredBatches();
-    /** Of one that has not its name yet. */
-    private volatile @Nullable Path explicitPath; // volatile: changed under this, read by anybody
-    /** What took its place, set before it is refused to new readers. */
+    /** The path of a segment that compaction wrote under a temporary name, or null if the path follows from the base offset. */
+    private volatile @Nullable Path explicitPath; // volatile: written under this, read by any thread
+    /** The segment that has replaced this one. It is set before this one refuses new readers. */
     private volatile @Nullable Segment successor;
-    // volatile: published by the one writer, read by any reader
+    // volatile: published by the single writer, read by any thread
     private volatile long endOffset;
     private volatile long newestTimestamp = SegmentIndex.NO_TIMESTAMP;
     private volatile long sizeBytes;
@@ -42,7 +42,7 @@ final class Segment {
         this(files, directory, baseOffset, null);
     }
 
-    /** One whose file has another name as yet. */
+    /** Creates a segment whose file has the temporary name {@code path}, unless that is null. */
     Segment(FileStore files, Path directory, long baseOffset, @Nullable Path path) {
         this.files = files;
         this.directory = directory;
@@ -64,12 +64,15 @@ final class Segment {
         return sizeBytes;
     }
 
-    /** The highest timestamp of all batches, {@link SegmentIndex#NO_TIMESTAMP} if none has one. */
+    /** Returns the highest timestamp of all batches, or {@link SegmentIndex#NO_TIMESTAMP} if none has one. */
     long newestTimestamp() {
         return newestTimestamp;
     }
 
-    /** No record is newer than this. {@link Long#MAX_VALUE} until the timestamps that an earlier release has indexed are verified. */
+    /**
+     * Returns an upper bound of the records' timestamps. It is {@link Long#MAX_VALUE} until the timestamps that an earlier release indexed
+     * are verified.
+     */
     long timestampBound() {
         return knowsNewestTimestamp() ? newestTimestamp : Long.MAX_VALUE;
     }
@@ -78,7 +81,7 @@ final class Segment {
         return damagedAndWalked || index.hasVerifiedTimes();
     }
 
-    /** Damage keeps its format 1 index from being replaced. The batches before the damage have to stand for its age. */
+    /** Accepts the newest timestamp of the readable batches as the segment's age, because damage prevents replacing its format 1 index. */
     void acceptPartialNewestTimestamp() {
         damagedAndWalked = true;
     }
@@ -96,25 +99,28 @@ final class Segment {
         return index;
     }
 
-    /** Made when it is asked for: a node has thousands of segments that nobody touches. */
+    /** Computes the path on demand, to save heap: a node has thousands of idle segments. */
     Path path() {
         Path other = explicitPath;
         return other != null ? other : directory.resolve(SegmentNames.of(baseOffset, SegmentNames.LOG));
     }
 
-    /** Makes what was written visible. The size comes last: a reader that sees it sees the rest. */
+    /** Makes written batches visible to readers. The size is set last, so a reader that sees it also sees the other fields. */
     void publish(long newEndOffset, long newSizeBytes, long newNewestTimestamp) {
         endOffset = newEndOffset;
         newestTimestamp = newNewestTimestamp;
         sizeBytes = newSizeBytes;
     }
 
-    /** The file for one reader, who or whose like will soon come again; give it back with {@link #release}. */
+    /** Returns the file for a reader, which must call {@link #release}. The file then stays open for later readers. */
     StoreFile acquire() throws IOException {
         return acquire(true);
     }
 
-    /** The file for who looks into every log of a node now and then, and must not leave thousands of them open. */
+    /**
+     * Like {@link #acquire()}, but does not keep the file open afterwards. Background tasks that visit every log use it to save file
+     * descriptors.
+     */
     StoreFile acquireTransient() throws IOException {
         return acquire(false);
     }
@@ -140,25 +146,25 @@ final class Segment {
         }
     }
 
-    /** What took its place when the log was compacted, null if nothing did. */
+    /** Returns the segment that compaction has replaced this one with, or null. */
     @Nullable
     Segment successor() {
         return successor;
     }
 
-    /** Sends new readers to {@code next}; those at work go on with the file as it is. */
+    /** Redirects new readers to {@code next}. Reads in progress continue on the old file. */
     void replacedBy(Segment next) throws IOException {
         successor = next;
         retire();
     }
 
-    /** Gives the file another name, also while it is read. */
+    /** Renames the file. Reads in progress are not affected. */
     synchronized void rename(Path to) throws IOException {
         files.rename(path(), to);
         explicitPath = to;
     }
 
-    /** Closes the readers' handle if nobody has used it since the last call. */
+    /** Closes the readers' file handle if it has not been used since the previous call. */
     synchronized void closeIfIdle() throws IOException {
         if (readers == 0 && !usedRecently) {
             close();
@@ -166,14 +172,14 @@ final class Segment {
         usedRecently = false;
     }
 
-    /** Refuses new readers and removes the names; the bytes go when the last reader does. */
+    /** Refuses new readers and deletes the files. The disk space is freed when the last reader releases the file. */
     void delete() throws IOException {
         retire();
         index.delete();
         files.delete(path());
     }
 
-    /** Refuses new readers; the files stay. */
+    /** Refuses new readers, without deleting the files. */
     synchronized void retire() throws IOException {
         deleted = true;
         if (readers == 0) {

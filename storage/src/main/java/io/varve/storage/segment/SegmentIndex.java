@@ -9,22 +9,23 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The sparse index of one segment: {@code .index} (offset to position) and {@code .timeindex} (newest timestamp before, to relative offset), entry by
- * entry in step. Both are hints: the log is the truth, a gap only costs a longer walk, and what is absent or wrong is built anew from the log. Hence
- * they are never flushed as they grow, and only the last few entries are in memory.
+ * The sparse index of one segment. {@code .index} maps an offset to a file position, and {@code .timeindex} maps the newest timestamp
+ * before that batch to its relative offset; the two files have corresponding entries. Both are only hints: a gap costs a longer walk, and a
+ * missing or corrupt index is rebuilt from the segment. They are therefore not flushed as they grow, and only the last few entries are in
+ * memory.
  *
- * <p>A sealed segment's files end in one more entry, of the segment's end offset, size and newest timestamp: its presence proves that the segment was
- * whole when it was rolled.
+ * <p>The files of a sealed segment end with an extra entry for the segment's end offset, size and newest timestamp. That entry proves that
+ * the segment was complete when it was rolled.
  *
- * <p>Format 2 begins with an entry for the segment's first batch, which format 1 never has. It states that the timestamps include batches whose header
- * has no plausible max timestamp. Format 1 left those out, so its timestamps may be too low. Earlier releases read format 2 like any other index, and
- * drop that entry when they append to the segment or rebuild its index.
+ * <p>Format 2 begins with an entry for the segment's first batch, which format 1 never has. It states that the timestamps include batches
+ * whose header has no plausible max timestamp. Format 1 left those out, so its timestamps may be too low. Earlier releases read format 2
+ * like any other index, and drop that entry when they append to the segment or rebuild its index.
  *
- * <p>One writer; lookups by any thread. <i>thread-safe</i> in that sense
+ * <p><i>Thread-safe</i> for lookups, with a single writer.
  */
 final class SegmentIndex {
     private static final int PENDING = 64;
-    /** The timestamp of no record. */
+    /** Stands for a missing timestamp. */
     static final long NO_TIMESTAMP = -1;
 
     private final FileStore files;
@@ -32,7 +33,7 @@ final class SegmentIndex {
     private final long baseOffset;
     private List<IndexEntry> pending = List.of(); // guarded by this
     private int inFile; // guarded by this
-    private int lastPosition; // guarded by this; of the entry that was added last
+    private int lastPosition; // guarded by this; the position in the newest entry
     private boolean rebuilding; // guarded by this
     private volatile boolean timesVerified = true; // volatile: read by any thread; false for format 1
 
@@ -54,12 +55,12 @@ final class SegmentIndex {
         return new IndexEntry(baseOffset, 0, NO_TIMESTAMP);
     }
 
-    /** Whether the index is of format 2, so that the timestamps of its entries account for every record. */
+    /** Returns whether the index has format 2, whose timestamps account for every record. */
     boolean hasVerifiedTimes() {
         return timesVerified;
     }
 
-    /** Remembers one more entry; goes to the files when enough are together. Entries come in the order of the log. */
+    /** Adds an entry, in offset order. Entries are buffered in memory and written when enough have accumulated. */
     void add(IndexEntry entry) throws IOException {
         boolean full;
         synchronized (this) {
@@ -72,7 +73,7 @@ final class SegmentIndex {
         }
     }
 
-    /** Completes the files of a segment that takes no more batches. */
+    /** Appends the final entry of a sealed segment, and writes the buffered entries. */
     void seal(long endOffset, int sizeBytes, long newestTimestamp) throws IOException {
         synchronized (this) {
             buffer(new IndexEntry(endOffset, sizeBytes, newestTimestamp));
@@ -87,7 +88,7 @@ final class SegmentIndex {
         pending.add(entry);
     }
 
-    /** Puts what is in memory into the files; does nothing when there is nothing. */
+    /** Writes the buffered entries, if there are any. */
     void writePending() throws IOException {
         List<IndexEntry> entries;
         int before;
@@ -115,14 +116,14 @@ final class SegmentIndex {
             times.write(timeBytes.flip(), before);
             written = entries.size();
         } finally {
-            synchronized (this) { // after a failure a gap: the next entries overwrite what was half written
+            synchronized (this) { // a failure leaves a gap, and the next entries overwrite any partial write
                 inFile = before + written;
                 pending = List.of();
             }
         }
     }
 
-    /** The last entry at or below {@code offset}; its timestamp is not filled in. */
+    /** Returns the last entry at or below {@code offset}. Its timestamp may be missing. */
     IndexEntry floor(long offset) throws IOException, DamagedIndexException {
         int count;
         synchronized (this) {
@@ -142,7 +143,7 @@ final class SegmentIndex {
                 : new IndexEntry(found.getLong(0), found.getInt(IndexFile.VALUE_AT), NO_TIMESTAMP);
     }
 
-    /** An offset before which every record is older than {@code timestamp}: the highest one that an entry knows. */
+    /** Returns the highest indexed offset below which every record is older than {@code timestamp}. */
     long offsetBefore(long timestamp) throws IOException, DamagedIndexException {
         if (!timesVerified) {
             return baseOffset;
@@ -164,9 +165,10 @@ final class SegmentIndex {
     }
 
     /**
-     * Opens the files of a sealed segment: the newest timestamp, if they are complete for a segment of this end and size.
+     * Opens the index of a sealed segment with this end offset and size.
      *
-     * @return false if they are not: build them anew
+     * @param newestTimestamp receives the segment's newest timestamp at index 0
+     * @return false if the files are incomplete and must be rebuilt
      */
     boolean openSealed(long endOffset, long sizeBytes, long[] newestTimestamp) throws IOException {
         IndexFile offsets = offsets();
@@ -190,15 +192,15 @@ final class SegmentIndex {
         return complete;
     }
 
-    /** Looks at the first entry of the time index. */
+    /** Detects the format from the first entry of the time index. */
     private boolean isFormat2(ByteBuffer timeBytes) {
         return times().isEntry(timeBytes, 0) && timeBytes.getInt(IndexFile.VALUE_AT) == 0;
     }
 
-    /** What is wrong with a file; not damaged if it only is not complete, which a crash may leave. */
+    /** A problem of an index file. {@code damaged} is false if the file is only incomplete, which a crash can cause. */
     record Problem(Path file, boolean damaged, String what) {}
 
-    /** Looks at both files as they are; {@code sealed} ones must be complete. */
+    /** Checks both files without changing them. The files of a {@code sealed} segment must be complete. */
     List<Problem> problems(long endOffset, long sizeBytes, boolean sealed) throws IOException {
         List<Problem> problems = new ArrayList<>();
         for (IndexFile file : List.of(offsets(), times())) {
@@ -217,7 +219,7 @@ final class SegmentIndex {
         return problems;
     }
 
-    /** Whether the files of a sealed segment are complete, and every entry is what was written. */
+    /** Returns whether the files of a sealed segment are complete and every entry has a valid CRC. */
     boolean isIntact(long endOffset, long sizeBytes) throws IOException {
         IndexFile offsets = offsets();
         IndexFile times = times();
@@ -239,8 +241,8 @@ final class SegmentIndex {
     }
 
     /**
-     * Opens the files of a segment that will grow: keeps the intact entries below {@code endOffset} and returns the last one, one of the segment's start if
-     * there is none. Everything behind them is cut off.
+     * Opens the index of the active segment. It keeps the leading valid entries below {@code endOffset} and truncates the rest. Returns the
+     * last entry kept, or an entry for the segment's start if there is none.
      */
     IndexEntry openPrefix(long endOffset, long sizeBytes) throws IOException {
         IndexFile offsets = offsets();
@@ -284,7 +286,7 @@ final class SegmentIndex {
         return last;
     }
 
-    /** {@link #openPrefix} during recovery, which then reads the batches from the returned entry on. */
+    /** Does what {@link #openPrefix} does, and also detects the format. Recovery then reads the batches from the returned entry on. */
     IndexEntry recoverPrefix(long endOffset, long sizeBytes) throws IOException {
         IndexEntry last = openPrefix(endOffset, sizeBytes);
         timesVerified = last.position() == 0 || isFormat2(times().first());
@@ -292,8 +294,8 @@ final class SegmentIndex {
     }
 
     /**
-     * Forgets everything; lookups begin at the segment's start until entries are added again. The index is of format 2 afterwards, so a published segment
-     * must already have its true newest timestamp.
+     * Removes all entries, so lookups start at the beginning of the segment until new ones are added. The index has format 2 afterwards, so
+     * a published segment must already have its true newest timestamp.
      */
     void reset() throws IOException {
         offsets().truncate(0);
@@ -306,17 +308,20 @@ final class SegmentIndex {
         }
     }
 
-    /** Where the batch of the newest entry stands: the next one is due an interval behind it. */
+    /** Returns the file position in the newest entry. The next entry is due one index interval after it. */
     synchronized int lastPosition() {
         return lastPosition;
     }
 
-    /** Stops using what is in the files; the next entries replace them. For the index that is growing, beside its writer. */
+    /** Stops using the entries in the files, which the next entries overwrite. It may be called while the writer adds entries. */
     synchronized void invalidate() {
         inFile = 0;
     }
 
-    /** Whether the caller is the one who may build a sealed segment's index anew, or replace it, until {@link #endRebuild}. */
+    /**
+     * Tries to take the exclusive right to rebuild or replace a sealed segment's index. After a result of true, {@link #endRebuild} must
+     * follow.
+     */
     synchronized boolean beginRebuild() {
         boolean acquired = !rebuilding;
         rebuilding = true;

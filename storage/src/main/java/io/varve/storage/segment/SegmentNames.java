@@ -8,7 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;
 
-/** File names inside a log's directory: an offset of twenty digits and what the file is. */
+/** The names of the files in a log's directory: an offset of twenty digits, and a suffix for the file's type. */
 final class SegmentNames {
     static final String LOG = ".log";
     static final String INDEX = ".index";
@@ -16,9 +16,9 @@ final class SegmentNames {
     static final String PRODUCERS = ".producers";
     static final String ABORTED = ".aborted";
     static final String TEMPORARY = ".tmp";
-    /** What compaction writes, until it is whole. */
+    /** A compacted segment that is still being written. */
     static final String COMPACTING = ".compacting.tmp";
-    /** A whole segment that is about to take the place of several. */
+    /** A complete compacted segment that is about to replace several segments. */
     static final String SWAP = ".swap";
     /** The newest batches of a damaged log, copied from the journal. */
     static final String SALVAGED = ".salvaged";
@@ -33,12 +33,12 @@ final class SegmentNames {
         return ZEROS.substring(digits.length()) + digits + suffix;
     }
 
-    /** The name of a segment that replaces all from {@code baseOffset} to {@code endOffset}. */
+    /** Returns the name of a swap file that replaces the segments from {@code baseOffset} to {@code endOffset}. */
     static String swap(long baseOffset, long endOffset) {
         return of(baseOffset, "-") + of(endOffset, SWAP);
     }
 
-    /** The base and end offset in the name of such a file; empty for every other name. */
+    /** Returns the base offset in the name of a swap file, or empty for any other name. */
     static OptionalLong swapBase(String name) {
         return swapEnd(name).isPresent() ? offset(name.substring(0, DIGITS + 1), "-") : OptionalLong.empty();
     }
@@ -58,7 +58,7 @@ final class SegmentNames {
         return offsets;
     }
 
-    /** The offset in the name of a file with this suffix; empty for every other name. */
+    /** Returns the offset in the name of a file with this suffix, or empty for any other name. */
     static OptionalLong offset(String name, String suffix) {
         if (name.length() != DIGITS + suffix.length() || !name.endsWith(suffix)) {
             return OptionalLong.empty();

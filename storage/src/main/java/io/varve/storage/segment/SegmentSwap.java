@@ -12,27 +12,28 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Puts a compacted segment into the place of those that it was made from. One is replaced by a rename. Several:
+ * Replaces segments with the compacted segment that was made from them, which must already be flushed. A single segment is replaced by a
+ * rename. Several are replaced in these steps, with a directory flush after each:
  *
- * <pre>
- * the new file is called BASE-END.swap     from here on, recovery finishes it
- * all but the first are deleted
- * it takes over the first one's name
- * </pre>
+ * <ol>
+ *   <li>The new file is renamed to {@code BASE-END.swap}. From here on, recovery completes the swap.
+ *   <li>All old segments except the first are deleted.
+ *   <li>The new file is renamed over the first segment.
+ * </ol>
  *
- * with the names made durable after each step. The new file was flushed before. Indexes are hints and are built anew behind it.
+ * <p>Indexes are only hints, and are rebuilt afterwards.
  *
- * <p><i>confined to the log's I/O task</i>
+ * <p><i>Confined to the log's I/O task.</i>
  */
 final class SegmentSwap {
     private static final Logger LOG = LoggerFactory.getLogger(SegmentSwap.class);
 
-    /** What became of it. */
+    /** The result of a swap. */
     enum Outcome {
         DONE,
-        /** Somebody builds the index of one of them: try again. */
+        /** The index of an old segment is being rebuilt, so the caller must try again. */
         BUSY,
-        /** They are not in the log any more. */
+        /** The old segments were truncated or deleted meanwhile. */
         OBSOLETE
     }
 
@@ -52,7 +53,7 @@ final class SegmentSwap {
         state.health.requireUsable();
         List<Segment> locked = new ArrayList<>();
         try {
-            for (Segment segment : replaced) { // who builds an index now would build it over that of the new segment
+            for (Segment segment : replaced) { // a concurrent rebuild would overwrite the new segment's index
                 if (!segment.index().beginRebuild()) {
                     return Outcome.BUSY;
                 }
@@ -71,9 +72,9 @@ final class SegmentSwap {
             return Outcome.OBSOLETE;
         }
         List<Segment> held = new ArrayList<>();
-        next.acquireTransient(); // under its present name
+        next.acquireTransient(); // opens the file under its temporary name
         try {
-            for (Segment segment : replaced) { // so that their bytes go when nobody waits for it
+            for (Segment segment : replaced) { // keeps the files open, so that their space is freed in the background
                 segment.acquireTransient();
                 held.add(segment);
             }
@@ -104,7 +105,8 @@ final class SegmentSwap {
                 segment.delete();
             }
             if (several) {
-                files.forceDirectory(state.directory); // or one of them could come back inside the new one
+                // Otherwise a deleted segment could reappear and overlap the new one.
+                files.forceDirectory(state.directory);
             }
             next.rename(target);
             files.forceDirectory(state.directory);
@@ -123,7 +125,7 @@ final class SegmentSwap {
         }
     }
 
-    /** After a crash: finishes what had begun, before anybody looks at the names. */
+    /** Completes the swaps that a crash interrupted. Recovery calls it before it lists the segments. */
     static void finishInterrupted(FileStore files, Path directory) throws IOException {
         for (String name : files.list(directory)) {
             OptionalLong base = SegmentNames.swapBase(name);

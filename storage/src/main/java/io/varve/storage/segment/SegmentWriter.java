@@ -11,9 +11,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Appends to the last segment of a log: one gathering write per run of chunks, no copy, no look at a record.
+ * Appends chunks to the active segment with gathering writes, without copying or parsing their records.
  *
- * <p><i>confined to the log's I/O task</i>
+ * <p><i>Confined to the log's I/O task.</i>
  */
 final class SegmentWriter {
     /** Positions and relative offsets in index entries are 32 bits. */
@@ -29,14 +29,14 @@ final class SegmentWriter {
         this.index = index;
     }
 
-    /** Creates the file of a new segment; its name is not durable yet. */
+    /** Creates the file of a new segment. Its name is not durable yet. */
     static SegmentWriter create(LogState state, Segment segment) throws IOException {
         StoreFile file = state.home.files().open(segment.path(), FileStore.Mode.CREATE);
         return new SegmentWriter(
                 segment, file, new IndexBuilder(segment, state.settings().indexIntervalBytes()));
     }
 
-    /** Goes on with a recovered segment. */
+    /** Opens an existing segment for appending. */
     static SegmentWriter resume(LogState state, Segment segment) throws IOException {
         StoreFile file = state.home.files().open(segment.path(), FileStore.Mode.WRITE);
         return new SegmentWriter(
@@ -77,7 +77,7 @@ final class SegmentWriter {
         return segment;
     }
 
-    /** How many chunks from {@code from} on go into this segment; at least one if it is empty. */
+    /** Returns how many chunks, starting at index {@code from}, fit into this segment. An empty segment accepts at least one. */
     int fitting(List<Chunk> chunks, int from, int segmentSizeBytes) {
         long size = segment.sizeBytes();
         int next = from;
@@ -95,7 +95,8 @@ final class SegmentWriter {
     }
 
     /**
-     * Writes the deferred batches and {@code count} chunks. If that fails, the chunks that were written whole are published before the exception leaves.
+     * Writes the deferred batches and {@code count} chunks. If that fails, the chunks that were written completely are published before the
+     * exception is thrown.
      */
     void write(List<Chunk> chunks, int from, int count) throws IOException {
         DeferredBatches deferred = segment.deferred();
@@ -144,7 +145,7 @@ final class SegmentWriter {
         file.force();
     }
 
-    /** Cuts the segment at a batch that begins at {@code offset} and {@code position}, durably, and its index with it. */
+    /** Durably truncates the segment and its index before the batch at {@code offset} and {@code position}. */
     void truncate(long offset, long position) throws IOException {
         segment.publish(offset, position, segment.newestTimestamp());
         file.truncate(position);

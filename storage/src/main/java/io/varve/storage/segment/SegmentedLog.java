@@ -28,7 +28,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** A log of segments: puts the writer, the readers and the changes together. See {@link PartitionLog} for the contract. */
+/** A log that is stored in segment files. It delegates to the writer, the readers and the changes. See {@link PartitionLog} for the contract. */
 public final class SegmentedLog implements PartitionLog {
     private final LogState state;
     private final LogWriter writer;
@@ -48,10 +48,10 @@ public final class SegmentedLog implements PartitionLog {
     }
 
     /**
-     * Opens what is on disk, or a log that was never appended to.
+     * Opens and recovers a log. A log that was never appended to has no files.
      *
-     * @param checkpoint null if it was lost
-     * @param chain null if it was lost
+     * @param checkpoint null if the checkpoint file was lost
+     * @param chain null if the epoch file was lost
      */
     public static SegmentedLog open(
             LogId id, LogHome home, LogSettings settings, @Nullable Checkpoint checkpoint, @Nullable EpochChain chain)
@@ -72,13 +72,13 @@ public final class SegmentedLog implements PartitionLog {
         return log;
     }
 
-    /** Makes the epoch file say what recovery found. */
+    /** Updates the epoch file to match the recovered chain. */
     private void storeChain(EpochChain known) throws IOException {
         EpochChain truncated = known.truncatedTo(state.offsets.writtenEnd());
         if (truncated != known) {
             state.home.truncateEpochs(state.id, state.offsets.writtenEnd());
         }
-        if (truncated.entries().isEmpty()) { // lost, and built anew from the batches
+        if (truncated.entries().isEmpty()) { // the chain was lost, and has been rebuilt from the batches
             for (EpochEntry entry : state.chain().entries()) {
                 state.home.appendEpoch(state.id, entry);
             }
@@ -224,7 +224,7 @@ public final class SegmentedLog implements PartitionLog {
         return state.offsets.highWatermark();
     }
 
-    /** What the checkpoint file is to say; null for a log that was opened damaged, whose last checkpoint stays as it is. */
+    /** Returns the checkpoint to store. It is null for a log that was already damaged when it was opened, whose stored checkpoint is kept. */
     public @Nullable Checkpoint checkpoint() {
         return state.health.checkpoint();
     }
@@ -296,7 +296,7 @@ public final class SegmentedLog implements PartitionLog {
         }
     }
 
-    /** Whether the log's own files have on disk what lies below {@code endOffset}, whatever the journal has. */
+    /** Returns whether the records below {@code endOffset} are flushed in the segments, and not only in the journal. */
     public boolean isSegmentFlushedTo(long endOffset) {
         return state.offsets.segmentFlushedEnd() >= endOffset;
     }
@@ -385,12 +385,12 @@ public final class SegmentedLog implements PartitionLog {
         });
     }
 
-    /** The directory went offline: so does the log. */
+    /** Fails the log because its directory has gone offline. */
     public void failOffline(LogException cause) {
         writer.submitAction(Step.CHANGE, () -> writer.fail("directory", cause));
     }
 
-    /** Writes and flushes what is staged unless the log has failed, then closes every file. Completes when readers too are refused. */
+    /** Writes and flushes the staged chunks unless the log has failed, and closes every file. Reads are refused once it has completed. */
     public CompletableFuture<Void> close() {
         return writer.submitAction(Step.CHANGE, () -> {
             try {
@@ -403,7 +403,7 @@ public final class SegmentedLog implements PartitionLog {
         });
     }
 
-    /** Drops what is staged and closes every file: the log is about to be deleted or set aside. */
+    /** Refuses further chunks and closes every file, before the log is deleted or moved aside. */
     public CompletableFuture<Void> abandon() {
         return writer.submitAction(Step.CHANGE, () -> {
             writer.flushIfPossible(); // its files may be kept
@@ -411,7 +411,7 @@ public final class SegmentedLog implements PartitionLog {
         });
     }
 
-    /** The process died: what is staged is released, and nothing else happens. */
+    /** Simulates a crash of the process: releases the staged chunks without touching any file. */
     public void simulateCrash() {
         state.health.close();
         writer.work().refuse();

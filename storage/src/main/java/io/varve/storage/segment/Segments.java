@@ -6,9 +6,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The segments of a log at one moment, oldest first. Invariant (I9): each begins where the one before it ends.
+ * A snapshot of a log's list of segments, oldest first. Invariant (I9): each segment begins where the previous one ends.
  *
- * <p><i>immutable</i>
+ * <p><i>Immutable.</i>
  */
 final class Segments {
     static final Segments NONE = new Segments(List.of());
@@ -32,12 +32,12 @@ final class Segments {
         return all.isEmpty() ? null : all.get(all.size() - 1);
     }
 
-    /** All but the one that is written. */
+    /** Returns all segments except the active one. */
     List<Segment> sealed() {
         return all.isEmpty() ? all : all.subList(0, all.size() - 1);
     }
 
-    /** Index of the segment that holds {@code offset} if any does: the last one that begins at or below it, -1 if none. */
+    /** Returns the index of the last segment whose base offset is at or below {@code offset}, or -1. */
     int floorIndex(long offset) {
         int low = 0;
         int high = all.size() - 1;
@@ -66,7 +66,7 @@ final class Segments {
         return new Segments(all.subList(0, count));
     }
 
-    /** With {@code next} in the place of {@code replaced}, which stand one behind the other; null if they do not, or not any more. */
+    /** Returns the list with {@code next} in place of {@code replaced}, or null if those are no longer consecutive segments of this list. */
     @Nullable
     Segments replacing(List<Segment> replaced, Segment next) {
         int at = all.indexOf(replaced.get(0));

@@ -11,13 +11,13 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What one log's I/O task has to do, in order: chunks and epochs from the loop, changes from anybody. It runs the task while there is anything, one at a time.
- * The lock is held for a few instructions, never during I/O.
+ * The work queue of one log's I/O task: chunks and epochs from the partition loop, and changes from any thread. It keeps one run of the
+ * task scheduled while there is work. Its lock is held only briefly, and never during I/O.
  *
- * <p><i>thread-safe</i>
+ * <p><i>Thread-safe.</i>
  */
 final class StagedWork {
-    /** As many buffers as one writev takes. */
+    /** The maximum number of buffers in one writev call. */
     private static final int MAX_GROUP_CHUNKS = 1024;
 
     private static final long MAX_GROUP_BYTES = 16 << 20;
@@ -35,7 +35,7 @@ final class StagedWork {
         this.task = task;
     }
 
-    /** Takes over the caller's reference if it returns true. */
+    /** Queues a chunk and takes over the caller's reference. Returns false, and leaves the reference with the caller, if chunks are refused. */
     boolean stage(Chunk chunk) {
         Step first;
         synchronized (this) {
@@ -56,7 +56,7 @@ final class StagedWork {
         return true;
     }
 
-    /** Wakes nobody: it matters when the epoch's first chunk comes. */
+    /** Queues the start of an epoch. It does not schedule the task, because the entry is not needed before the epoch's first chunk. */
     synchronized void stage(EpochEntry epoch) {
         if (!refusing) {
             queue.add(epoch);
@@ -77,7 +77,7 @@ final class StagedWork {
         ioPool.execute(first, task);
     }
 
-    /** What comes next, to be run by the task. */
+    /** Returns the kind of the task's next step. */
     private Step step() { // holds this
         Object next = queue.peek();
         return next instanceof Change<?> change ? change.step() : next instanceof EpochEntry ? Step.EPOCH : Step.WRITE;
@@ -105,13 +105,13 @@ final class StagedWork {
         chunkBytes -= bytes;
     }
 
-    /** Ends the task's run if nothing is left. */
+    /** Ends the task's run and returns true if the queue is empty. */
     synchronized boolean finished() {
         scheduled = !queue.isEmpty();
         return !scheduled;
     }
 
-    /** Lets the tasks of other logs have the thread first. {@code flush} says that the flush of a group is next. */
+    /** Schedules the task again, behind the tasks of other logs. {@code flush} means that its next step is the flush of a group. */
     void reschedule(boolean flush) {
         Step next;
         synchronized (this) {
@@ -124,7 +124,7 @@ final class StagedWork {
         return chunkBytes;
     }
 
-    /** Drops and releases all chunks and takes no more, until {@link #accept}; changes stay. */
+    /** Drops the queued chunks and epochs, and refuses new ones until {@link #accept}. Queued changes are kept. */
     void refuse() {
         synchronized (this) {
             refusing = true;

@@ -16,13 +16,13 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the first record at or after a time. Timestamps need not be in order: segments and index entries are skipped only when everything before them
- * is older.
+ * Finds the first record at or after a timestamp. Timestamps need not be in order: a segment or a part of one is skipped only if all its
+ * records are older.
  *
- * <p><i>thread-safe</i>
+ * <p><i>Thread-safe.</i>
  */
 final class TimeLookup {
-    /** More than a batch may hold once decompressed: it is then answered by its first offset. */
+    /** If a batch decompresses to more than this, the lookup returns the batch's first offset. */
     private static final int MAX_DECOMPRESSED_BYTES = 64 << 20;
 
     private final LogState state;
@@ -102,7 +102,7 @@ final class TimeLookup {
                 }
                 return null;
             } catch (InvalidBatchException unreadable) {
-                // nobody can read its records; one of them is said to be new enough
+                // Its records cannot be decoded, but its header says that one is new enough.
                 long first = Math.max(start, walk.offset());
                 return first < end ? new TimestampOffset(first, newest, epoch) : null;
             }

@@ -8,14 +8,14 @@ import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which operations of a simulated file system fail, and which one its process dies in.
+ * Decides which operations of a simulated file system fail, and in which operation its process crashes.
  *
- * <p><i>confined to the {@code SimFs} lock</i>
+ * <p><i>Confined to the {@code SimFs} lock.</i>
  */
 final class SimFaults {
     private static final String EIO = "Input/output error";
 
-    /** Operations of each kind until one fails, that one included; 0: none is to. */
+    /** For each kind, the number of operations up to and including the one that fails, or 0 if no failure is planned. */
     private final int[] untilFault = new int[Operation.values().length];
 
     private final int[] oneIn = new int[Operation.values().length];
@@ -50,12 +50,12 @@ final class SimFaults {
         return untilCrash > 0;
     }
 
-    /** Counts an operation that changes something; true if the process dies in it. */
+    /** Counts a mutating operation, and returns whether the process crashes in it. */
     boolean crashesNow() {
         return untilCrash > 0 && --untilCrash == 0;
     }
 
-    /** A process ended: what was meant for a moment of its life is off, what is wrong with the disk stays. */
+    /** Cancels the one-time faults and the planned crash when a process ends. Random faults stay, because they model a bad disk. */
     void processEnded() {
         java.util.Arrays.fill(untilFault, 0);
         untilCrash = 0;

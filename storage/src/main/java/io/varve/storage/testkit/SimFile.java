@@ -7,12 +7,12 @@ import java.util.BitSet;
 import java.util.SplittableRandom;
 
 /**
- * The contents of one simulated file twice: as programs see them, and as the disk has them. In between lies the page cache, which goes to the disk sector by
- * sector, at any time and in any order, or never.
+ * One simulated file, with two copies of its contents: the page cache, which programs see, and the disk. Dirty sectors reach the disk
+ * individually, at any time and in any order, or never.
  *
- * <p>Invariant: both arrays are zero behind their sizes.
+ * <p>Invariant: both arrays are zero beyond their sizes.
  *
- * <p><i>confined to the {@code SimFs} lock</i>
+ * <p><i>Confined to the {@code SimFs} lock.</i>
  */
 final class SimFile implements SimNode {
     static final int SECTOR_BYTES = 512;
@@ -22,26 +22,26 @@ final class SimFile implements SimNode {
     private int size;
     private byte[] disk = NOTHING;
     private int diskSize;
-    /** The arrays belong to copies of this file as well, and are cloned before they change. */
+    /** Whether the arrays are shared with copies of this file, and must be cloned before a change. */
     private boolean shared;
 
     private final BitSet dirty = new BitSet();
-    /** Sizes the file has had since the last flush: the disk may know any of them. */
+    /** The smallest size since the last flush. After a power loss, the file may have any size from this one up. */
     private int smallestSize;
-    /** The disk may have something else than programs see. */
+    /** Whether the disk may differ from the page cache. */
     private boolean diverged;
-    /** Whether a name stands for it, so that its bytes count, and whether {@link SimTree} looks at it when the power goes. */
+    /** Whether the file has a name, so that its bytes count as used, and whether it is in {@link SimTree}'s list of dirty files. */
     boolean named;
 
     boolean watched;
-    /** A flush failed: some of that is not marked as dirty any more. */
+    /** Whether a failed flush has marked sectors as clean that may not be on disk. */
     private boolean flushFailed;
 
     int size() {
         return size;
     }
 
-    /** Whether a power loss may change it. */
+    /** Returns whether a power loss may change the file. */
     boolean isDirty() {
         return diverged;
     }
@@ -63,13 +63,13 @@ final class SimFile implements SimNode {
         int end = at + length;
         makeWritable(end);
         source.get(cached, at, length);
-        int from = Math.min(at, size); // a gap before the write is zeros, written too
+        int from = Math.min(at, size); // a gap before the write is filled with zeros, which are dirty too
         size = Math.max(size, end);
         dirty.set(from / SECTOR_BYTES, (end - 1) / SECTOR_BYTES + 1);
         diverged = true;
     }
 
-    /** Fills {@code into} as far as the file goes. */
+    /** Fills {@code into}, up to the end of the file. */
     int read(ByteBuffer into, long at) {
         int count = at >= size ? 0 : (int) Math.min(into.remaining(), size - at);
         into.put(cached, at >= size ? 0 : (int) at, count);
@@ -87,7 +87,7 @@ final class SimFile implements SimNode {
         }
     }
 
-    /** Every dirty sector reaches the disk; one that a failed flush left clean does not. */
+    /** Writes every dirty sector to the disk. Sectors that a failed flush marked as clean are not written. */
     void force() {
         if (!diverged) {
             return;
@@ -122,14 +122,14 @@ final class SimFile implements SimNode {
         }
     }
 
-    /** A flush that failed: the kernel takes the pages for clean from now on, and nobody knows what reached the disk. */
+    /** Simulates a failed flush: a random subset of the dirty sectors reaches the disk, and all are marked as clean. */
     void failForce(SplittableRandom random) {
         writeBack(random, 2);
         dirty.clear();
         flushFailed = diverged;
     }
 
-    /** The kernel writes one in {@code oneIn} dirty sectors on its own. They stay dirty: a later state of them may be lost. */
+    /** Simulates background writeback of one in {@code oneIn} dirty sectors. They stay dirty, so a later version of them can still be lost. */
     void writeBack(SplittableRandom random, int oneIn) {
         if (!diverged) {
             return;
@@ -142,7 +142,10 @@ final class SimFile implements SimNode {
         }
     }
 
-    /** What a power loss leaves: each dirty sector old or new, a size of now or before; sectors that were never written are zeros. */
+    /**
+     * Simulates a power loss. Each dirty sector has its old or its new content, the size is the current or an earlier one, and unwritten
+     * sectors are zeros.
+     */
     void losePower(SplittableRandom random) {
         if (!diverged) {
             return;
@@ -159,7 +162,7 @@ final class SimFile implements SimNode {
         dropCache();
     }
 
-    /** What the disk has is all there is. */
+    /** Discards the page cache. */
     private void dropCache() {
         size = diskSize;
         cached = Arrays.copyOf(disk, size);
@@ -173,7 +176,7 @@ final class SimFile implements SimNode {
         return low + random.nextInt(high - low + 1);
     }
 
-    /** Rot: changes one bit as programs see it and as the disk has it. */
+    /** Simulates bit rot by flipping one bit in both the page cache and the disk. */
     void flip(long bit) {
         makeWritable(0);
         int at = (int) (bit / Byte.SIZE);
@@ -188,7 +191,7 @@ final class SimFile implements SimNode {
         return Arrays.copyOf(cached, size);
     }
 
-    /** A file of what programs see, all of it durable. */
+    /** Returns a fully durable file with the contents of this file's page cache. */
     SimFile copy() {
         SimFile copy = new SimFile();
         copy.cached = cached;

@@ -9,9 +9,9 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One simulated directory twice: as programs see it, and as the disk has it. A rename is one change: it never shows half.
+ * One simulated directory, with two copies of its entries: those that programs see, and those on disk. A rename is atomic.
  *
- * <p><i>confined to the {@code SimFs} lock</i>
+ * <p><i>Confined to the {@code SimFs} lock.</i>
  */
 final class SimFolder implements SimNode {
     private record Change(
@@ -37,7 +37,7 @@ final class SimFolder implements SimNode {
         return visible.get(name);
     }
 
-    /** Sorted by name. */
+    /** Returns the visible entries, sorted by name. */
     NavigableMap<String, SimNode> names() {
         return visible;
     }
@@ -59,7 +59,7 @@ final class SimFolder implements SimNode {
         pending.add(change);
     }
 
-    /** Durable without a force, as if it had always been there. */
+    /** Adds an entry that is durable at once. */
     void put(String name, SimNode node) {
         visible.put(name, node);
         disk.put(name, node);
@@ -70,12 +70,12 @@ final class SimFolder implements SimNode {
         pending.clear();
     }
 
-    /** Whether a power loss may change it. */
+    /** Returns whether a power loss may change the directory. */
     boolean isDirty() {
         return !pending.isEmpty();
     }
 
-    /** Of changes that were not forced, any are left. */
+    /** Keeps a random subset of the unflushed changes. */
     void losePower(SplittableRandom random) {
         for (Change change : pending) {
             if (random.nextBoolean()) {
@@ -87,7 +87,7 @@ final class SimFolder implements SimNode {
         visible.putAll(disk);
     }
 
-    /** Everything below as programs see it, durable, in nodes of its own; contents are shared until they change. */
+    /** Returns a fully durable deep copy of the visible entries. File contents are copied on write. */
     SimFolder copy() {
         SimFolder copy = new SimFolder();
         visible.forEach(

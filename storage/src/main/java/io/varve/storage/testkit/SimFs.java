@@ -19,23 +19,24 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 
 /**
- * A file system in memory with a page cache, driven by one seed. It promises no more than POSIX does:
+ * An in-memory file system with a page cache. It guarantees no more than POSIX does:
  *
  * <ul>
- *   <li>contents are durable after {@link StoreFile#force} only; a power loss leaves of the rest any sectors, old or new, and any size;
- *   <li>names are durable after {@link #forceDirectory} only; of later creations, renames and deletions a power loss leaves any, so a rename may be there
- *       without the data, and a deleted file may come back;
- *   <li>a failed force leaves the pages clean and the disk in any state (fsyncgate);
- *   <li>a full disk takes as much of a write as fits.
+ *   <li>Contents are durable only after {@link StoreFile#force}. After a power loss, each unflushed sector is old or new, and the file may
+ *       have any size that it had since the last flush.
+ *   <li>Names are durable only after {@link #forceDirectory}. A power loss keeps any subset of the later creations, renames and deletions,
+ *       so a rename can survive without the file's data, and a deleted file can reappear.
+ *   <li>A failed force leaves the pages clean and the disk in any state (fsyncgate).
+ *   <li>A full disk accepts the part of a write that fits.
  * </ul>
  *
- * A crash of the process ({@link #crash}, or {@link #crashAfter} so many operations) loses nothing but open files and locks. Rot ({@link #flipBit}) is a
- * fault of its own. The same calls with the same seed do the same.
+ * <p>A process crash ({@link #crash} or {@link #crashAfter}) loses only open files and locks. {@link #flipBit} simulates bit rot. The same
+ * calls with the same seed give the same results.
  *
- * <p><i>thread-safe</i>
+ * <p><i>Thread-safe.</i>
  */
 public final class SimFs implements FileStore {
-    /** What a fault is set for. */
+    /** The kinds of operation into which a fault can be injected. */
     public enum Operation {
         READ,
         WRITE,
@@ -46,7 +47,7 @@ public final class SimFs implements FileStore {
         DELETE
     }
 
-    /** What programs saw on a disk at one moment. <i>immutable</i> */
+    /** The visible contents of the file system at one moment. <i>Immutable.</i> */
     public static final class Snapshot {
         private final SimFolder root;
 
@@ -63,7 +64,7 @@ public final class SimFs implements FileStore {
     private final SimFaults faults = new SimFaults(); // guarded by this
     private long capacityBytes = Long.MAX_VALUE; // guarded by this
     private boolean shortWrites; // guarded by this
-    private int processes; // guarded by this; open files of earlier ones are dead
+    private int processes; // guarded by this; the files of earlier processes are closed
     private int openFiles; // guarded by this
     private boolean crashWithPowerLoss; // guarded by this
     private Runnable deathListener = NO_LISTENER; // guarded by this
@@ -72,19 +73,19 @@ public final class SimFs implements FileStore {
         random = new SplittableRandom(seed);
     }
 
-    /** The file system for one process: it fails for ever after the next {@link #crash} or {@link #losePower}. */
+    /** Returns the file system as one process sees it. Every call on it fails after the next {@link #crash} or {@link #losePower}. */
     public synchronized FileStore newProcess() {
         return new SimProcess(this, processes);
     }
 
-    /** Grows with every {@link #crash} and {@link #losePower}, planned ones too. */
+    /** Returns the number of the current process, which increases with every crash and power loss, including planned ones. */
     public synchronized int process() {
         return processes;
     }
 
-    // ---- the ends of processes and disks
+    // ---- crashes and power losses
 
-    /** The process dies: its open files and locks are gone, its writes are not. Faults of the nth operation are off. */
+    /** Crashes the process. Its open files and locks are lost, but its writes are not. Faults planned with {@link #failAfter} are cancelled. */
     public synchronized void crash() {
         processes++;
         openFiles = 0;
@@ -92,50 +93,52 @@ public final class SimFs implements FileStore {
         faults.processEnded();
     }
 
-    /** The machine dies: what was not forced is lost, in part or whole, as chance wants. Takes as long as there is to lose. */
+    /** Crashes the machine, which loses a random part of the unflushed changes. The cost is proportional to those changes. */
     public synchronized void losePower() {
         crash();
         tree.losePower(random);
     }
 
     /**
-     * The process dies in the {@code operations}th operation from now on that changes anything on the disk: of a write a part is done, any other is done or
-     * not, as chance wants; it and all that follow fail. With {@code powerLoss} the machine dies then. Whoever drives the process drops all that it does and
-     * says after that, also within the call that is under way, which may even seem to succeed: {@link #onDeath} or {@link #process} tells. 0 takes the plan
-     * back, as do {@link #crash} and {@link #clearFaults}.
+     * Plans a crash in the {@code operations}th mutating operation from now. A write is then done in part, any other operation is done or
+     * not at random, and that operation and all later ones of the process fail. With {@code powerLoss}, the machine loses power too.
+     *
+     * <p>The caller must ignore everything that the process does after the crash, even in the call in progress, which may appear to
+     * succeed. {@link #onDeath} and {@link #process} reveal the crash. A count of 0 cancels the plan, as do {@link #crash} and
+     * {@link #clearFaults}.
      */
     public synchronized void crashAfter(int operations, boolean powerLoss) {
         faults.crashAfter(operations);
         crashWithPowerLoss = powerLoss;
     }
 
-    /** Whether {@link #crashAfter} is still to come. */
+    /** Returns whether a crash planned with {@link #crashAfter} is still pending. */
     public synchronized boolean crashPlanned() {
         return faults.crashPlanned();
     }
 
-    /** Whether the last planned crash took the machine's power. */
+    /** Returns whether the last planned crash includes a power loss. */
     public synchronized boolean diedOfPowerLoss() {
         return crashWithPowerLoss;
     }
 
-    /** Told of a planned crash from within the operation that dies; must only take note. */
+    /** Sets the listener for planned crashes. It is called inside the failing operation, so it must only record the event. */
     public synchronized void onDeath(Runnable listener) {
         deathListener = listener;
     }
 
-    /** What programs see now, to be brought back by {@link #restore}. Files are shared until they change. */
+    /** Returns the visible contents, for {@link #restore}. Files are copied on write. */
     public synchronized Snapshot snapshot() {
         return new Snapshot(tree.copy());
     }
 
-    /** The process dies, and the disk has what it had then, all of it durable. */
+    /** Crashes the process, and replaces the contents with those of the snapshot, all of them durable. */
     public synchronized void restore(Snapshot snapshot) {
         crash();
         tree.replaceWith(snapshot.root);
     }
 
-    /** A file system of its own with the same names and contents, all durable. */
+    /** Returns an independent file system with the same names and contents, all of them durable. */
     public synchronized SimFs copy(long seed) {
         SimFs copy = new SimFs(seed);
         copy.restore(snapshot());
@@ -145,37 +148,37 @@ public final class SimFs implements FileStore {
 
     // ---- faults
 
-    /** The {@code count}th operation of this kind from now on fails with an I/O error, once. */
+    /** Makes the {@code count}th operation of this kind from now fail with an I/O error, once. */
     public synchronized void failAfter(Operation operation, int count) {
         faults.failAfter(operation, count);
     }
 
-    /** One in {@code operations} of this kind fails with an I/O error, as chance wants, until {@link #clearFaults}; 0 for none. */
+    /** Makes a random one in {@code operations} operations of this kind fail with an I/O error, until {@link #clearFaults}. 0 disables this. */
     public synchronized void failOneIn(Operation operation, int operations) {
         faults.failOneIn(operation, operations);
     }
 
-    /** What faults say; "Input/output error" unless it is set. */
+    /** Sets the message of injected errors. The default is "Input/output error". */
     public synchronized void failWith(String message) {
         faults.failWith(message);
     }
 
-    /** The next fault is this error, once. */
+    /** Makes the next injected fault throw this error instead, once. */
     public synchronized void failWithError(Error error) {
         faults.failWithError(error);
     }
 
-    /** Also what {@link #crashAfter} has planned. */
+    /** Cancels all faults, including a crash planned with {@link #crashAfter}. */
     public synchronized void clearFaults() {
         faults.clear();
     }
 
-    /** Writes beyond this many bytes in all files find the disk full. */
+    /** Sets the total size of all files at which the disk is full. */
     public synchronized void setCapacityBytes(long bytes) {
         capacityBytes = bytes;
     }
 
-    /** From now on some writes take only a part of what they were given. */
+    /** Sets whether some writes accept only a part of their bytes. */
     public synchronized void allowShortWrites(boolean allow) {
         shortWrites = allow;
     }
@@ -184,7 +187,7 @@ public final class SimFs implements FileStore {
         existing(file).flip(bit);
     }
 
-    /** Cuts a file as if it had always been that long. */
+    /** Durably truncates a file. */
     public synchronized void cut(Path path, long size) {
         SimFile file = existing(path);
         tree.addUsedBytes(file, Math.min(0, size - file.size()));
@@ -192,7 +195,7 @@ public final class SimFs implements FileStore {
         file.force();
     }
 
-    /** Replaces a file's contents, durably, and creates it if need be. */
+    /** Durably replaces a file's contents, and creates the file if it is missing. */
     public synchronized void put(Path path, byte[] contents) {
         SimFile file = new SimFile();
         file.write(ByteBuffer.wrap(contents), contents.length, 0);
@@ -200,20 +203,20 @@ public final class SimFs implements FileStore {
         tree.put(path, file);
     }
 
-    // ---- a look from outside
+    // ---- inspection
 
     public synchronized byte[] contents(Path file) {
         return existing(file).contents();
     }
 
-    /** Every file and its contents. */
+    /** Returns every file with its contents. */
     public synchronized Map<Path, byte[]> files() {
         Map<Path, byte[]> all = new TreeMap<>();
         tree.files().forEach((path, file) -> all.put(path, file.contents()));
         return all;
     }
 
-    /** Bytes of all files. */
+    /** Returns the total size of all files. */
     public synchronized long usedBytes() {
         return tree.usedBytes();
     }
@@ -229,7 +232,7 @@ public final class SimFs implements FileStore {
         throw new IllegalArgumentException("no file " + path);
     }
 
-    // ---- the port
+    // ---- FileStore
 
     @Override
     public synchronized StoreFile open(Path path, Mode mode) throws IOException {
@@ -359,7 +362,7 @@ public final class SimFs implements FileStore {
         return Math.max(0, capacityBytes - tree.usedBytes());
     }
 
-    // ---- for open files, which hold the lock
+    // ---- called by open files, which hold the lock
 
     private interface Mutation {
         void run();

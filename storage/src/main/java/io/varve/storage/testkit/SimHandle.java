@@ -8,9 +8,9 @@ import java.nio.channels.ClosedChannelException;
 import java.nio.file.Path;
 
 /**
- * An open file of a {@link SimFs}; dead with the process that opened it.
+ * An open file of a {@link SimFs}. It is closed when the process that opened it crashes.
  *
- * <p><i>thread-safe</i>
+ * <p><i>Thread-safe.</i>
  */
 final class SimHandle implements StoreFile {
     private final SimFs fs;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.storage.testkit;
 
-/** What a name stands for on a simulated disk. */
+/** A file or a directory of a simulated file system. */
 sealed interface SimNode permits SimFile, SimFolder {}

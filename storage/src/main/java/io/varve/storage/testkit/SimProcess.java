@@ -9,9 +9,9 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * A {@link SimFs} as one process sees it: after the process's end nothing it still tries has an effect.
+ * A {@link SimFs} as one process sees it. After that process has crashed, every call fails and has no effect.
  *
- * <p><i>thread-safe</i>
+ * <p><i>Thread-safe.</i>
  */
 final class SimProcess implements FileStore {
     private final SimFs fs;

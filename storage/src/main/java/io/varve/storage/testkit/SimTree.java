@@ -11,17 +11,18 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The names of one simulated disk, and what it still has to be told. A power loss costs what was not forced, not what there is.
+ * The directory tree of a simulated file system. It tracks the dirty files and directories, so that a power loss need not process the
+ * contents of clean ones.
  *
- * <p><i>confined to the {@code SimFs} lock</i>
+ * <p><i>Confined to the {@code SimFs} lock.</i>
  */
 final class SimTree {
     private static final int PRUNE_AT = 64;
 
     private SimFolder root = new SimFolder();
-    /** Nodes by path, to be found without a walk; never iterated, for that order would be one of chance. */
+    /** Caches the nodes by path. It is never iterated, because its order is not deterministic. */
     private final Map<Path, SimNode> nodesByPath = new HashMap<>();
-    /** In the order in which they became dirty. Some are clean by now. */
+    /** The files in the order in which they became dirty. Some may have been flushed since. */
     private List<SimFile> dirtyFiles = new ArrayList<>();
 
     private final List<SimFolder> dirtyFolders = new ArrayList<>();
@@ -44,7 +45,7 @@ final class SimTree {
         return node;
     }
 
-    /** The folder that holds {@code path}, or would. */
+    /** Returns the parent directory of {@code path}, or null if it does not exist. */
     @Nullable
     SimFolder parent(Path path) {
         Path parent = path.getParent();
@@ -82,7 +83,7 @@ final class SimTree {
         folder.rename(name(from), name(to));
         nodesByPath.remove(from);
         if (node instanceof SimFolder) {
-            nodesByPath.clear(); // all below it
+            nodesByPath.clear(); // the paths of all its descendants have changed
         }
     }
 
@@ -109,7 +110,7 @@ final class SimTree {
         }
     }
 
-    /** To be called after a file has changed. */
+    /** Tracks a file that has changed. */
     void markDirty(SimFile file) {
         if (file.watched) {
             return;
@@ -135,7 +136,7 @@ final class SimTree {
         }
     }
 
-    /** Of all files that have a name. */
+    /** Returns the total size of the files that have a name. */
     long usedBytes() {
         return usedBytes;
     }
@@ -171,13 +172,13 @@ final class SimTree {
         return root.copy();
     }
 
-    /** All of {@code image}, and nothing else. */
+    /** Replaces the whole tree with a copy of {@code image}. */
     void replaceWith(SimFolder image) {
         root = image.copy();
         resetTracking();
     }
 
-    /** Makes a file durable that was not there, with what is above it. */
+    /** Durably adds or replaces a file, and creates its missing parent directories. */
     void put(Path path, SimFile file) {
         SimNode old = find(path);
         folder(path.getParent()).put(name(path), file);
@@ -197,7 +198,7 @@ final class SimTree {
         return created;
     }
 
-    /** In the order of their paths. */
+    /** Returns all files, sorted by path. */
     Map<Path, SimFile> files() {
         Map<Path, SimFile> all = new TreeMap<>();
         collect(Path.of("/"), root, all);
