@@ -10,7 +10,6 @@ import io.varve.storage.LogException;
 import io.varve.storage.LogException.Kind;
 import io.varve.storage.LogId;
 import io.varve.storage.LogListener;
-import io.varve.storage.file.FileStore;
 import io.varve.storage.journal.Journal;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -40,7 +39,7 @@ final class LogWriter implements Runnable, Journal.FlushRequest {
     private static final int GROUP_CAPACITY_RETAINED = 32;
 
     private final LogState state;
-    private final FileStore files;
+    private final ActiveSegment active;
     private final StagedWork work;
     private final boolean stepwise;
     private List<Chunk> group = new ArrayList<>();
@@ -56,13 +55,12 @@ final class LogWriter implements Runnable, Journal.FlushRequest {
 
     private volatile LogListener listener = LogListener.NONE; // volatile: set by any thread
 
-    private @Nullable SegmentWriter active;
     /** The written end offset at the previous call of {@link #closeIfIdle}. */
     private long endLastSeen = -1;
 
     LogWriter(LogState state) {
         this.state = state;
-        files = state.home.files();
+        active = new ActiveSegment(state, baseOffset -> notifyListener(listener -> listener.onRoll(baseOffset)));
         work = new StagedWork(state.home.ioPool(), this);
         stepwise = state.home.ioPool().stepwise();
     }
@@ -121,7 +119,7 @@ final class LogWriter implements Runnable, Journal.FlushRequest {
      */
     boolean deferGroup() {
         Journal journal = state.home.journal();
-        SegmentWriter writer = active;
+        SegmentWriter writer = active.openWriter();
         if (writer == null
                 || !journal.defersWritesTo(writer.segment().sizeBytes())
                 || state.settings().durability() != Durability.FLUSHED
@@ -158,7 +156,7 @@ final class LogWriter implements Runnable, Journal.FlushRequest {
         try {
             state.health.requireRunning();
             raiseHorizonIfCompacted();
-            write(group);
+            active.write(group);
             flushDue = state.settings().durability() == Durability.FLUSHED;
         } catch (Throwable e) { // any failure must be reported, or the log would stall silently
             fail("write at " + before + " in " + state.directory, e);
@@ -177,22 +175,8 @@ final class LogWriter implements Runnable, Journal.FlushRequest {
     private void raiseHorizonIfCompacted() throws IOException {
         long thinnedEnd = Chunks.thinnedEnd(group);
         if (thinnedEnd > 0) {
-            createDirectory();
+            active.createDirectory();
             state.compaction.raiseHorizon(thinnedEnd);
-        }
-    }
-
-    private void write(List<Chunk> chunks) throws IOException {
-        int next = 0;
-        while (next < chunks.size()) {
-            SegmentWriter writer = writerFor(chunks, next);
-            int count = writer.fitting(chunks, next, state.settings().segmentSizeBytes());
-            try {
-                writer.write(chunks, next, count);
-            } finally {
-                state.offsets.written(writer.segment().endOffset());
-            }
-            next += count;
         }
     }
 
@@ -200,7 +184,7 @@ final class LogWriter implements Runnable, Journal.FlushRequest {
         flushDue = false;
         try {
             state.health.requireRunning();
-            flush();
+            active.flush();
         } catch (Throwable e) {
             fail("flush at " + state.offsets.writtenEnd(), e);
         }
@@ -287,84 +271,13 @@ final class LogWriter implements Runnable, Journal.FlushRequest {
         }
     }
 
-    private SegmentWriter writerFor(List<Chunk> group, int next) throws IOException {
-        Segment last = state.segments().last();
-        SegmentWriter writer = last == null ? create(group.get(next).baseOffset()) : writerOf(last);
-        return writer.fitting(group, next, state.settings().segmentSizeBytes()) > 0 ? writer : rollFrom(writer);
-    }
-
-    private SegmentWriter writerOf(Segment last) throws IOException {
-        SegmentWriter writer = active;
-        if (writer == null) {
-            writer = SegmentWriter.resume(state, last);
-            active = writer;
-        }
-        return writer;
-    }
-
-    private SegmentWriter create(long baseOffset) throws IOException {
-        createDirectory();
-        Segment segment = new Segment(files, state.directory, baseOffset);
-        SegmentWriter writer = SegmentWriter.create(state, segment);
-        files.forceDirectory(state.directory);
-        state.publish(state.segments().with(segment));
-        active = writer;
-        return writer;
-    }
-
-    private void createDirectory() throws IOException {
-        if (state.segments().isEmpty()) {
-            files.createDirectories(state.directory);
-            // Even if it existed: a crash may have preceded this flush.
-            files.forceDirectory(state.home.logsDirectory());
-        }
-    }
-
-    /** Seals the full segment and creates the next. Recovery relies on the full segment being flushed before the next one exists. */
-    private SegmentWriter rollFrom(SegmentWriter full) throws IOException {
-        flush();
-        Segment segment = full.segment();
-        try {
-            segment.index().seal(segment.endOffset(), (int) segment.sizeBytes(), segment.newestTimestamp());
-        } catch (IOException e) {
-            LOG.warn(
-                    "{}: could not complete its index, which will be rebuilt when the segment is opened: {}",
-                    segment,
-                    e.toString());
-        }
-        full.close();
-        active = null;
-        SegmentWriter writer = create(segment.endOffset());
-        notifyListener(listener -> listener.onRoll(segment.endOffset()));
-        return writer;
-    }
-
-    /** Flushes everything that was written. A failed flush is never retried, and takes the directory offline (P36). */
-    private void flush() throws IOException {
-        SegmentWriter.writeDeferred(state, active);
-        long end = state.offsets.writtenEnd();
-        Segment last = state.segments().last();
-        if (state.offsets.segmentFlushedEnd() == end || last == null) {
-            return;
-        }
-        SegmentWriter writer = writerOf(last);
-        try {
-            writer.force();
-        } catch (IOException e) {
-            LogException offline = LogException.of("log " + state.id + ": flush of " + writer.segment(), e);
-            state.home.goOffline(offline);
-            throw offline;
-        }
-        state.offsets.flushed(end);
-    }
-
     /** Tries to flush a log that is being taken out of service, because its files may be kept. A failure is only logged. */
     void flushIfPossible() {
         if (!state.health.isRunning() && !SegmentWriter.canWriteDeferred(state)) {
             return;
         }
         try {
-            flush();
+            active.flush();
         } catch (IOException | RuntimeException e) {
             LOG.warn(
                     "log {}: could flush only up to offset {}: {}",
@@ -378,7 +291,7 @@ final class LogWriter implements Runnable, Journal.FlushRequest {
     void flushOrFail() throws LogException {
         state.health.requireRunning();
         try {
-            flush();
+            active.flush();
         } catch (IOException | RuntimeException e) {
             failAndThrow("flush", e);
         }
@@ -387,10 +300,7 @@ final class LogWriter implements Runnable, Journal.FlushRequest {
     void roll() throws LogException {
         state.health.requireRunning();
         try {
-            Segment last = state.segments().last();
-            if (last != null && last.sizeBytes() > 0) {
-                rollFrom(writerOf(last));
-            }
+            active.roll();
         } catch (IOException | RuntimeException e) {
             failAndThrow("roll at " + state.offsets.writtenEnd(), e);
         }
@@ -476,7 +386,7 @@ final class LogWriter implements Runnable, Journal.FlushRequest {
 
     /** Flushes and closes the active segment if nothing was written since the previous call, so that idle logs hold no file descriptor. */
     void closeIfIdle() throws LogException {
-        SegmentWriter writer = active;
+        SegmentWriter writer = active.openWriter();
         boolean idle = endLastSeen == state.offsets.writtenEnd();
         endLastSeen = state.offsets.writtenEnd();
         if (!idle || writer == null) {
@@ -493,14 +403,6 @@ final class LogWriter implements Runnable, Journal.FlushRequest {
 
     /** Closes the active segment's file. The next write reopens it. */
     void closeActive() {
-        SegmentWriter writer = active;
-        active = null;
-        if (writer != null) {
-            try {
-                writer.close();
-            } catch (IOException e) {
-                LOG.warn("{}: close failed: {}", writer.segment(), e.toString());
-            }
-        }
+        active.close();
     }
 }
