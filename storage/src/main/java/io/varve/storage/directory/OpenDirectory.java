@@ -6,7 +6,6 @@ import io.varve.storage.DirectoryIdentity;
 import io.varve.storage.DirectorySettings;
 import io.varve.storage.EpochEntry;
 import io.varve.storage.IoPool;
-import io.varve.storage.IoPool.Step;
 import io.varve.storage.LogException;
 import io.varve.storage.LogException.Kind;
 import io.varve.storage.LogId;
@@ -15,7 +14,6 @@ import io.varve.storage.PartitionLog;
 import io.varve.storage.file.FileStore;
 import io.varve.storage.journal.Journal;
 import io.varve.storage.segment.Checkpoint;
-import io.varve.storage.segment.EpochChain;
 import io.varve.storage.segment.LogHome;
 import io.varve.storage.segment.SegmentedLog;
 import java.io.Closeable;
@@ -26,12 +24,9 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -51,15 +46,11 @@ public final class OpenDirectory implements DataDirectory, LogHome {
     private final Checkpoints checkpoints;
     private final LogFolders folders;
     private final FlushFailureMark flushFailureMark;
+    private final LogRegistry registry;
     private final Journal journal;
     private final boolean flushFailedBefore;
     private final CleanStopMark cleanStop;
     private boolean closedCleanly;
-    private final ConcurrentSkipListMap<LogId, SegmentedLog> logs = new ConcurrentSkipListMap<>();
-    /** The checkpoints that damaged logs had at recovery. They stay in the checkpoint file, so that the next start detects the damage again. */
-    private final Map<LogId, Checkpoint> damagedCheckpoints = new ConcurrentSkipListMap<>();
-    /** The logs whose removal has begun. If it fails, the next attempt completes it. */
-    private final Set<LogId> removing = ConcurrentHashMap.newKeySet();
 
     private @Nullable LogException failure; // guarded by this
     private @Nullable Consumer<LogException> offlineListener; // guarded by this
@@ -80,13 +71,14 @@ public final class OpenDirectory implements DataDirectory, LogHome {
         catalogue = Catalogue.open(files, path.resolve("catalogue"));
         epochs = EpochFile.open(files, path.resolve("epochs"));
         checkpoints = new Checkpoints(files, path);
+        registry = new LogRegistry(this, catalogue, epochs, checkpoints, folders);
         journal = Journal.open(
                 files,
                 path.resolve("journal"),
                 identity.directoryId(),
                 settings.journal(),
                 settings.ioPool(),
-                new JournaledLogs(logs, this));
+                new JournaledLogs(registry.logs(), this));
     }
 
     public static DataDirectory open(FileStore files, Path path, DirectorySettings settings) throws LogException {
@@ -119,43 +111,16 @@ public final class OpenDirectory implements DataDirectory, LogHome {
         // segments that it declares obsolete.
         files.forceDirectory(path);
         catalogue.compact(folders.reconcile(catalogue), flushFailedBefore);
-        Map<LogId, CompletableFuture<SegmentedLog>> opening = new TreeMap<>();
-        for (LogId id : catalogue.ids()) {
-            Checkpoint checkpoint =
-                    found.map(all -> all.getOrDefault(id, Checkpoint.NONE)).orElse(null);
-            opening.put(
-                    id,
-                    CompletableFuture.supplyAsync(
-                            () -> openLog(id, checkpoint),
-                            task -> settings.ioPool().execute(Step.OPEN, task)));
-        }
-        Map<LogId, List<EpochEntry>> chains = new TreeMap<>();
-        for (Map.Entry<LogId, CompletableFuture<SegmentedLog>> each : opening.entrySet()) {
-            SegmentedLog log = await(each.getValue());
-            logs.put(each.getKey(), log);
-            chains.put(each.getKey(), log.epochChain());
-            if (log.damage().isPresent()) {
-                damagedCheckpoints.put(each.getKey(), found.map(all -> all.get(each.getKey())).orElse(Checkpoint.NONE));
-            }
-        }
+        Map<LogId, List<EpochEntry>> chains = registry.openAll(found, settings.logDefaults());
         epochs.compact(chains, flushFailedBefore);
         checkpoint();
-        journal.start(!damagedCheckpoints.isEmpty());
+        journal.start(registry.hasDamagedLogs());
         closedCleanly = false;
         flushFailureMark.clear();
         checkpoints.ensureBallast();
     }
 
-    private SegmentedLog openLog(LogId id, @Nullable Checkpoint checkpoint) {
-        EpochChain chain = epochs.damaged() ? null : epochs.chain(id);
-        try {
-            return SegmentedLog.open(id, this, settings.logDefaults(), checkpoint, chain);
-        } catch (IOException e) {
-            throw new CompletionException(e);
-        }
-    }
-
-    private <T> T await(CompletableFuture<T> future) throws IOException {
+    <T> T await(CompletableFuture<T> future) throws IOException {
         try {
             return settings.ioPool().await(future);
         } catch (CompletionException e) {
@@ -178,79 +143,37 @@ public final class OpenDirectory implements DataDirectory, LogHome {
 
     @Override
     public Map<LogId, PartitionLog> logs() {
-        return Collections.unmodifiableMap(new TreeMap<>(logs)); // sorted, so that simulations are repeatable
+        return Collections.unmodifiableMap(new TreeMap<>(registry.logs())); // sorted, for repeatable simulations
     }
 
     @Override
     public Optional<PartitionLog> find(LogId id) {
-        return Optional.ofNullable(logs.get(id));
+        return Optional.ofNullable(registry.logs().get(id));
     }
 
     @Override
     public PartitionLog create(LogId id, LogSettings logSettings) throws LogException {
-        createAll(Map.of(id, logSettings));
-        return find(id).orElseThrow(() -> beingRemoved(id));
+        return registry.create(id, logSettings);
     }
 
     @Override
     public void createAll(Map<LogId, LogSettings> wanted) throws LogException {
-        Map<LogId, SegmentedLog> created = new TreeMap<>();
-        try {
-            for (Map.Entry<LogId, LogSettings> each : wanted.entrySet()) {
-                LogId id = each.getKey();
-                SegmentedLog existing = logs.get(id);
-                if (removing.contains(id)) {
-                    throw beingRemoved(id);
-                } else if (existing != null) {
-                    existing.configure(each.getValue());
-                } else {
-                    requireOpen();
-                    checkpoints.purge(id, this::currentCheckpoints);
-                    created.put(id, SegmentedLog.open(id, this, each.getValue(), Checkpoint.NONE, EpochChain.EMPTY));
-                }
-            }
-            catalogue.add(created.keySet());
-        } catch (IOException e) {
-            throw failed("creating logs", e);
-        }
-        created.forEach(logs::putIfAbsent);
-    }
-
-    private static LogException beingRemoved(LogId id) {
-        return new LogException(Kind.CLOSED, "log " + id + " is being removed, and its files still exist");
+        registry.createAll(wanted);
     }
 
     @Override
     public void delete(LogId id) throws LogException {
-        remove(id, () -> folders.delete(id));
+        registry.delete(id);
     }
 
     @Override
     public void setAside(LogId id) throws LogException {
-        remove(id, () -> folders.setAside(id));
+        registry.setAside(id);
     }
 
     @Override
     public PartitionLog startAfresh(LogId id) throws LogException {
-        requireOpen();
-        SegmentedLog damaged = logs.get(id);
-        if (damaged == null) {
-            throw new LogException(Kind.CLOSED, "log " + id + " does not exist in this directory");
-        }
-        try {
-            await(damaged.abandon());
-            journal.truncate(id, 0);
-            // Until the next checkpoint, a restart finds the log damaged, because it has no files.
-            folders.setAsideDamaged(id);
-            epochs.truncate(id, 0);
-            SegmentedLog fresh = SegmentedLog.open(id, this, damaged.settings(), Checkpoint.NONE, EpochChain.EMPTY);
-            logs.put(id, fresh); // first, so that every checkpoint has an entry for this id
-            damagedCheckpoints.remove(id);
-            checkpoint();
-            return fresh;
-        } catch (IOException e) {
-            throw failed("recreating log " + id, e);
-        }
+        return registry.startAfresh(id);
     }
 
     @Override
@@ -272,60 +195,11 @@ public final class OpenDirectory implements DataDirectory, LogHome {
         }
     }
 
-    private interface IoAction {
-        void run() throws IOException;
-    }
-
-    /**
-     * Closes the log, removes it from the catalogue, and then removes its files and epochs. The next start completes a removal that a crash
-     * interrupted.
-     */
-    private void remove(LogId id, IoAction files) throws LogException {
-        SegmentedLog log = logs.get(id);
-        if (log == null && !removing.contains(id)) {
-            return;
-        }
-        requireOpen();
-        try {
-            if (log != null) {
-                if (!removing.contains(id)) {
-                    await(log.abandon());
-                    removing.add(id);
-                }
-                unregister(id);
-                logs.remove(id);
-            }
-            files.run();
-            epochs.truncate(id, 0);
-            damagedCheckpoints.remove(id);
-            checkpoints.markRemoved(id);
-            removing.remove(id);
-        } catch (IOException e) {
-            throw failed("removing log " + id, e);
-        }
-    }
-
-    private void unregister(LogId id) throws IOException {
-        try {
-            recordRemoval(id);
-        } catch (IOException e) {
-            if (!checkpoints.releaseBallastIfFull(e)) {
-                throw e;
-            }
-            recordRemoval(id);
-        }
-    }
-
-    private void recordRemoval(LogId id) throws IOException {
-        catalogue.remove(id);
-        journal.truncate(id, 0); // otherwise a log recreated under this id would recover the old batches
-    }
-
     /**
      * Wraps a failure, and takes the directory offline after an I/O error. The catalogue accepts no writes after a failed flush (P36), so
      * only an operation that found the disk full can be retried.
      */
-    private LogException failed(String doing, IOException e) {
+    LogException failed(String doing, IOException e) {
         LogException cause = LogException.of(path + ": " + doing, e);
         if (cause.kind() == Kind.IO) {
             goOffline(cause);
@@ -341,21 +215,10 @@ public final class OpenDirectory implements DataDirectory, LogHome {
     @Override
     public void checkpoint() throws LogException {
         try {
-            checkpoints.write(this::currentCheckpoints);
+            checkpoints.write(registry::currentCheckpoints);
         } catch (IOException e) {
             throw LogException.of(path + ": writing checkpoints", e);
         }
-    }
-
-    private Map<LogId, Checkpoint> currentCheckpoints() {
-        Map<LogId, Checkpoint> all = new TreeMap<>(damagedCheckpoints);
-        logs.forEach((id, log) -> {
-            Checkpoint checkpoint = log.checkpoint();
-            if (checkpoint != null) {
-                all.put(id, checkpoint);
-            }
-        });
-        return all;
     }
 
     @Override
@@ -394,13 +257,13 @@ public final class OpenDirectory implements DataDirectory, LogHome {
         }
         LOG.error("{} is offline: {}", path, cause.getMessage());
         flushFailureMark.set();
-        logs.values().forEach(log -> log.failOffline(cause));
+        registry.logs().values().forEach(log -> log.failOffline(cause));
         if (listener != null) {
             listener.accept(cause);
         }
     }
 
-    private synchronized void requireOpen() throws LogException {
+    synchronized void requireOpen() throws LogException {
         LogException offline = failure;
         if (offline != null) {
             throw new LogException(Kind.IO, path + " is offline: " + offline.getMessage(), offline);
@@ -457,7 +320,7 @@ public final class OpenDirectory implements DataDirectory, LogHome {
 
     @Override
     public void abandon() {
-        logs.values().forEach(SegmentedLog::simulateCrash);
+        registry.logs().values().forEach(SegmentedLog::simulateCrash);
     }
 
     @Override
@@ -469,7 +332,7 @@ public final class OpenDirectory implements DataDirectory, LogHome {
             closed = true;
         }
         Map<LogId, CompletableFuture<Void>> closing = new TreeMap<>();
-        logs.forEach((id, log) -> closing.put(id, log.close()));
+        registry.logs().forEach((id, log) -> closing.put(id, log.close()));
         IOException first = null;
         for (CompletableFuture<Void> each : closing.values()) {
             first = attempt(first, () -> await(each));
@@ -482,7 +345,7 @@ public final class OpenDirectory implements DataDirectory, LogHome {
         first = attempt(first, epochs::close);
         boolean clean = first == null
                 && failure().isEmpty()
-                && logs.values().stream().noneMatch(log -> log.failure().isPresent());
+                && registry.logs().values().stream().noneMatch(log -> log.failure().isPresent());
         if (clean) {
             first = attempt(first, cleanStop::set);
         }
