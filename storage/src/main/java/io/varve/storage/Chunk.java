@@ -79,7 +79,8 @@ public final class Chunk {
         if (BatchHeader.sizeInBytes(bytes, 0) != size) {
             long message = BatchHeader.sizeInBytes(bytes, 0);
             owned.release();
-            throw new IllegalArgumentException("a chunk of " + size + " bytes contains a batch of " + message + " bytes");
+            throw new IllegalArgumentException(
+                    "a chunk of " + size + " bytes contains a batch of " + message + " bytes");
         }
         return new Chunk(owned, bytes);
     }

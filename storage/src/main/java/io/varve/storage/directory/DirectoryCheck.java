@@ -61,7 +61,10 @@ public final class DirectoryCheck {
         // damage.
         boolean interrupted =
                 catalogue.hasOnlyHoles() && ids.size() == catalogue.ids().size();
-        reportSharedFile("catalogue", catalogue.damaged() && !interrupted, "the next start rebuilds it from the log directories");
+        reportSharedFile(
+                "catalogue",
+                catalogue.damaged() && !interrupted,
+                "the next start rebuilds it from the log directories");
         if (interrupted) {
             report(
                     "catalogue",

@@ -71,7 +71,9 @@ final class EpochFile implements AutoCloseable {
         long offset = entry.getLong(28);
         chains.put(
                 id,
-                entry.getInt(0) == STARTED ? chain.with(new EpochEntry(entry.getInt(24), offset)) : chain.truncatedTo(offset));
+                entry.getInt(0) == STARTED
+                        ? chain.with(new EpochEntry(entry.getInt(24), offset))
+                        : chain.truncatedTo(offset));
     }
 
     /** Returns whether the file is damaged, in which case the chains are rebuilt from the batches. */

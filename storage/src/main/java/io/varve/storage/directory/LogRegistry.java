@@ -44,7 +44,11 @@ final class LogRegistry {
     private final Set<LogId> removing = ConcurrentHashMap.newKeySet();
 
     LogRegistry(
-            OpenDirectory directory, Catalogue catalogue, EpochFile epochs, Checkpoints checkpoints, LogFolders folders) {
+            OpenDirectory directory,
+            Catalogue catalogue,
+            EpochFile epochs,
+            Checkpoints checkpoints,
+            LogFolders folders) {
         this.directory = directory;
         this.catalogue = catalogue;
         this.epochs = epochs;
@@ -67,7 +71,8 @@ final class LogRegistry {
      *
      * @param found the stored checkpoints, or empty if their file was lost
      */
-    Map<LogId, List<EpochEntry>> openAll(Optional<Map<LogId, Checkpoint>> found, LogSettings defaults) throws IOException {
+    Map<LogId, List<EpochEntry>> openAll(Optional<Map<LogId, Checkpoint>> found, LogSettings defaults)
+            throws IOException {
         Map<LogId, CompletableFuture<SegmentedLog>> opening = new TreeMap<>();
         for (LogId id : catalogue.ids()) {
             Checkpoint checkpoint =
@@ -84,7 +89,8 @@ final class LogRegistry {
             logs.put(each.getKey(), log);
             chains.put(each.getKey(), log.epochChain());
             if (log.damage().isPresent()) {
-                damagedCheckpoints.put(each.getKey(), found.map(all -> all.get(each.getKey())).orElse(Checkpoint.NONE));
+                damagedCheckpoints.put(
+                        each.getKey(), found.map(all -> all.get(each.getKey())).orElse(Checkpoint.NONE));
             }
         }
         return chains;
@@ -117,7 +123,8 @@ final class LogRegistry {
                 } else {
                     directory.requireOpen();
                     checkpoints.purge(id, this::currentCheckpoints);
-                    created.put(id, SegmentedLog.open(id, directory, each.getValue(), Checkpoint.NONE, EpochChain.EMPTY));
+                    created.put(
+                            id, SegmentedLog.open(id, directory, each.getValue(), Checkpoint.NONE, EpochChain.EMPTY));
                 }
             }
             catalogue.add(created.keySet());
@@ -143,7 +150,8 @@ final class LogRegistry {
             // Until the next checkpoint, a restart finds the log damaged, because it has no files.
             folders.setAsideDamaged(id);
             epochs.truncate(id, 0);
-            SegmentedLog fresh = SegmentedLog.open(id, directory, damaged.settings(), Checkpoint.NONE, EpochChain.EMPTY);
+            SegmentedLog fresh =
+                    SegmentedLog.open(id, directory, damaged.settings(), Checkpoint.NONE, EpochChain.EMPTY);
             logs.put(id, fresh); // first, so that every checkpoint has an entry for this id
             damagedCheckpoints.remove(id);
             directory.checkpoint();

@@ -345,7 +345,8 @@ public final class OpenDirectory implements DataDirectory, LogHome {
         first = attempt(first, epochs::close);
         boolean clean = first == null
                 && failure().isEmpty()
-                && registry.logs().values().stream().noneMatch(log -> log.failure().isPresent());
+                && registry.logs().values().stream()
+                        .noneMatch(log -> log.failure().isPresent());
         if (clean) {
             first = attempt(first, cleanStop::set);
         }

@@ -215,8 +215,7 @@ final class JournalWriter {
     }
 
     private boolean mayGrowTo(int count) throws IOException {
-        return count <= 2
-                || (count <= settings.files() && folder.freeBytes() / ROOM_IN_FILES >= settings.fileBytes());
+        return count <= 2 || (count <= settings.files() && folder.freeBytes() / ROOM_IN_FILES >= settings.fileBytes());
     }
 
     /** Returns whether to reclaim the full files now. At the latest, that is when two files are left to write to. */

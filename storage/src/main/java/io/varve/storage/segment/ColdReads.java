@@ -49,7 +49,8 @@ final class ColdReads {
             try {
                 return readOnce(offset, maxBytes, endOffsetExclusive, allocator, cache);
             } catch (LogException e) {
-                boolean racedWithTruncation = state.offsets.truncationStamp() != truncationStamp || (truncationStamp & 1) == 1;
+                boolean racedWithTruncation =
+                        state.offsets.truncationStamp() != truncationStamp || (truncationStamp & 1) == 1;
                 boolean mayBeTransient = e.kind() == Kind.DAMAGED || e.kind() == Kind.IO;
                 if (!mayBeTransient || !racedWithTruncation || attempt == ATTEMPTS) {
                     throw e;
@@ -191,7 +192,8 @@ final class ColdReads {
     /** Returns the walk's current batch, whole and verified, at index 0. It must be as small as a marker. */
     ByteBuffer checkedMarker(Segment segment, HeaderWalk walk) throws IOException {
         ByteBuffer batch = walk.smallBatch();
-        String problem = BatchVerifier.problem(batch, 0, batch.limit(), Integer.MAX_VALUE, walk.offset(), state.chain());
+        String problem =
+                BatchVerifier.problem(batch, 0, batch.limit(), Integer.MAX_VALUE, walk.offset(), state.chain());
         if (problem != null) {
             throw finder.damaged(segment, walk.offset(), walk.position(), problem);
         }

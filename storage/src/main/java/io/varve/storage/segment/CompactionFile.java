@@ -74,7 +74,8 @@ final class CompactionFile {
      * Durably records a finished pass. If the log was truncated or reset since {@code truncationStamp} was read, the pass's results are
      * obsolete; it then records nothing and returns false.
      */
-    synchronized boolean recordPass(int truncationStamp, CompactionMark.Pass pass, long firstTombstone, long retentionMillis)
+    synchronized boolean recordPass(
+            int truncationStamp, CompactionMark.Pass pass, long firstTombstone, long retentionMillis)
             throws IOException {
         if (truncationStamp != state.offsets.truncationStamp()) {
             return false;

@@ -134,8 +134,9 @@ final class GroupRewrite implements AutoCloseable {
         }
         hash.of(record.memory(), record.keyAt(), record.keyLength());
         boolean superseded = rules.latest.get(hash) > offset;
-        boolean expired =
-                !superseded && record.isTombstone() && rules.mark.isTombstoneExpired(offset, rules.nowMillis, rules.retention);
+        boolean expired = !superseded
+                && record.isTombstone()
+                && rules.mark.isTombstoneExpired(offset, rules.nowMillis, rules.retention);
         if (expired) {
             removedTombstonesEnd = Math.max(removedTombstonesEnd, offset + 1);
         }

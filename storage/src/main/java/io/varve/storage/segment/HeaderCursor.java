@@ -49,7 +49,8 @@ final class HeaderCursor {
         long read = 0;
         while (read < maxBytes && !isAtEnd()) {
             long budget = maxBytes - read;
-            read += reads.withSegmentTransient(segments.get(index), (segment, file) -> advance(segment, file, budget, visitor));
+            read += reads.withSegmentTransient(
+                    segments.get(index), (segment, file) -> advance(segment, file, budget, visitor));
         }
         return read;
     }

@@ -101,7 +101,8 @@ final class LogCompaction implements CompactionPass {
         markers = new MarkerExpiry(
                 mark.compactedTo(), state.settings().compaction().deleteRetentionMillis());
         long neededBytes = (plan.dirtyUntil() - plan.dirtyFrom() + 2) * BYTES_PER_KEY; // at most one key per offset
-        latest = new KeyMap(Math.min(request.keyMapBytes(), Math.max(CompactionRequest.KEY_MAP_BYTES_MIN, neededBytes)));
+        latest =
+                new KeyMap(Math.min(request.keyMapBytes(), Math.max(CompactionRequest.KEY_MAP_BYTES_MIN, neededBytes)));
         endOffset = plan.dirtyUntil();
     }
 

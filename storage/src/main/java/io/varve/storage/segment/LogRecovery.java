@@ -270,8 +270,8 @@ final class LogRecovery {
                     builder.addBatch(scan.offset(), scan.position(), scan.batch(), scan.at());
                     scan.step();
                 }
-                JournalReplay journal =
-                        new JournalReplay(files, home.journal().recoveredBatches(id), settings.maxBatchBytes(), known, chainRebuilt);
+                JournalReplay journal = new JournalReplay(
+                        files, home.journal().recoveredBatches(id), settings.maxBatchBytes(), known, chainRebuilt);
                 boolean replayed = journal.replay(file, scan.offset(), scan.position(), builder);
                 chain = journal.chain();
                 requireNoLoss(journal);

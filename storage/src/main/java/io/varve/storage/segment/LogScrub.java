@@ -40,7 +40,8 @@ final class LogScrub {
             return new Scrubbed(offset, 0, 0, true);
         }
         try {
-            return reads.withSegmentTransient(sealed.get(index), (segment, file) -> scrub(segment, file, offset, maxBytes));
+            return reads.withSegmentTransient(
+                    sealed.get(index), (segment, file) -> scrub(segment, file, offset, maxBytes));
         } catch (LogException e) {
             if (e.kind() == Kind.OUT_OF_RANGE) { // the segment was deleted or replaced meanwhile
                 return new Scrubbed(offset, 0, 0, false);

@@ -64,8 +64,7 @@ final class ProducerSnapshots {
     }
 
     synchronized void write(long endOffset, ByteBuffer bytes) throws IOException {
-        if (!files.exists(
-                state.directory)) { // a log that was reset has producer state before it has a record
+        if (!files.exists(state.directory)) { // a log that was reset has producer state before it has a record
             files.createDirectories(state.directory);
             files.forceDirectory(state.home.logsDirectory());
         }

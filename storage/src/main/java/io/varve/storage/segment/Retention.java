@@ -40,7 +40,10 @@ final class Retention {
         static final FirstRetained NOTHING = new FirstRetained(null, 0, 0, 0);
 
         boolean isValidFor(Segment currentSegment, int currentStamp, long from, long cutoff) {
-            return segment == currentSegment && truncationStamp == currentStamp && start == from && newestMillis >= cutoff;
+            return segment == currentSegment
+                    && truncationStamp == currentStamp
+                    && start == from
+                    && newestMillis >= cutoff;
         }
     }
 
@@ -142,7 +145,8 @@ final class Retention {
             });
             start = Math.max(start, expired.end());
             if (expired.retainedMillis() != SegmentIndex.NO_TIMESTAMP) {
-                firstRetained = new FirstRetained(segment, truncationStamp, Math.max(from, expired.end()), expired.retainedMillis());
+                firstRetained = new FirstRetained(
+                        segment, truncationStamp, Math.max(from, expired.end()), expired.retainedMillis());
                 return start;
             }
             if (until < segment.endOffset() || newest != Long.MAX_VALUE) {

@@ -44,8 +44,8 @@ final class TimeLookup {
                 break;
             }
             if (segment.timestampBound() >= timestamp) {
-                Optional<TimestampOffset> found =
-                        reads.withSegment(segment, (s, file) -> Optional.ofNullable(findIn(s, file, timestamp, start, end)));
+                Optional<TimestampOffset> found = reads.withSegment(
+                        segment, (s, file) -> Optional.ofNullable(findIn(s, file, timestamp, start, end)));
                 if (found.isPresent()) {
                     return found;
                 }
