@@ -153,7 +153,7 @@ public final class Journal {
                         || (groupBytes <= SMALL_GROUP_BYTES && activeLogs.batches() >= SMALL_GROUPS_FROM_BATCHES));
     }
 
-    /** Returns whether a segment of this size may be written behind the journal. */
+    /** Returns whether writes to a segment of this size may be deferred while the journal has the batches. */
     public boolean defersWritesTo(long segmentBytes) {
         return segmentBytes >= settings.writeBehindFromBytes() && wants(0);
     }

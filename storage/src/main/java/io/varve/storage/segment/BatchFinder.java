@@ -119,7 +119,7 @@ final class BatchFinder {
 
     /**
      * Replaces the format 1 index of a sealed segment, whose timestamps may be too low. Does nothing for any other segment. The index of a damaged segment
-     * is kept for offsets, because only it can find the batches behind the damage.
+     * is kept for offsets, because only it can find the batches after the damage.
      */
     void verifyTimes(Segment segment, StoreFile file) throws IOException {
         if (segment.knowsNewestTimestamp() || !state.segments().sealed().contains(segment)) {
