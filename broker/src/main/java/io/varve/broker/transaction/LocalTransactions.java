@@ -6,6 +6,7 @@ import io.varve.broker.error.BrokerException;
 import io.varve.broker.error.Futures;
 import io.varve.coordinator.core.Done;
 import io.varve.metadata.image.MetadataImage;
+import io.varve.metadata.image.PartitionImage;
 import io.varve.proto.Uuids;
 import io.varve.proto.internal.v1.AdmitWriteRequest;
 import io.varve.proto.internal.v1.AdmitWriteResponse;
@@ -39,6 +40,14 @@ public final class LocalTransactions {
         this.coordinator = coordinator;
         this.topic = topic;
         this.image = image;
+    }
+
+    /** Returns the leader epoch of a shard's last unclean recovery, or 0 if it has had none. */
+    public static int uncleanEpoch(MetadataImage image, int shard) {
+        return image.topic(TransactionSettings.TOPIC.name())
+                .flatMap(topic -> topic.partition(shard))
+                .map(PartitionImage::lastUncleanEpoch)
+                .orElse(0);
     }
 
     /** Returns the leadership of the coordinator's topic. */

@@ -73,6 +73,7 @@ public final class NodeTransactions implements AutoCloseable {
                 limits.settings(),
                 limits.memory(),
                 producerIds,
+                shard -> LocalTransactions.uncleanEpoch(image.get(), shard),
                 new MarkerRoutes(image, peers, markers),
                 observer,
                 LoopThread.factory(),

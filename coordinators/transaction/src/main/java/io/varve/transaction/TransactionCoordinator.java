@@ -31,6 +31,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
+import java.util.function.IntUnaryOperator;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -45,6 +46,7 @@ public final class TransactionCoordinator implements AutoCloseable {
 
     private final TransactionSettings settings;
     private final Supplier<CompletableFuture<Long>> producerIds;
+    private final IntUnaryOperator uncleanEpochs;
     private final TransactionObserver observer;
     private final CoordinatorMemory memory;
     private final Coordinator<TransactionMachine> runtime;
@@ -54,12 +56,14 @@ public final class TransactionCoordinator implements AutoCloseable {
 
     /**
      * @param producerIds never returns the same id twice in the whole cluster (T4)
+     * @param uncleanEpochs returns the leader epoch of a shard's last unclean recovery, or 0, from metadata that is no older than its leadership
      * @param onFailure receives unexpected exceptions, with a description of the failed activity
      */
     public TransactionCoordinator(
             TransactionSettings settings,
             StateMemory pool,
             Supplier<CompletableFuture<Long>> producerIds,
+            IntUnaryOperator uncleanEpochs,
             MarkerPort cluster,
             TransactionObserver observer,
             Loop.Factory loops,
@@ -67,6 +71,7 @@ public final class TransactionCoordinator implements AutoCloseable {
         this.settings = settings;
         this.memory = new CoordinatorMemory(pool, StateShare.TRANSACTIONS);
         this.producerIds = producerIds;
+        this.uncleanEpochs = uncleanEpochs;
         this.observer = observer;
         this.runtime = new Coordinator<>(
                 TransactionSettings.TOPIC,
@@ -81,7 +86,8 @@ public final class TransactionCoordinator implements AutoCloseable {
     }
 
     private TransactionMachine newMachine(int shard, Timers timers) {
-        return new TransactionMachine(settings, runtime.epoch(shard), timers, new Port(), memory);
+        return new TransactionMachine(
+                settings, runtime.epoch(shard), uncleanEpochs.applyAsInt(shard), timers, new Port(), memory);
     }
 
     private void endOfTurn() {

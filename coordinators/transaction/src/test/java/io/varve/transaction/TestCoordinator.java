@@ -62,6 +62,7 @@ final class TestCoordinator implements MarkerPort {
     boolean commitsMarkers = true;
     private long nextProducerId = 100;
     private int epoch;
+    private int uncleanEpoch;
 
     TestCoordinator(TransactionSettings settings) {
         this(settings, StateMemory.unbounded());
@@ -72,6 +73,7 @@ final class TestCoordinator implements MarkerPort {
                 settings,
                 pool,
                 () -> CompletableFuture.completedFuture(nextProducerId++),
+                shard -> uncleanEpoch,
                 this,
                 TransactionObserver.NONE,
                 loop,
@@ -87,6 +89,14 @@ final class TestCoordinator implements MarkerPort {
     void failOver() {
         coordinator.runtime().onLeading(SHARD, ++epoch, log);
         settle();
+    }
+
+    /** Loads the shard after an unclean recovery that has kept only the records below this offset. */
+    void recoverUncleanly(long endOffset) {
+        log.batches.removeIf(batch -> BatchHeader.nextOffset(batch, 0) > endOffset);
+        log.endOffset = endOffset;
+        uncleanEpoch = epoch + 1;
+        failOver();
     }
 
     void advance(long millis) {

@@ -54,7 +54,8 @@ record IdRecord(String id, @Nullable IdState state) implements Entry {
                 .setTimeoutMs(state.timeoutMillis())
                 .setStartTimeMs(state.current().startMillis())
                 .setLastUpdateTimeMs(state.updatedMillis())
-                .setAddedByWrite(state.current().addedByWrite());
+                .setAddedByWrite(state.current().addedByWrite())
+                .setUncleanEpoch(state.uncleanEpoch());
         Map<UUID, List<Integer>> byTopic = new LinkedHashMap<>();
         for (PartitionId one : state.current().partitions()) {
             byTopic.computeIfAbsent(one.topicId(), topic -> new ArrayList<>()).add(one.partition());
@@ -108,7 +109,8 @@ record IdRecord(String id, @Nullable IdState state) implements Entry {
                                 decision.getCommit(),
                                 decision.getCause(),
                                 offset)
-                        : null);
+                        : null,
+                record.getUncleanEpoch());
     }
 
     private static ProducerIdAndEpoch decode(StoredProducer producer) {

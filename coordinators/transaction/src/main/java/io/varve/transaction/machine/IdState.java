@@ -16,6 +16,7 @@ import org.jspecify.annotations.Nullable;
  * @param previous the current instance's identity before its epoch was last raised; null once it has used the new one, or if it has had no other
  * @param current the open transaction, or the most recent one; {@link Transaction#NONE} if this instance has not begun one
  * @param decision the outcome of the most recent transaction that has ended
+ * @param uncleanEpoch the leader epoch of the shard's last unclean recovery before the producer id was issued; 0 if there was none (T29)
  */
 record IdState(
         TransactionState state,
@@ -24,7 +25,8 @@ record IdState(
         int timeoutMillis,
         long updatedMillis,
         Transaction current,
-        @Nullable Decision decision) {
+        @Nullable Decision decision,
+        int uncleanEpoch) {
 
     private static final int IDLE_BYTES = 330;
 
@@ -80,7 +82,14 @@ record IdState(
         all.addAll(partitions);
         Transaction grown = new Transaction(open.startMillis(), List.copyOf(all), open.addedByWrite() || byWrite);
         return new IdState(
-                TransactionState.TRANSACTION_STATE_ONGOING, producer, null, timeoutMillis, nowMillis, grown, decision);
+                TransactionState.TRANSACTION_STATE_ONGOING,
+                producer,
+                null,
+                timeoutMillis,
+                nowMillis,
+                grown,
+                decision,
+                uncleanEpoch);
     }
 
     /** Returns the Prepare state for this outcome. A fenced instance loses the right to its next epoch (T5). */
@@ -95,7 +104,8 @@ record IdState(
                 timeoutMillis,
                 nowMillis,
                 current,
-                outcome);
+                outcome,
+                uncleanEpoch);
     }
 
     /** Returns the Complete state that follows this Prepare state. */
@@ -109,6 +119,11 @@ record IdState(
                 timeoutMillis,
                 updatedMillis,
                 new Transaction(current.startMillis(), List.of(), false),
-                decision);
+                decision,
+                uncleanEpoch);
+    }
+
+    IdState withUncleanEpoch(int epoch) {
+        return new IdState(state, producer, previous, timeoutMillis, updatedMillis, current, decision, epoch);
     }
 }

@@ -44,6 +44,7 @@ public final class TransactionMachine implements StateMachine {
 
     private final TransactionSettings settings;
     private final int epoch;
+    private final int uncleanEpoch;
     private final Timers timers;
     private final TransactionPort port;
     private final CoordinatorMemory memory;
@@ -54,12 +55,21 @@ public final class TransactionMachine implements StateMachine {
     private long nextOffset;
     private int openCount;
 
-    /** @param epoch the leader epoch of the shard's partition */
+    /**
+     * @param epoch the leader epoch of the shard's partition
+     * @param uncleanEpoch the leader epoch of that partition's last unclean recovery; 0 if there was none
+     */
     public TransactionMachine(
-            TransactionSettings settings, int epoch, Timers timers, TransactionPort port, CoordinatorMemory memory) {
+            TransactionSettings settings,
+            int epoch,
+            int uncleanEpoch,
+            Timers timers,
+            TransactionPort port,
+            CoordinatorMemory memory) {
         this.memory = memory;
         this.settings = settings;
         this.epoch = epoch;
+        this.uncleanEpoch = Math.min(uncleanEpoch, epoch); // A deposed coordinator may know of a later recovery.
         this.timers = timers;
         this.port = port;
     }
@@ -93,11 +103,23 @@ public final class TransactionMachine implements StateMachine {
             return abort(id, state, cause, Answer.refused(Refusals.markersPending(id)));
         }
         requireMarkersWritten(id, state);
-        ProducerIdAndEpoch producer = missedNewEpoch && state.isCurrent(state.producer())
-                ? state.producer()
-                : state.producer().next(newProducerId);
+        ProducerIdAndEpoch producer =
+                missedNewEpoch && mayHandOut(state) ? state.producer() : next(state, state.producer(), newProducerId);
         cancelTimer(id);
         return write(id, state, empty(producer, given, timeoutMillis, state.decision()), Answer.of(producer));
+    }
+
+    /** T29: the records that an unclean recovery lost may have handed out any later epoch of the id's producer id. */
+    private boolean isStale(IdState state) {
+        return state.uncleanEpoch() < uncleanEpoch;
+    }
+
+    private boolean mayHandOut(IdState state) {
+        return state.isCurrent(state.producer()) && !isStale(state);
+    }
+
+    private ProducerIdAndEpoch next(IdState state, ProducerIdAndEpoch last, LongSupplier newProducerId) {
+        return isStale(state) ? ProducerIdAndEpoch.first(newProducerId) : last.next(newProducerId);
     }
 
     private Step<Answer<ProducerIdAndEpoch>> create(
@@ -114,7 +136,7 @@ public final class TransactionMachine implements StateMachine {
                     .orElseThrow(() -> new CoordinatorException(memory.refusal(
                             "transactional id " + id + " cannot be created", "reuse transactional ids"))));
         }
-        ProducerIdAndEpoch producer = new ProducerIdAndEpoch(newProducerId.getAsLong(), (short) 0);
+        ProducerIdAndEpoch producer = ProducerIdAndEpoch.first(newProducerId);
         records.add(new IdRecord(id, empty(producer, given, timeoutMillis, null)));
         return Step.of(records, Answer.of(producer));
     }
@@ -131,7 +153,8 @@ public final class TransactionMachine implements StateMachine {
                 timeoutMillis,
                 timers.wallMillis(),
                 IdState.Transaction.NONE,
-                decision);
+                decision,
+                uncleanEpoch);
     }
 
     /** Adds partitions at a V1 producer's request. It always writes, because a deposed coordinator may know an earlier transaction of the same epoch. */
@@ -190,7 +213,7 @@ public final class TransactionMachine implements StateMachine {
         requireValid(id);
         IdState state = ids.get(id);
         if (state != null && state.isCurrent(given) && state.isOngoing()) {
-            ProducerIdAndEpoch next = v2 || state.current().addedByWrite() ? given.next(newProducerId) : given;
+            ProducerIdAndEpoch next = v2 || state.current().addedByWrite() ? next(state, given, newProducerId) : given;
             return decide(
                     id,
                     state,
@@ -239,8 +262,7 @@ public final class TransactionMachine implements StateMachine {
         requireMarkersWritten(id, state);
         Decision last = state.decision();
         boolean wasOpen = last != null && !state.isCurrent(given);
-        ProducerIdAndEpoch next =
-                wasOpen && state.isCurrent(state.producer()) ? state.producer() : given.next(newProducerId);
+        ProducerIdAndEpoch next = wasOpen && mayHandOut(state) ? state.producer() : next(state, given, newProducerId);
         EndCause cause = wasOpen ? Objects.requireNonNull(last).cause() : EndCause.END_CAUSE_PRODUCER;
         IdState aborted = state.prepared(new Decision(given, next, false, cause, nextOffset), timers.wallMillis());
         cancelTimer(id);
@@ -284,9 +306,10 @@ public final class TransactionMachine implements StateMachine {
     }
 
     private <A> Step<A> write(String id, IdState before, IdState after, A answer) {
-        return new Step<>(List.of(new IdRecord(id, after)), answer, true, true, committed -> {
+        IdState stored = after.producer().id() == before.producer().id() ? after : after.withUncleanEpoch(uncleanEpoch);
+        return new Step<>(List.of(new IdRecord(id, stored)), answer, true, true, committed -> {
             if (committed) {
-                onCommitted(id, before, after);
+                onCommitted(id, before, stored);
             } else {
                 port.unblocked(id);
             }

@@ -30,9 +30,6 @@ final class AckOnlyInEpoch extends Invariant {
                                             : " and does not lead"));
             return;
         }
-        if (evidence.transactions.mayReuseEpoch(answer.batchId())) {
-            return;
-        }
         int index = replica.log.indexOf(answer.baseOffset());
         if (index < 0 || replica.log.at(index).batchId() != answer.batchId()) {
             fail(

@@ -17,9 +17,6 @@ final class AckedDurability extends Invariant {
         if (sending.acks() != AckLevel.ALL || baseOffset < 0 || partition.wasForgiven()) {
             return;
         }
-        if (evidence.transactions.mayReuseEpoch(batchId)) {
-            return;
-        }
         int index = partition.committed.indexOf(baseOffset);
         if (index < 0 || partition.committed.at(index).batchId() != batchId) {
             fail(

@@ -286,12 +286,6 @@ final class TransactionTruth {
         return coordinatorTopics.stream().anyMatch(topic -> isLost(new LogId(topic, shard)));
     }
 
-    /** Whether a lost coordinator may have handed out this batch's producer epoch twice, so that a leader takes the batch for a duplicate. */
-    boolean mayReuseEpoch(long batchId) {
-        Transaction writer = writer(batchId);
-        return writer != null && isCoordinatorLost(writer.id);
-    }
-
     /** Whether atomicity is not promised: after an unclean recovery of the coordinator's log, or in the gap of V1 (T8). */
     boolean isExempt(Transaction transaction) {
         return transaction.isReopened || isCoordinatorLost(transaction.id);

@@ -68,6 +68,7 @@ final class NodeTransactions {
                 TransactionSettings.DEFAULT,
                 StateMemory.unbounded(),
                 front.producerIds()::next,
+                shard -> LocalTransactions.uncleanEpoch(replicas.heard(), shard),
                 new MarkerRoutes(replicas::heard, peers, markers),
                 TransactionObserver.NONE,
                 loops,

@@ -39,6 +39,10 @@ final class ScriptedCluster implements AutoCloseable {
     private final SimOperator operator;
 
     ScriptedCluster() {
+        this(NODES.size());
+    }
+
+    ScriptedCluster(int coordinatorReplicas) {
         Shape shape = new Shape(NODES.size(), NODES.size(), 1, 0, 0, 0, 0).withTransactions(true);
         world = new World(new FaultPlan(1, shape, List.of()), new Trace());
         events = world.checker().transactions();
@@ -48,7 +52,7 @@ final class ScriptedCluster implements AutoCloseable {
         world.begin();
         runUntil("the nodes are unfenced", () -> NODES.stream().allMatch(image()::isEligible));
         operator.createTopic(TOPIC, 1, NODES.size(), 0, Durability.FLUSHED);
-        operator.createInternalTopic(TransactionSettings.TOPIC.name(), 1, NODES.size(), 4_000);
+        operator.createInternalTopic(TransactionSettings.TOPIC.name(), 1, coordinatorReplicas, 4_000);
         operator.createInternalTopic(GroupCoordinator.TOPIC, 1, NODES.size(), 4_000);
         runUntil("the topics exist", () -> image().topics().all().size() == 3);
         run(500);
@@ -85,6 +89,29 @@ final class ScriptedCluster implements AutoCloseable {
         operator.transfer(log(topic), before % NODES.size() + 1);
         runUntil("the leader has changed", () -> partition(topic).leader() != before);
         run(300);
+    }
+
+    /** Runs the action, and then loses what it wrote to this topic's only replica in a forced recovery of the quorum. */
+    void loseWritesTo(String topic, Runnable action) {
+        int node = partition(topic).leader();
+        world.rememberDisk(node);
+        restartLeader(topic, () -> {});
+        action.run();
+        restartLeader(topic, () -> {
+            assertThat(world.restoreDisk(node)).isTrue();
+            assertThat(world.recoverQuorum(node % NODES.size() + 1, false)).isTrue();
+        });
+    }
+
+    private void restartLeader(String topic, Runnable whileStopped) {
+        PartitionImage before = partition(topic);
+        world.kill(before.leader(), false);
+        whileStopped.run();
+        NODES.forEach(world::start);
+        runUntil(
+                "the partition has a leader again",
+                () -> partition(topic).hasLeader() && partition(topic).leaderEpoch() > before.leaderEpoch());
+        run(1_000);
     }
 
     /** Cuts a node off from the other nodes. The client still reaches it. */

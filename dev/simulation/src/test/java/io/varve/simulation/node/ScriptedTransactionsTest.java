@@ -45,8 +45,8 @@ class ScriptedTransactionsTest {
     private static final int SETTLE_MILLIS = 200;
     private static final long APPEND_TIMEOUT_NANOS = 10_000_000_000L;
 
-    private final ScriptedCluster cluster = new ScriptedCluster();
-    private final LogId orders = cluster.log(TOPIC);
+    private ScriptedCluster cluster = new ScriptedCluster();
+    private LogId orders = cluster.log(TOPIC);
     private long nextValue;
 
     @AfterEach
@@ -315,6 +315,24 @@ class ScriptedTransactionsTest {
         assertThat(reason(loser)).as("T25: the second batch").isEqualTo("OFFSET_MISMATCH");
         assertThat(lastStableOffset()).as("T28: the end when it is refused").isEqualTo(1);
         assertThat(cluster.await(winner)).isInstanceOf(ClientAnswer.Stored.class);
+    }
+
+    @Test
+    void shouldStoreTheFirstBatchOfAnInstanceAfterAnUncleanRecoveryOfTheCoordinator() {
+        cluster.close();
+        cluster = new ScriptedCluster(1);
+        orders = cluster.log(TOPIC);
+        init();
+        cluster.loseWritesTo(COORDINATOR, () -> {
+            Transaction lost = new Transaction(init(), false);
+            lost.write(0);
+            lost.end(true);
+            cluster.run(SETTLE_MILLIS);
+        });
+
+        assertThat(new Transaction(init(), false).write(0))
+                .as("T29: the offset after a batch and its marker")
+                .isEqualTo(2);
     }
 
     private final class Transaction {
