@@ -86,12 +86,17 @@ public final class GroupCoordinator implements AutoCloseable {
                 memory,
                 loops,
                 () -> sessions().endOfTurn(),
-                error -> sessions().endAll(error),
+                this::onIsolated,
                 onFailure);
         this.sessions = new MemberSessions(settings, runtime);
         this.commits = new TransactionalCommits(runtime);
         this.stableReads = new StableReads(runtime);
         this.markers = new BoundedWaits<>(runtime.loop(), MARKER_TIMEOUT, GroupCoordinator::timeOut);
+    }
+
+    private void onIsolated(Error error) {
+        sessions.endAll(error);
+        runtime.pauseTimers(); // A member must not expire for heartbeats that this node rejects.
     }
 
     private MemberSessions sessions() {

@@ -93,6 +93,30 @@ class MemberSessionsTest {
     }
 
     @Test
+    void shouldNotCountAnIsolationTowardsASessionTimeout() {
+        open(join("a", ""), new Stream());
+        settle();
+        groups.runtime().onIsolated(true);
+        settle();
+        loop.advance(60_000);
+        groups.runtime().onIsolated(false);
+        settle();
+        assertThat(partitionsOfNewMember("b")).as("a still owns all").isZero();
+
+        loop.advance(60_000);
+        assertThat(partitionsOfNewMember("c")).as("a and b have expired").isEqualTo(4);
+    }
+
+    private int partitionsOfNewMember(String id) {
+        Stream member = new Stream();
+        open(join(id, ""), member);
+        settle();
+        return member.heard.get(0).getAssignment().getTopicsList().stream()
+                .mapToInt(topic -> topic.getPartitionsCount())
+                .sum();
+    }
+
+    @Test
     void shouldTellAMemberOfANewAssignmentWithoutWaitingForItsHeartbeat() {
         Stream first = new Stream();
         open(join("a", ""), first);

@@ -51,6 +51,8 @@ public final class Coordinator<M extends StateMachine> implements AutoCloseable 
     private TopicsView topics = TopicsView.EMPTY;
     private @Nullable Error isolation;
     private long wakeUpMillis = NEVER;
+    private long pausedAtMillis = NEVER; // the shards' clock, while it is paused
+    private long pausedMillis; // how far the shards' clock is behind the loop's
 
     /** Creates a coordinator whose state is charged to no pool. */
     public Coordinator(
@@ -215,8 +217,19 @@ public final class Coordinator<M extends StateMachine> implements AutoCloseable 
                         ErrorReason.ERROR_REASON_COORDINATOR_NOT_AVAILABLE,
                         "this node has no contact with the controller, so another node may be the coordinator by now");
                 onIsolated.accept(isolation);
+            } else if (pausedAtMillis != NEVER) {
+                pausedMillis = steadyMillis() - pausedAtMillis;
+                pausedAtMillis = NEVER;
             }
         });
+    }
+
+    /**
+     * Pauses the steady clock of all shards, and with it their timers, until the node's isolation ends. A coordinator whose timers wait for heartbeats
+     * calls this when it becomes isolated, because it rejects those heartbeats from then on. Loop-only.
+     */
+    public void pauseTimers() {
+        pausedAtMillis = shardMillis();
     }
 
     /** Stops the loop. Operations that wait for the log are not answered: their calls end with their connections. */
@@ -232,6 +245,10 @@ public final class Coordinator<M extends StateMachine> implements AutoCloseable 
     }
 
     // ---- timers
+
+    private long shardMillis() {
+        return Math.min(pausedAtMillis, steadyMillis() - pausedMillis);
+    }
 
     private void endTurn() {
         try {
@@ -249,10 +266,10 @@ public final class Coordinator<M extends StateMachine> implements AutoCloseable 
         for (Shard shard : shards.values()) {
             next = Math.min(next, shard.core.nextTimerMillis());
         }
-        if (next < wakeUpMillis) {
+        if (next < wakeUpMillis && pausedAtMillis == NEVER) {
             long atMillis = next;
             wakeUpMillis = atMillis;
-            loop.schedule(TimeUnit.MILLISECONDS.toNanos(Math.max(1, atMillis - steadyMillis())), () -> {
+            loop.schedule(TimeUnit.MILLISECONDS.toNanos(Math.max(1, atMillis - shardMillis())), () -> {
                 if (wakeUpMillis == atMillis) {
                     wakeUpMillis = NEVER;
                 }
@@ -277,7 +294,7 @@ public final class Coordinator<M extends StateMachine> implements AutoCloseable 
 
         /** Returns the core with its clock set to the start of this turn. */
         ShardCore<M> core() {
-            core.now(steadyMillis(), loop.nowMillis());
+            core.now(shardMillis(), loop.nowMillis());
             return core;
         }
 

@@ -343,6 +343,26 @@ class CoordinatorTest {
     }
 
     @Test
+    void shouldResumePausedTimersWithTheTimeThatTheyHadLeft() {
+        setTimer();
+        for (int isolation = 0; isolation < 2; isolation++) {
+            loop.advance(40);
+            coordinator.onIsolated(true);
+            coordinator.execute(coordinator::pauseTimers);
+            loop.runUntilIdle();
+            loop.advance(1000);
+            coordinator.onIsolated(false);
+            loop.runUntilIdle();
+        }
+        loop.advance(19);
+        assertThat(log.pending).isEmpty();
+
+        loop.advance(1);
+        commit();
+        assertThat(committed()).containsOnlyKeys("expired");
+    }
+
+    @Test
     void shouldRestoreATimerThatARejectedWriteCancelled() {
         setTimer();
         write(machine -> {
