@@ -313,6 +313,18 @@ class ArchitectureTest {
                 .because("only the broker evaluates ACLs, and only the node acts without a login"));
     }
 
+    @Test
+    void shouldAppendToPartitionsOnlyInThePartitionWriter() {
+        check(noClasses()
+                .that()
+                .resideOutsideOfPackages("io.varve.replication..", "io.varve.simulation..")
+                .and()
+                .haveNameNotMatching(".*\\.PartitionWriter(\\$.*)?")
+                .should()
+                .accessTargetWhere(accessTo("io.varve.replication.Partition", "append", "appendAll"))
+                .because("a topic's codec, size limit and counters apply to every protocol"));
+    }
+
     private static DescribedPredicate<JavaAccess<?>> accessTo(String owner, String... members) {
         return DescribedPredicate.describe(
                 "the target is " + owner + "." + List.of(members),

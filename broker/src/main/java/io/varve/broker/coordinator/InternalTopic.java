@@ -38,7 +38,7 @@ public final class InternalTopic {
     /**
      * @param self this node's id
      * @param image the newest metadata that this node has
-     * @param logs wraps a partition that this node leads, usually in a {@link PartitionCoordinatorLog}
+     * @param logs wraps a partition that this node leads, usually in a {@code PartitionCoordinatorLog}
      */
     public InternalTopic(
             Coordinator<?> coordinator,

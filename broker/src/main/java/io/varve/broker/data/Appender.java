@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.broker.data;
 
-import com.google.common.util.concurrent.MoreExecutors;
 import io.netty.buffer.ByteBuf;
 import io.varve.broker.error.BrokerException;
 import io.varve.broker.security.Caller;
@@ -12,33 +11,26 @@ import io.varve.proto.v1.Acks;
 import io.varve.proto.v1.Error;
 import io.varve.proto.v1.ErrorReason;
 import io.varve.proto.v1.Operation;
-import io.varve.record.BatchCheck;
-import io.varve.record.BatchCodec;
 import io.varve.record.BatchHeader;
-import io.varve.record.CodecMissingException;
 import io.varve.record.InvalidBatchException;
 import io.varve.record.ProducedHeader;
-import io.varve.record.Recompression;
 import io.varve.replication.AckLevel;
 import io.varve.replication.Append;
 import io.varve.replication.CoordinatorCheck;
 import io.varve.replication.Partition;
-import io.varve.replication.RejectReason;
 import io.varve.replication.producer.InternalProducers;
 import io.varve.storage.Chunk;
 import io.varve.storage.LogId;
 import io.varve.transport.ProduceBatch;
 import java.nio.ByteBuffer;
-import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The one path from a client's batch to its partition. A batch passes the ACL, the quota, the budget, the internal-topic check, the
- * partition lookup, the disk and {@link BatchCheck}, in that order. Batches of one appender reach their partitions in the order of the calls.
+ * Admits a client's batches, and hands them to the {@link PartitionWriter}. A batch passes the ACL, the quota, the budget, the internal-topic
+ * check, the partition lookup and the writer's checks, in that order. Batches of one appender reach their partitions in the order of the calls.
  *
  * <p>The checks run on the thread that received the batch: its bytes are still in that core's cache, and a damaged batch takes no turn of
  * the partition's loop. <i>Confined to the connection's thread</i>, except where a method says otherwise. No method blocks.
@@ -53,10 +45,9 @@ public final class Appender implements AutoCloseable {
     private final TopicResolver topics;
     private final RefusedBatches.@Nullable Path path;
     private final Runnable onRoom;
-    private final Executor codecs;
+    private final PartitionWriter.Source source;
     private final MemoryBudget.Account account;
-    private final AtomicInteger queuedForCodecs = new AtomicInteger();
-    private @Nullable Executor codecsInOrder;
+
     private long reservedBytes;
     private volatile long pausedUntilNanos = System.nanoTime(); // volatile: set by the thread that responds
     private volatile boolean isTimerSet; // volatile: cleared by the timer
@@ -66,7 +57,7 @@ public final class Appender implements AutoCloseable {
      * @param codecs runs recompressions
      */
     Appender(DataPlane plane, Caller caller, RefusedBatches.@Nullable Path path, Runnable onRoom, Executor codecs) {
-        this.codecs = codecs;
+        this.source = plane.writer().source(PartitionWriter.Origin.CLIENT, codecs);
         this.plane = plane;
         this.topics = new TopicResolver(plane.lookup, Operation.OPERATION_WRITE, caller);
         this.path = path;
@@ -144,7 +135,7 @@ public final class Appender implements AutoCloseable {
 
     /** Returns the throttle time for a response, and enforces it for clients that ignore it. Any thread. */
     public int throttleMillis() {
-        int diskMillis = plane.disk.throttleMillis();
+        int diskMillis = plane.writer().disk().throttleMillis();
         if (diskMillis > 0) {
             pausedUntilNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(diskMillis);
         }
@@ -156,37 +147,49 @@ public final class Appender implements AutoCloseable {
         pending.appender = this;
         pending.client = topics.caller().applicationHash();
         ByteBuf bytes = batch.batch();
+        CoordinatorCheck coordinatorCheck;
         try {
             if (topic.denial() == null) {
                 topics.caller().produced(bytes.readableBytes());
             }
             TopicImage image = topic.image();
-            charge(pending, bytes.readableBytes(), reservedBytes > 0);
+            charge(bytes.readableBytes(), reservedBytes > 0);
+            pending.sizeBytes = bytes.readableBytes();
             pending.partition = partition(image, batch.partition());
-            check(pending.partition, batch, options, pending);
+            coordinatorCheck = check(pending.partition, batch, options, pending);
         } catch (RuntimeException e) {
             bytes.release();
             pending.fail(BrokerException.errorOf(e));
             return;
         }
-        BatchCodec codec = topic.codec();
-        boolean matches = codec == null || codec == BatchHeader.codec(bytes.nioBuffer(), 0);
-        if (matches && queuedForCodecs.get() == 0) {
-            submit(batch, bytes, options, pending);
-        } else {
-            submitAfterCodecs(batch, matches ? null : codec, options, pending);
-        }
+        long timeoutMillis = batch.timeoutMs() == 0
+                ? Caller.DEFAULT_TIMEOUT.toMillis()
+                : Math.min(batch.timeoutMs(), TIMEOUT_MAX_MILLIS);
+        AckLevel acks = switch (batch.acks()) {
+            case ACKS_NONE -> AckLevel.NONE;
+            case ACKS_LEADER -> AckLevel.LEADER;
+            default -> AckLevel.ALL;
+        };
+        Append append = new Append(
+                Chunk.of(bytes),
+                acks,
+                batch.leaderEpoch(),
+                plane.writer().deadlineNanos(timeoutMillis),
+                pending,
+                options.resumesSequence(),
+                coordinatorCheck,
+                pending.expectedEndOffset);
+        source.append(append, topic.codec());
     }
 
     /** Clients send batches that were granted before the budget ran out. Past a margin, those are refused. */
-    private void charge(PendingAppend pending, int bytes, boolean isReserved) {
+    void charge(int bytes, boolean isReserved) {
         MemoryBudget budget = plane.produceBudget;
         if (!isReserved
                 && budget.usedBytes() >= budget.limitBytes() + plane.limits().connectionBytes()) {
             throw overBudget();
         }
         account.charge(bytes);
-        pending.chargedBytes += bytes;
     }
 
     /** Charges a unary request, which has no stream that the node could stop reading. Returns the action that releases it. */
@@ -216,8 +219,9 @@ public final class Appender implements AutoCloseable {
         return plane.lookup.partition(topic, partition);
     }
 
-    /** Also normalizes the batch's header in place. */
-    private void check(Partition partition, ProduceBatch batch, AppendOptions options, PendingAppend pending) {
+    /** Also normalizes the batch's header in place. Returns null unless the batch is transactional. */
+    private @Nullable CoordinatorCheck check(
+            Partition partition, ProduceBatch batch, AppendOptions options, PendingAppend pending) {
         if (batch.acks() == Acks.ACKS_UNSPECIFIED || batch.acks() == Acks.UNRECOGNIZED) {
             throw refused(
                     ErrorReason.ERROR_REASON_INVALID_REQUIRED_ACKS,
@@ -230,15 +234,8 @@ public final class Appender implements AutoCloseable {
                     partition,
                     "timeout_ms must be 0 or more, but is " + batch.timeoutMs());
         }
-        String diskFull = plane.disk.refusal();
-        if (diskFull != null) {
-            throw new BrokerException(PartitionErrors.refused(RejectReason.DISK_FULL, diskFull));
-        }
         ByteBuffer bytes = batch.batch().nioBuffer();
-        BatchCheck check = BatchCheck.checkProduced(bytes, 0, bytes.remaining(), maxBatchBytes(partition));
-        if (!check.isValid()) {
-            throw new BrokerException(PartitionErrors.of(check.kind(), check.detail(), partition.name()));
-        }
+        plane.writer().check(partition, bytes, pending);
         long producerId = BatchHeader.producerId(bytes, 0);
         if (path != null && InternalProducers.contains(producerId)) { // P57: it could never be evicted.
             throw refused(
@@ -246,12 +243,11 @@ public final class Appender implements AutoCloseable {
                     partition,
                     "producer id " + producerId + " is reserved for the cluster; use an id that a node has issued");
         }
-        if (BatchHeader.isTransactional(bytes, 0)) {
-            pending.coordinatorCheck = coordinatorCheck(partition, batch, bytes, options);
-        }
+        CoordinatorCheck coordinatorCheck =
+                BatchHeader.isTransactional(bytes, 0) ? coordinatorCheck(partition, batch, bytes, options) : null;
         Long expectedEndOffset = batch.terms().expectedEndOffset();
         if (expectedEndOffset != null) {
-            checkCondition(partition, batch, expectedEndOffset, pending.coordinatorCheck != null);
+            checkCondition(partition, batch, expectedEndOffset, coordinatorCheck != null);
             pending.expectedEndOffset = expectedEndOffset;
         }
         try {
@@ -262,6 +258,7 @@ public final class Appender implements AutoCloseable {
                     partition,
                     "the records cannot be read: " + e.getMessage());
         }
+        return coordinatorCheck;
     }
 
     /** T4, T23, T24. As in Kafka, a missing id counts as a denied one. */
@@ -311,91 +308,20 @@ public final class Appender implements AutoCloseable {
         }
     }
 
-    private int maxBatchBytes(Partition partition) {
-        return Math.min(partition.maxBatchBytes(), plane.limits().maxBatchBytes());
-    }
-
     private static BrokerException refused(ErrorReason reason, Partition partition, String problem) {
         return new BrokerException(reason, "partition " + partition.name() + ": " + problem);
     }
 
-    /** @param codec null for a batch that only waits, so that it does not overtake an earlier one */
-    private void submitAfterCodecs(
-            ProduceBatch batch, @Nullable BatchCodec codec, AppendOptions options, PendingAppend pending) {
-        if (codecsInOrder == null) {
-            codecsInOrder = MoreExecutors.newSequentialExecutor(codecs);
-        }
-        queuedForCodecs.incrementAndGet();
-        codecsInOrder.execute(() -> {
-            try {
-                submit(
-                        batch,
-                        codec == null ? batch.batch() : recompress(batch.batch(), codec, pending),
-                        options,
-                        pending);
-            } catch (RuntimeException | OutOfMemoryError e) {
-                pending.fail(BrokerException.errorOf(e));
-            } finally {
-                queuedForCodecs.decrementAndGet();
-            }
-        });
-    }
-
-    /** Takes over the original buffer. */
-    private ByteBuf recompress(ByteBuf original, BatchCodec codec, PendingAppend pending) {
-        Partition partition = Objects.requireNonNull(pending.partition);
-        try {
-            ByteBuffer batch = Recompression.to(codec, original.nioBuffer(), maxBatchBytes(partition));
-            int size = batch.remaining();
-            if (size > pending.chargedBytes) {
-                charge(pending, size - pending.chargedBytes, false);
-            }
-            return plane.resources().allocator().directBuffer(size, size).writeBytes(batch);
-        } catch (InvalidBatchException e) {
-            String problem =
-                    "the batch cannot be stored with compression " + codec.lowerCaseName() + ": " + e.getMessage();
-            throw new BrokerException(PartitionErrors.of(e.kind(), problem, partition.name()));
-        } catch (CodecMissingException e) {
-            throw refused(
-                    ErrorReason.ERROR_REASON_UNSUPPORTED_COMPRESSION_TYPE, partition, String.valueOf(e.getMessage()));
-        } finally {
-            original.release();
-        }
-    }
-
-    private static void submit(ProduceBatch batch, ByteBuf bytes, AppendOptions options, PendingAppend pending) {
-        long timeoutMillis = batch.timeoutMs() == 0
-                ? Caller.DEFAULT_TIMEOUT.toMillis()
-                : Math.min(batch.timeoutMs(), TIMEOUT_MAX_MILLIS);
-        AckLevel acks = switch (batch.acks()) {
-            case ACKS_NONE -> AckLevel.NONE;
-            case ACKS_LEADER -> AckLevel.LEADER;
-            default -> AckLevel.ALL;
-        };
-        long deadlineNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(timeoutMillis);
-        Objects.requireNonNull(pending.partition)
-                .append(new Append(
-                        Chunk.of(bytes),
-                        acks,
-                        batch.leaderEpoch(),
-                        deadlineNanos,
-                        pending,
-                        options.resumesSequence(),
-                        pending.coordinatorCheck,
-                        pending.expectedEndOffset));
-    }
-
     void appended(PendingAppend pending, long nanos) {
-        account.release(pending.chargedBytes);
+        account.release(pending.sizeBytes);
         plane.times.appended(nanos);
-        plane.topicBytes.produced(Objects.requireNonNull(pending.partition).id().topicId(), pending.chargedBytes);
         if (pending.expectedEndOffset != Append.ANY_OFFSET) {
             plane.times.conditionalAppend(null);
         }
     }
 
     Error failed(PendingAppend pending, Error error) {
-        account.release(pending.chargedBytes);
+        account.release(pending.sizeBytes);
         if (pending.expectedEndOffset != Append.ANY_OFFSET) {
             plane.times.conditionalAppend(error.getReason());
         }

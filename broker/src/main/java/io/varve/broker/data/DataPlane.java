@@ -13,14 +13,15 @@ public final class DataPlane {
     final PartitionLookup lookup;
     final PeerCalls peers;
     final WriteAdmissions admissions;
-    final AppendGate disk;
+
     final Semaphore redirectEntries;
     final DataTimes times;
     final RefusedBatches refusals;
     final MemoryBudget produceBudget;
     final MemoryBudget readBudget;
-    final TopicBytes topicBytes = new TopicBytes();
+
     final AtomicInteger readers = new AtomicInteger();
+    private final PartitionWriter writer;
     private final ProducerIds producerIds;
     private final DataResources resources;
     private final DataLimits limits;
@@ -31,7 +32,7 @@ public final class DataPlane {
     public DataPlane(
             PartitionLookup lookup,
             PeerCalls peers,
-            AppendGate disk,
+            PartitionWriter writer,
             ProducerIds producerIds,
             DataResources resources,
             DataLimits limits,
@@ -39,7 +40,7 @@ public final class DataPlane {
             WriteAdmissions admissions) {
         this.lookup = lookup;
         this.peers = peers;
-        this.disk = disk;
+        this.writer = writer;
         this.producerIds = producerIds;
         this.resources = resources;
         this.limits = limits;
@@ -80,8 +81,12 @@ public final class DataPlane {
         return rackTraffic;
     }
 
+    public PartitionWriter writer() {
+        return writer;
+    }
+
     public TopicBytes topicBytes() {
-        return topicBytes;
+        return writer.topicBytes();
     }
 
     public PartitionQueries queries() {

@@ -3,10 +3,7 @@ package io.varve.broker.data;
 
 import io.varve.proto.v1.Error;
 import io.varve.replication.Append;
-import io.varve.replication.AppendCompletion;
 import io.varve.replication.AppendResult;
-import io.varve.replication.CoordinatorCheck;
-import io.varve.replication.Partition;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -14,21 +11,14 @@ import org.jspecify.annotations.Nullable;
  * One batch from its arrival until its result. A listener extends it with its own state, so that a batch costs one object. Exactly one of
  * the two callbacks runs, once, on any thread and possibly before {@link Appender#append} returns. A callback must not block.
  */
-public abstract class PendingAppend implements AppendCompletion {
+public abstract class PendingAppend extends PartitionWriter.Write {
     private final long arrivedNanos = System.nanoTime();
 
     @Nullable
     Appender appender;
 
-    @Nullable
-    Partition partition;
-
-    /** Null unless the batch is transactional. */
-    @Nullable
-    CoordinatorCheck coordinatorCheck;
-
     long expectedEndOffset = Append.ANY_OFFSET;
-    int chargedBytes;
+
     int client;
 
     /** The batch is as durable as its acks asked for. */
@@ -48,7 +38,7 @@ public abstract class PendingAppend implements AppendCompletion {
     }
 
     @Override
-    public final void onResult(AppendResult result) {
+    protected final void onAnswer(AppendResult result) {
         if (result instanceof AppendResult.Appended appended) {
             Objects.requireNonNull(appender).appended(this, System.nanoTime() - arrivedNanos);
             onAppended(appended);
@@ -57,6 +47,16 @@ public abstract class PendingAppend implements AppendCompletion {
         } else {
             fail(PartitionErrors.of((AppendResult.Indeterminate) result));
         }
+    }
+
+    @Override
+    protected final void onNotConverted(Error error) {
+        fail(error);
+    }
+
+    @Override
+    protected final void onGrowth(int bytes) {
+        Objects.requireNonNull(appender).charge(bytes, false);
     }
 
     final void fail(Error error) {

@@ -5,7 +5,6 @@ import io.varve.proto.v1.Error;
 import io.varve.replication.Delivery;
 import io.varve.replication.Partition;
 import io.varve.replication.PartitionReader;
-import io.varve.replication.ReadListener;
 import io.varve.replication.ReadRequest;
 import io.varve.replication.RejectReason;
 import io.varve.replication.Role;
@@ -111,7 +110,11 @@ public final class ReadHandle implements AutoCloseable {
         }
     }
 
-    private final class Events implements ReadListener {
+    private final class Events extends TopicBytes.CountedReader {
+        Events() {
+            super(session.plane.topicBytes(), partition);
+        }
+
         @Override
         public int permit(int wantedBytes) {
             return session.permit(ReadHandle.this, wantedBytes);
@@ -123,10 +126,9 @@ public final class ReadHandle implements AutoCloseable {
         }
 
         @Override
-        public void onDelivery(Delivery delivery) {
+        protected void onCounted(Delivery delivery) {
             if (delivery.sizeBytes() > 0) {
                 session.plane.times.read(delivery.readNanos());
-                session.plane.topicBytes.consumed(partition.id().topicId(), delivery.sizeBytes());
             }
             if (route != null && path == null) { // A reader ends when the role changes.
                 path = route.path(partition.status().state() == Role.FOLLOWING);

@@ -3,7 +3,6 @@ package io.varve.broker.data;
 
 import io.varve.broker.error.BrokerException;
 import io.varve.metadata.image.TopicImage;
-import io.varve.metadata.topic.TopicConfigCatalog;
 import io.varve.proto.v1.Error;
 import io.varve.proto.v1.ErrorReason;
 import io.varve.record.BatchCodec;
@@ -26,13 +25,7 @@ public final class TopicAccess {
         this.name = name;
         this.image = image;
         this.error = error;
-        this.codec = image == null ? null : codec(TopicConfigCatalog.value(image, TopicConfigCatalog.COMPRESSION_TYPE));
-    }
-
-    private static @Nullable BatchCodec codec(String compressionType) {
-        return compressionType.equals("uncompressed")
-                ? BatchCodec.NONE
-                : BatchCodec.byName(compressionType).orElse(null);
+        this.codec = image == null ? null : PartitionWriter.codec(image);
     }
 
     /** Empty for an unknown id. */

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.broker.data;
 
+import io.varve.replication.Delivery;
+import io.varve.replication.Partition;
+import io.varve.replication.ReadListener;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.UUID;
@@ -15,6 +18,28 @@ public final class TopicBytes {
     public record Counted(long produced, long consumed) {}
 
     private record Counters(AtomicLong produced, AtomicLong consumed) {}
+
+    /** A reader whose deliveries count as consumed. Every protocol reads through one. */
+    public abstract static class CountedReader implements ReadListener {
+        private final TopicBytes counters;
+        private final UUID topic;
+
+        protected CountedReader(TopicBytes counters, Partition partition) {
+            this.counters = counters;
+            this.topic = partition.id().topicId();
+        }
+
+        /** See {@link ReadListener#onDelivery}. */
+        protected abstract void onCounted(Delivery delivery);
+
+        @Override
+        public final void onDelivery(Delivery delivery) {
+            if (delivery.sizeBytes() > 0) {
+                counters.consumed(topic, delivery.sizeBytes());
+            }
+            onCounted(delivery);
+        }
+    }
 
     public void produced(UUID topic, int bytes) {
         of(topic).produced().addAndGet(bytes);

@@ -2,15 +2,19 @@
 package io.varve.broker.mqtt;
 
 import io.netty.buffer.ByteBuf;
-import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.ByteBufUtil;
-import io.varve.broker.data.AppendGate;
 import io.varve.broker.data.PartitionLookup;
+import io.varve.broker.data.PartitionWriter;
+import io.varve.broker.data.TopicBytes;
 import io.varve.broker.data.VisibleBatches;
+import io.varve.broker.error.BrokerException;
+import io.varve.metadata.image.MetadataImage;
+import io.varve.metadata.topic.TopicConfigCatalog;
+import io.varve.proto.v1.Error;
 import io.varve.pubsub.dispatch.DataLogs;
 import io.varve.pubsub.dispatch.Page;
 import io.varve.pubsub.route.DataPartition;
-import io.varve.record.BatchCheck;
+import io.varve.record.BatchCodec;
 import io.varve.replication.AckLevel;
 import io.varve.replication.Append;
 import io.varve.replication.AppendResult;
@@ -18,10 +22,8 @@ import io.varve.replication.Delivery;
 import io.varve.replication.Partition;
 import io.varve.replication.PartitionReader;
 import io.varve.replication.ReadIsolation;
-import io.varve.replication.ReadListener;
 import io.varve.replication.ReadRequest;
 import io.varve.replication.RejectReason;
-import io.varve.storage.Chunk;
 import java.nio.ByteBuffer;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
@@ -29,11 +31,9 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
-import java.util.function.LongSupplier;
-import java.util.function.ToIntFunction;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -45,34 +45,30 @@ public final class PartitionLogs implements DataLogs {
     public static final int UNPARSED_READS_MAX = 8;
 
     private static final int READ_BYTES = 256 << 10;
-    private static final long APPEND_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(30);
+    private static final long APPEND_TIMEOUT_MILLIS = 30_000;
 
     private final PartitionLookup.Replicas replicas;
-    private final ToIntFunction<UUID> batchLimits;
-    private final AppendGate disk;
-    private final ByteBufAllocator allocator;
-    private final LongSupplier nanoTime;
+    private final Supplier<MetadataImage> image;
+    private final PartitionWriter writer;
+    private final Executor codecs;
     private final Executor parsers;
     private final Set<Read> permitted = new HashSet<>(); // guarded by itself
     private final Set<Read> waiting = new LinkedHashSet<>(); // guarded by permitted
 
     /**
-     * @param batchLimits returns the size of the largest batch that a topic accepts
-     * @param nanoTime the clock of the partitions' loops
+     * @param codecs compress the batches of topics that set a compression type
      * @param parsers must accept {@link #UNPARSED_READS_MAX} tasks
      */
     public PartitionLogs(
             PartitionLookup.Replicas replicas,
-            ToIntFunction<UUID> batchLimits,
-            AppendGate disk,
-            ByteBufAllocator allocator,
-            LongSupplier nanoTime,
+            Supplier<MetadataImage> image,
+            PartitionWriter writer,
+            Executor codecs,
             Executor parsers) {
         this.replicas = replicas;
-        this.batchLimits = batchLimits;
-        this.disk = disk;
-        this.allocator = allocator;
-        this.nanoTime = nanoTime;
+        this.image = image;
+        this.writer = writer;
+        this.codecs = codecs;
         this.parsers = parsers;
     }
 
@@ -97,30 +93,44 @@ public final class PartitionLogs implements DataLogs {
 
     @Override
     public int maxBatchBytes(UUID topicId) {
-        return batchLimits.applyAsInt(topicId);
+        return writer.maxBatchBytes(image.get()
+                .topic(topicId)
+                .map(topic -> TopicConfigCatalog.number(topic, TopicConfigCatalog.MAX_MESSAGE_BYTES))
+                .orElse(Long.MAX_VALUE));
     }
 
     @Override
     public void append(DataPartition id, int leaderEpoch, ByteBuffer batch, Appending appending) {
         Partition partition = find(id);
-        String diskFull = disk.refusal();
-        if (partition == null || diskFull != null) {
-            appending.onFailed(diskFull != null ? diskFull : "this node has no replica of the partition");
+        if (partition == null) {
+            appending.onFailed("this node has no replica of the partition");
             return;
         }
-        int size = batch.remaining();
-        // The batch may have crossed the network, and the topic's limit may have fallen. The shard then builds another.
-        BatchCheck check = BatchCheck.checkProduced(batch, batch.position(), size, maxBatchBytes(id.topicId()));
-        if (!check.isValid()) {
-            appending.onFailed(check.detail());
+        PartitionWriter.Write write = new PartitionWriter.Write() {
+            @Override
+            protected void onAnswer(AppendResult result) {
+                partition.whenPublished(() -> report(result, appending));
+            }
+
+            @Override
+            protected void onNotConverted(Error error) {
+                appending.onFailed(error.getMessage());
+            }
+        };
+        try {
+            writer.check(partition, batch, write);
+        } catch (BrokerException refusal) {
+            // The batch may have crossed the network, and the topic's limit may have fallen. The shard then builds
+            // another.
+            appending.onFailed(refusal.error().getMessage());
             return;
         }
-        partition.append(new Append(
-                Chunk.of(allocator.directBuffer(size, size).writeBytes(batch)),
-                AckLevel.ALL,
-                leaderEpoch,
-                nanoTime.getAsLong() + APPEND_TIMEOUT_NANOS,
-                result -> partition.whenPublished(() -> report(result, appending))));
+        BatchCodec codec =
+                image.get().topic(id.topicId()).map(PartitionWriter::codec).orElse(null);
+        long deadlineNanos = writer.deadlineNanos(APPEND_TIMEOUT_MILLIS);
+        // M5: a lane has one append in flight, so each batch can be a source of its own, and waits for no other topic.
+        writer.source(PartitionWriter.Origin.MQTT, codecs)
+                .append(new Append(writer.chunkOf(batch), AckLevel.ALL, leaderEpoch, deadlineNanos, write), codec);
     }
 
     private static void report(AppendResult result, Appending appending) {
@@ -150,7 +160,7 @@ public final class PartitionLogs implements DataLogs {
             done.accept(null);
             return () -> {};
         }
-        Read read = new Read(parser, done);
+        Read read = new Read(partition, parser, done);
         ReadIsolation isolation = stable ? ReadIsolation.COMMITTED : ReadIsolation.UNCOMMITTED; // T16
         read.reader.complete(
                 partition.read(new ReadRequest(offset, 0, leaderEpoch, READ_BYTES, READ_BYTES, isolation), read));
@@ -158,14 +168,15 @@ public final class PartitionLogs implements DataLogs {
     }
 
     /** Takes the first batches that a reader delivers. */
-    private final class Read implements ReadListener {
+    private final class Read extends TopicBytes.CountedReader {
         final CompletableFuture<PartitionReader> reader = new CompletableFuture<>();
 
         private final Parser parser;
         private final Consumer<@Nullable Page> done;
         private final AtomicBoolean closed = new AtomicBoolean();
 
-        Read(Parser parser, Consumer<@Nullable Page> done) {
+        Read(Partition partition, Parser parser, Consumer<@Nullable Page> done) {
+            super(writer.topicBytes(), partition);
             this.parser = parser;
             this.done = done;
         }
@@ -182,7 +193,7 @@ public final class PartitionLogs implements DataLogs {
         }
 
         @Override
-        public void onDelivery(Delivery delivery) {
+        protected void onCounted(Delivery delivery) {
             if (delivery.sizeBytes() > 0 && close()) {
                 // A heap copy needs no release, even if the node stops before it is parsed.
                 ByteBuf visible = VisibleBatches.of(delivery).batches();

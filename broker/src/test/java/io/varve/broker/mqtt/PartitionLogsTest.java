@@ -5,7 +5,6 @@ import static io.varve.broker.fixture.TestDataPlane.EPOCH;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.varve.broker.data.AppendGate;
 import io.varve.broker.fixture.TestBatch;
 import io.varve.broker.fixture.TestDataPlane;
 import io.varve.pubsub.dispatch.DataLogs;
@@ -36,24 +35,8 @@ class PartitionLogsTest {
     @BeforeEach
     void open(@TempDir Path directory) {
         node = new TestDataPlane(directory);
-        AppendGate disk = new AppendGate() {
-            @Override
-            public int throttleMillis() {
-                return 0;
-            }
-
-            @Override
-            public String refusal() {
-                return node.diskFull;
-            }
-        };
         logs = new PartitionLogs(
-                (topic, number) -> node.partition(number),
-                topic -> 1000,
-                disk,
-                node.plane.resources().allocator(),
-                System::nanoTime,
-                parsing::add);
+                (topic, number) -> node.partition(number), node.image, node.plane.writer(), node.codecs, parsing::add);
     }
 
     @AfterEach
@@ -77,7 +60,7 @@ class PartitionLogsTest {
 
     @Test
     void shouldAppendNothingBeyondTheTopicsLimitOrOnAFullDisk() {
-        assertThat(append(EPOCH, 2000)).isInstanceOf(String.class);
+        assertThat(append(EPOCH, TestDataPlane.TOPIC_MAX_BATCH)).isInstanceOf(String.class);
         node.diskFull = "the disk is full";
         assertThat(append(EPOCH, 10)).isEqualTo("the disk is full");
         assertThat(node.partition(0).logEndOffset()).isZero();

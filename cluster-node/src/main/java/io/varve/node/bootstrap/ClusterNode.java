@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.bootstrap;
 
+import io.varve.broker.data.PartitionWriter;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.SlowReplicas;
 import io.varve.metadata.ratis.RaftStartException;
@@ -24,6 +25,7 @@ import io.varve.proto.Release;
 import io.varve.storage.file.FileStore;
 import io.varve.storage.file.RealFiles;
 import io.varve.storage.file.TimedFiles;
+import io.varve.transport.BufferPool;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
@@ -92,7 +94,8 @@ public final class ClusterNode implements AutoCloseable {
         this.groups = new GroupsStep(base);
         var transactions = new TransactionsStep(base, groups, metrics, health);
         var queues = new QueuesStep(base, metrics);
-        var mqtt = new MqttStep(base, transactions::replica, disk, metrics);
+        var writer = new PartitionWriter(disk, config.memory().maxBatchBytes(), BufferPool.DEFAULT, System::nanoTime);
+        var mqtt = new MqttStep(base, transactions::replica, writer, metrics);
         var coordinators = new CoordinatorSteps(groups, transactions, queues, mqtt);
         this.partitions = new PartitionsStep(base, push, coordinators, changes, () -> stopWanted, this::metadataLost);
         var upkeep = new UpkeepStep(config, data, partitions, disk, health, threads.stateMemory(), tasks);

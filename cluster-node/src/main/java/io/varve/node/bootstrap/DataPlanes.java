@@ -7,6 +7,7 @@ import io.varve.broker.data.DataPlane;
 import io.varve.broker.data.DataResources;
 import io.varve.broker.data.MemoryBudget;
 import io.varve.broker.data.PartitionLookup;
+import io.varve.broker.data.PartitionWriter;
 import io.varve.broker.data.ProducerIdThrottle;
 import io.varve.broker.data.ProducerIds;
 import io.varve.node.config.MemoryConfig;
@@ -17,7 +18,6 @@ import io.varve.node.metrics.RackMetrics;
 import io.varve.node.metrics.RefusedBatchMetrics;
 import io.varve.node.peer.ForwardGrpcService;
 import io.varve.node.registration.ProducerIdBlocks;
-import io.varve.node.upkeep.DiskWatch;
 import io.varve.transport.BufferPool;
 import java.time.InstantSource;
 
@@ -29,7 +29,7 @@ final class DataPlanes {
             CoreSteps base,
             PartitionLookup lookup,
             TransactionsStep transactions,
-            DiskWatch disk,
+            PartitionWriter writer,
             NodeMetrics metrics) {
         ThreadsStep threads = base.threads();
         var resources =
@@ -42,7 +42,7 @@ final class DataPlanes {
         DataPlane plane = new DataPlane(
                 lookup,
                 transactions.peers(),
-                disk,
+                writer,
                 producerIds,
                 resources,
                 new DataLimits(memory.maxBatchBytes(), memory.chunkBudgetBytes(), memory.readBudgetBytes()),

@@ -3,7 +3,7 @@ package io.varve.node.bootstrap;
 
 import io.varve.broker.coordinator.InternalTopic;
 import io.varve.broker.coordinator.InternalTopicCreator;
-import io.varve.broker.coordinator.PartitionCoordinatorLog;
+import io.varve.broker.data.PartitionCoordinatorLog;
 import io.varve.broker.data.PartitionQueries;
 import io.varve.broker.group.GroupLagSampler;
 import io.varve.broker.group.LocalGroups;

@@ -2,10 +2,10 @@
 package io.varve.node.bootstrap;
 
 import io.varve.broker.admin.AdminContext;
-import io.varve.broker.coordinator.PartitionCoordinatorLog;
-import io.varve.broker.data.AppendGate;
 import io.varve.broker.data.DataPlane;
+import io.varve.broker.data.PartitionCoordinatorLog;
 import io.varve.broker.data.PartitionLookup;
+import io.varve.broker.data.PartitionWriter;
 import io.varve.broker.mqtt.MqttSettings;
 import io.varve.broker.mqtt.MqttSetup;
 import io.varve.broker.mqtt.NodeMqtt;
@@ -14,7 +14,6 @@ import io.varve.broker.mqtt.device.Devices;
 import io.varve.loop.BoundedPool;
 import io.varve.loop.LoopThread;
 import io.varve.memory.StateShare;
-import io.varve.metadata.topic.TopicConfigCatalog;
 import io.varve.node.metrics.MqttGauges;
 import io.varve.node.metrics.NodeMetrics;
 import io.varve.node.peer.GrpcMqttNetwork;
@@ -24,7 +23,6 @@ import io.varve.pubsub.MqttNode;
 import io.varve.transport.BufferPool;
 import java.security.SecureRandom;
 import java.util.Objects;
-import java.util.UUID;
 import java.util.concurrent.ExecutorService;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -38,15 +36,15 @@ final class MqttStep implements NodeStep {
 
     private final CoreSteps base;
     private final PartitionLookup.Replicas replicas;
-    private final AppendGate disk;
+    private final PartitionWriter writer;
     private final NodeMetrics metrics;
     private final ExecutorService parsers = BoundedPool.of("mqtt-parser", 1, PartitionLogs.UNPARSED_READS_MAX);
     private @Nullable NodeMqtt node;
 
-    MqttStep(CoreSteps base, PartitionLookup.Replicas replicas, AppendGate disk, NodeMetrics metrics) {
+    MqttStep(CoreSteps base, PartitionLookup.Replicas replicas, PartitionWriter writer, NodeMetrics metrics) {
         this.base = base;
         this.replicas = replicas;
-        this.disk = disk;
+        this.writer = writer;
         this.metrics = metrics;
     }
 
@@ -60,8 +58,12 @@ final class MqttStep implements NodeStep {
         int self = base.config().identity().id();
         var network = new GrpcMqttNetwork(
                 to -> base.peers().channels().channel(to, PeerChannels.Use.MQTT), this::queuedFrameBytes);
-        var logs =
-                new PartitionLogs(replicas, this::maxBatchBytes, disk, BufferPool.DEFAULT, System::nanoTime, parsers);
+        var logs = new PartitionLogs(
+                replicas,
+                base.metadata().source()::image,
+                writer,
+                base.threads().codecs(),
+                parsers);
         MqttNode cores = new MqttNode(
                 self,
                 new SecureRandom().nextLong(),
@@ -86,17 +88,6 @@ final class MqttStep implements NodeStep {
         return Math.max(QUEUED_FRAME_BYTES_MIN, Math.min(QUEUED_FRAME_BYTES_MAX, freeBytes / 2));
     }
 
-    private int maxBatchBytes(UUID topicId) {
-        int ofNode = base.config().memory().maxBatchBytes();
-        return base.metadata()
-                .source()
-                .image()
-                .topic(topicId)
-                .map(topic ->
-                        (int) Math.min(ofNode, TopicConfigCatalog.number(topic, TopicConfigCatalog.MAX_MESSAGE_BYTES)))
-                .orElse(ofNode);
-    }
-
     /** Creates what this node's MQTT listeners share. */
     Devices devices(AdminContext context, DataPlane data) {
         MqttSettings settings = base.config().mqtt();
@@ -108,6 +99,10 @@ final class MqttStep implements NodeStep {
                 data,
                 context.image(),
                 metrics.mqtt());
+    }
+
+    PartitionWriter writer() {
+        return writer;
     }
 
     NodeMqtt node() {

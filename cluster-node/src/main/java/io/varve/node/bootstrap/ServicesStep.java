@@ -92,7 +92,8 @@ final class ServicesStep implements NodeStep {
                 self, transactions::replica, image, base.config().identity().replicaSelector());
         InternalTopicCreator offsetsTopic = groups.offsetsTopic();
         LocalGroups localGroups = groups.local(transactions.transactions().admissions());
-        DataPlane data = DataPlanes.create(base, lookup, transactions, disk, metrics);
+        DataPlane data =
+                DataPlanes.create(base, lookup, transactions, partitions.mqtt().writer(), metrics);
         stopMemoryReports = MemoryReports.start(memory, base, data.budgets(), metrics);
         LocalNodeState local = new NodeInspector(
                 base, partitions.partitions(), disk, health, metrics, settings, data.budgets(), memory);

@@ -2,7 +2,7 @@
 package io.varve.node.bootstrap;
 
 import io.varve.broker.coordinator.InternalTopicCreator;
-import io.varve.broker.coordinator.PartitionCoordinatorLog;
+import io.varve.broker.data.PartitionCoordinatorLog;
 import io.varve.broker.peer.PeerCalls;
 import io.varve.broker.transaction.NodeTransactions;
 import io.varve.broker.transaction.TransactionOperations;

@@ -3,7 +3,7 @@ package io.varve.simulation.node;
 
 import com.google.protobuf.Message;
 import io.varve.broker.coordinator.InternalTopic;
-import io.varve.broker.coordinator.PartitionCoordinatorLog;
+import io.varve.broker.data.PartitionCoordinatorLog;
 import io.varve.broker.error.BrokerException;
 import io.varve.broker.peer.PeerCalls;
 import io.varve.broker.transaction.LocalTransactions;

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.simulation.node;
 
-import io.varve.broker.coordinator.PartitionCoordinatorLog;
 import io.varve.broker.data.AppendGate;
+import io.varve.broker.data.PartitionCoordinatorLog;
+import io.varve.broker.data.PartitionWriter;
 import io.varve.broker.mqtt.NodeMqtt;
 import io.varve.broker.mqtt.PartitionLogs;
 import io.varve.loop.Loop;
@@ -61,10 +62,9 @@ final class SimMqtt {
         this.incarnation = random.nextLong();
         PartitionLogs logs = new PartitionLogs(
                 (topicId, partition) -> node.partition(new LogId(topicId, partition)),
-                topicId -> BATCH_BYTES,
-                OPEN,
-                ReplicaWatch.HEAP,
-                node.loop()::nowNanos,
+                node.replicas()::heard,
+                new PartitionWriter(OPEN, BATCH_BYTES, ReplicaWatch.HEAP, node.loop()::nowNanos),
+                convert -> node.loop().post("convert", convert),
                 parse -> node.loop().post("parse", parse));
         MqttNode cores = new MqttNode(
                 node.nodeId(),

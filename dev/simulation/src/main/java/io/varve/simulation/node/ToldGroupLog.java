@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.simulation.node;
 
-import io.varve.broker.coordinator.PartitionCoordinatorLog;
+import io.varve.broker.data.PartitionCoordinatorLog;
 import io.varve.coordinator.CoordinatorLog;
 import io.varve.record.BatchHeader;
 import io.varve.replication.AckLevel;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.varve.broker.coordinator;
+package io.varve.broker.data;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
@@ -113,11 +113,7 @@ public final class PartitionCoordinatorLog implements CoordinatorLog {
             records += BatchHeader.recordCount(batches, at);
             at += size;
         }
-        if (appends.size() == 1) {
-            partition.append(appends.get(0));
-        } else {
-            partition.appendAll(appends);
-        }
+        PartitionWriter.appendState(partition, appends);
     }
 
     private static AppendCompletion reporting(Appending appending, int recordsBefore) {

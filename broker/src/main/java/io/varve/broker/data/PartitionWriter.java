@@ -1,0 +1,250 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.broker.data;
+
+import com.google.common.util.concurrent.MoreExecutors;
+import io.netty.buffer.ByteBufAllocator;
+import io.varve.broker.error.BrokerException;
+import io.varve.metadata.image.TopicImage;
+import io.varve.metadata.topic.TopicConfigCatalog;
+import io.varve.proto.v1.Error;
+import io.varve.proto.v1.ErrorReason;
+import io.varve.record.BatchCheck;
+import io.varve.record.BatchCodec;
+import io.varve.record.BatchHeader;
+import io.varve.record.CodecMissingException;
+import io.varve.record.InvalidBatchException;
+import io.varve.record.Recompression;
+import io.varve.replication.Append;
+import io.varve.replication.AppendCompletion;
+import io.varve.replication.AppendResult;
+import io.varve.replication.Partition;
+import io.varve.replication.RejectReason;
+import io.varve.storage.Chunk;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The one way into a partition. It applies the topic's policy to a batch (disk space, size limit, validity, codec and byte counter),
+ * whatever protocol brought it. Admitting a client is the job of {@link Appender} or of the MQTT listener, so this class never waits for a
+ * budget. <i>Thread-safe</i>; no method blocks.
+ */
+public final class PartitionWriter {
+    /** Decides what happens to a valid batch that cannot be converted to the topic's codec. */
+    public enum Origin {
+        /** The batch is refused. Dead letters count as a client's batches. */
+        CLIENT,
+        /** The batch is stored as it is. A shard has filled it up to the size limit, and its publishers cannot send a smaller one. */
+        MQTT
+    }
+
+    /** One batch on its way to a partition. Exactly one of its two abstract methods runs, once, on any thread. Neither may block. */
+    public abstract static class Write implements AppendCompletion {
+        @Nullable
+        Partition partition;
+
+        /** The size of the batch, or of its conversion if that is larger. */
+        int sizeBytes;
+
+        private @Nullable TopicBytes counters;
+
+        /** Receives the partition's answer. */
+        protected abstract void onAnswer(AppendResult result);
+
+        /** The batch could not be converted, and did not reach the partition. */
+        protected abstract void onNotConverted(Error error);
+
+        /** Reports that the conversion needs this many more bytes. It may refuse them with a {@link BrokerException}. */
+        protected void onGrowth(int bytes) {}
+
+        @Override
+        public final void onResult(AppendResult result) {
+            if (result instanceof AppendResult.Appended) {
+                Objects.requireNonNull(counters)
+                        .produced(Objects.requireNonNull(partition).id().topicId(), sizeBytes);
+            }
+            onAnswer(result);
+        }
+    }
+
+    private final AppendGate disk;
+    private final int maxBatchBytes;
+    private final ByteBufAllocator allocator;
+    private final LongSupplier nanoTime;
+    private final TopicBytes topicBytes = new TopicBytes();
+
+    /**
+     * @param maxBatchBytes the node's limit, which applies in addition to that of a topic
+     * @param nanoTime the clock of the partitions' loops
+     */
+    public PartitionWriter(AppendGate disk, int maxBatchBytes, ByteBufAllocator allocator, LongSupplier nanoTime) {
+        this.disk = disk;
+        this.maxBatchBytes = maxBatchBytes;
+        this.allocator = allocator;
+        this.nanoTime = nanoTime;
+    }
+
+    AppendGate disk() {
+        return disk;
+    }
+
+    public TopicBytes topicBytes() {
+        return topicBytes;
+    }
+
+    /** Returns the codec in which a topic stores its batches, or null if it keeps the producer's. */
+    public static @Nullable BatchCodec codec(TopicImage topic) {
+        String type = TopicConfigCatalog.value(topic, TopicConfigCatalog.COMPRESSION_TYPE);
+        return type.equals("uncompressed")
+                ? BatchCodec.NONE
+                : BatchCodec.byName(type).orElse(null);
+    }
+
+    /** Returns the size of the largest batch that this node accepts for a topic with this limit of its own. */
+    public int maxBatchBytes(long topicLimitBytes) {
+        return (int) Math.min(topicLimitBytes, maxBatchBytes);
+    }
+
+    /** Copies a batch from the heap into a chunk. */
+    public Chunk chunkOf(ByteBuffer batch) {
+        int size = batch.remaining();
+        return Chunk.of(allocator.directBuffer(size, size).writeBytes(batch));
+    }
+
+    /** Returns the deadline of an append that begins now. */
+    public long deadlineNanos(long timeoutMillis) {
+        return nanoTime.getAsLong() + TimeUnit.MILLISECONDS.toNanos(timeoutMillis);
+    }
+
+    /**
+     * Checks a batch, and binds its write to the partition.
+     *
+     * @throws BrokerException if the disk is full, or the batch is too large or invalid
+     */
+    public void check(Partition partition, ByteBuffer batch, Write write) {
+        write.partition = partition;
+        String diskFull = disk.refusal();
+        if (diskFull != null) {
+            throw new BrokerException(PartitionErrors.refused(RejectReason.DISK_FULL, diskFull));
+        }
+        BatchCheck check = BatchCheck.checkProduced(
+                batch, batch.position(), batch.remaining(), maxBatchBytes(partition.maxBatchBytes()));
+        if (!check.isValid()) {
+            throw new BrokerException(PartitionErrors.of(check.kind(), check.detail(), partition.name()));
+        }
+    }
+
+    /**
+     * Appends a coordinator's batches together. No policy applies to them: a full disk must not stop the commits and deletions that free it,
+     * and they are not a topic's traffic.
+     */
+    static void appendState(Partition partition, List<Append> appends) {
+        if (appends.size() == 1) {
+            partition.append(appends.get(0));
+        } else {
+            partition.appendAll(appends);
+        }
+    }
+
+    /** @param codecs runs the conversions */
+    public Source source(Origin origin, Executor codecs) {
+        return new Source(origin, codecs);
+    }
+
+    /** Batches of one source reach their partitions in the order of the calls. <i>Confined to one thread.</i> */
+    public final class Source {
+        private final Origin origin;
+        private final Executor codecs;
+        private final AtomicInteger queuedForCodecs = new AtomicInteger();
+        private @Nullable Executor codecsInOrder;
+
+        private Source(Origin origin, Executor codecs) {
+            this.origin = origin;
+            this.codecs = codecs;
+        }
+
+        /**
+         * Appends a batch, and takes over its chunk.
+         *
+         * @param append its completion must be a {@link Write} that has passed {@link #check}
+         * @param codec the result of {@link #codec}
+         */
+        public void append(Append append, @Nullable BatchCodec codec) {
+            Write write = (Write) append.completion();
+            Partition partition = Objects.requireNonNull(write.partition);
+            write.counters = topicBytes;
+            write.sizeBytes = append.chunk().sizeBytes();
+            boolean matches =
+                    codec == null || codec == BatchHeader.codec(append.chunk().nioBuffer(), 0);
+            if (matches && queuedForCodecs.get() == 0) {
+                partition.append(append);
+            } else { // A batch that needs no conversion waits too, so that it does not overtake an earlier one.
+                appendAfterCodecs(partition, append, matches ? null : codec, write);
+            }
+        }
+
+        private void appendAfterCodecs(Partition partition, Append append, @Nullable BatchCodec codec, Write write) {
+            if (codecsInOrder == null) {
+                codecsInOrder = MoreExecutors.newSequentialExecutor(codecs);
+            }
+            long timeoutNanos = append.deadlineNanos() - nanoTime.getAsLong(); // It restarts after the conversion.
+            queuedForCodecs.incrementAndGet();
+            codecsInOrder.execute(() -> {
+                try {
+                    Chunk chunk = codec == null ? append.chunk() : convert(partition, append.chunk(), codec, write);
+                    partition.append(new Append(
+                            chunk,
+                            append.acks(),
+                            append.leaderEpoch(),
+                            nanoTime.getAsLong() + timeoutNanos,
+                            write,
+                            append.resumesSequence(),
+                            append.coordinatorCheck(),
+                            append.expectedEndOffset()));
+                } catch (RuntimeException | OutOfMemoryError e) {
+                    write.onNotConverted(BrokerException.errorOf(e));
+                } finally {
+                    queuedForCodecs.decrementAndGet();
+                }
+            });
+        }
+
+        /** Takes over the original chunk. */
+        private Chunk convert(Partition partition, Chunk original, BatchCodec codec, Write write) {
+            try {
+                ByteBuffer batch =
+                        Recompression.to(codec, original.nioBuffer(), maxBatchBytes(partition.maxBatchBytes()));
+                if (batch.remaining() > write.sizeBytes) {
+                    write.onGrowth(batch.remaining() - write.sizeBytes);
+                    write.sizeBytes = batch.remaining();
+                }
+                return chunkOf(batch);
+            } catch (InvalidBatchException e) {
+                String problem =
+                        "the batch cannot be stored with compression " + codec.lowerCaseName() + ": " + e.getMessage();
+                return keepOrRefuse(
+                        original, new BrokerException(PartitionErrors.of(e.kind(), problem, partition.name())));
+            } catch (CodecMissingException e) {
+                return keepOrRefuse(
+                        original,
+                        new BrokerException(
+                                ErrorReason.ERROR_REASON_UNSUPPORTED_COMPRESSION_TYPE,
+                                "partition " + partition.name() + ": " + e.getMessage()));
+            } finally {
+                original.release();
+            }
+        }
+
+        private Chunk keepOrRefuse(Chunk original, BrokerException refusal) {
+            if (origin == Origin.CLIENT) {
+                throw refusal;
+            }
+            return original.retain();
+        }
+    }
+}
