@@ -29,6 +29,8 @@ final class LedEpoch {
     final LeaderSettings bounds;
     private final LeaderParts parts;
     int maxBatchBytes; // of the topic
+    boolean isolated; // The node has lost contact with the controller.
+    boolean isOnlyReplica;
     private NodeRegistry members;
     private boolean over;
 
@@ -65,6 +67,11 @@ final class LedEpoch {
         if (newer.metadataIndex() >= members.metadataIndex()) {
             members = newer;
         }
+    }
+
+    /** See {@link Leader#mayBeDeposed}. */
+    boolean mayBeDeposed() {
+        return isolated && !isOnlyReplica;
     }
 
     String says(String what) {
