@@ -11,7 +11,6 @@ import io.varve.replication.protocol.PartitionState;
 import io.varve.replication.protocol.PeerReplies;
 import io.varve.replication.protocol.ReplicaMessage;
 import io.varve.storage.Chunk;
-import io.varve.storage.Durability;
 import io.varve.storage.LogId;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -37,20 +36,16 @@ public final class Follower {
     private final KnownProducers producers;
     private final ReplicaPort port;
     private final Nacks nacks;
+    private final EpochFence fence;
+    private final FollowerHighWatermark highWatermark;
     private ReplicaSettings settings;
-    private @Nullable PartitionState state;
-    private long metadataIndex; // the node's may be older, while it tells its replicas one by one
-    private int leaderEpoch;
-    private boolean following;
     private @Nullable Session session;
     private long newestSession; // of this epoch, open or not
     private @Nullable Cut cut; // due or under way, whatever became of its session
-    private boolean cutIsUnclean;
     private boolean startMoves; // the log's: nobody can say where it begins
     private @Nullable ParkedOpen parked; // answered when the log can be looked at
     private @Nullable String storageTrouble; // the log has failed
     private @Nullable String diskFull; // the log is well, and nothing may be added to it
-    private long highWatermark;
 
     private record ParkedOpen(ReplicaMessage.Open message, PeerReplies replies) {}
 
@@ -64,11 +59,12 @@ public final class Follower {
             ReplicaPort port) {
         this.id = id;
         this.settings = settings;
-        this.highWatermark = highWatermark;
         this.log = log;
         this.producers = producers;
         this.port = port;
         this.nacks = new Nacks(id, log, port);
+        this.fence = new EpochFence(port, nacks);
+        this.highWatermark = new FollowerHighWatermark(highWatermark, log, port, fence);
     }
 
     public void configure(ReplicaSettings changed) {
@@ -77,32 +73,30 @@ public final class Follower {
 
     /** What the metadata says, newer than what it said before (P3). No session survives a higher leader epoch. */
     public void onMetadata(PartitionState now) {
-        boolean follows = now.leader() != 0 && now.leader() != settings.nodeId();
-        boolean isNewEpoch = now.leaderEpoch() > leaderEpoch;
-        state = now;
-        leaderEpoch = Math.max(leaderEpoch, now.leaderEpoch());
-        if (isNewEpoch || !follows) {
-            endSession(isNewEpoch ? NackCode.FENCED : NackCode.UNKNOWN_SESSION, "the epoch is now " + leaderEpoch);
+        boolean isNewEpoch = now.leaderEpoch() > fence.leaderEpoch();
+        fence.onMetadata(now, settings.nodeId());
+        if (isNewEpoch || !fence.isFollowing()) {
+            endSession(
+                    isNewEpoch ? NackCode.FENCED : NackCode.UNKNOWN_SESSION, "the epoch is now " + fence.leaderEpoch());
             newestSession = 0;
         }
-        following = follows;
     }
 
     /** As of which the metadata is known here. */
     public void metadataIndex(long index) {
-        metadataIndex = index;
+        fence.metadataIndex(index);
     }
 
     /** This replica led until now: its high watermark is the leader's. */
     public void takeOver(long highWatermarkOfLeader) {
-        highWatermark = highWatermarkOfLeader;
+        highWatermark.takeOver(highWatermarkOfLeader);
     }
 
     /** One message of a peer that leads, or did; takes over the chunks of an append. Always answered, but for old Commits. */
     public void onMessage(int fromNode, ReplicaMessage.ToFollower message, PeerReplies replies, long nowMillis) {
         if (message instanceof ReplicaMessage.Append append) {
             onAppend(fromNode, append, replies, nowMillis);
-        } else if (!isOfThisEpoch(fromNode, message, replies)) {
+        } else if (!fence.isOfThisEpoch(fromNode, message, replies)) {
             return;
         } else if (message instanceof ReplicaMessage.Open open) {
             onOpen(open, replies);
@@ -115,53 +109,26 @@ public final class Follower {
         }
     }
 
-    /** P2. */
-    private boolean isOfThisEpoch(int fromNode, ReplicaMessage.ToFollower message, PeerReplies replies) {
-        int epoch = message.leaderEpoch();
-        if (epoch < leaderEpoch) {
-            nack(message, replies, NackCode.FENCED, "epoch " + epoch + " is stale; current is " + leaderEpoch);
-            return false;
-        }
-        if (epoch > leaderEpoch) { // never adopted
-            unknownEpoch(message, replies, "epoch " + epoch + " is not known yet; current is " + leaderEpoch);
-            return false;
-        }
-        if (!following || (state != null && state.leaderEpoch() == epoch && state.leader() != fromNode)) {
-            nack(
-                    message,
-                    replies,
-                    NackCode.UNKNOWN_SESSION,
-                    "node " + fromNode + " is not the leader of this partition in epoch " + epoch);
-            return false;
-        }
-        return true;
-    }
-
-    private void unknownEpoch(ReplicaMessage.ToFollower message, PeerReplies replies, String why) {
-        nack(message, replies, NackCode.UNKNOWN_EPOCH, why);
-        port.metadataWanted(message.leaderEpoch());
-    }
-
     // ---- handshake
 
     private void onOpen(ReplicaMessage.Open open, PeerReplies replies) {
         if (open.targetBrokerEpoch() != port.brokerEpoch()) { // P7
-            nack(
+            fence.nack(
                     open,
                     replies,
                     NackCode.STALE_INCARNATION,
                     "the session is for node epoch " + open.targetBrokerEpoch() + ", but this node has node epoch "
                             + port.brokerEpoch());
-        } else if (open.metadataIndex() > knownIndex()) { // P2
-            unknownEpoch(
+        } else if (open.metadataIndex() > fence.knownIndex()) { // P2
+            fence.unknownEpoch(
                     open,
                     replies,
                     "metadata index " + open.metadataIndex() + " has not arrived yet; this node is at index "
-                            + knownIndex());
+                            + fence.knownIndex());
         } else if (isOld(open)) {
-            nack(open, replies, NackCode.UNKNOWN_SESSION, "session " + newestSession + " is newer");
+            fence.nack(open, replies, NackCode.UNKNOWN_SESSION, "session " + newestSession + " is newer");
         } else if (whyNothingIsTaken() != null) {
-            nack(open, replies, NackCode.STORAGE_ERROR, whyNothingIsTaken());
+            fence.nack(open, replies, NackCode.STORAGE_ERROR, whyNothingIsTaken());
         } else if (cut != null || startMoves) {
             session = null; // the log is not to be looked at before that is done
             newestSession = open.session();
@@ -192,7 +159,7 @@ public final class Follower {
                 port.brokerEpoch(),
                 log.logStartOffset(),
                 log.stagedEndOffset(),
-                highWatermark,
+                highWatermark.offset(),
                 EpochView.of(log).page(open.epochsBelow())));
     }
 
@@ -221,21 +188,9 @@ public final class Follower {
             return;
         }
         long to = truncate.toOffset();
-        cutIsUnclean = isUnclean();
-        // P13. A reset may go below: who missed tombstones is no member, whose log ends above all that is compacted.
-        if (to < highWatermark && !truncate.reset() && !cutIsUnclean) {
-            throw new InvariantException(
-                    "truncation to offset " + to + " was requested in epoch " + leaderEpoch + ", but all records below "
-                            + highWatermark + " are committed and no unclean leader election is newer than epoch "
-                            + EpochView.of(log).lastEpoch());
-        }
+        highWatermark.checkTruncation(to, truncate.reset());
         current.phase = Session.Phase.CUTTING;
         cut = new Cut(to, truncate.reset(), shipped);
-    }
-
-    /** Whether records here may be gone for good although they were committed (P13). */
-    private boolean isUnclean() {
-        return state != null && state.lastUncleanEpoch() > EpochView.of(log).lastEpoch();
     }
 
     /**
@@ -252,17 +207,7 @@ public final class Follower {
         if (done == null) {
             throw new InvariantException("a truncation completed that was never requested");
         }
-        long end = log.stagedEndOffset();
-        if (done.reset()) {
-            moveHighWatermark(log.logStartOffset()); // an empty log: I10
-        }
-        if (highWatermark > end) {
-            if (!cutIsUnclean) { // I6: the log removed more than it was told
-                throw new InvariantException("truncation to " + done.toOffset() + " left a log that ends at " + end
-                        + ", below the high watermark " + highWatermark);
-            }
-            moveHighWatermark(end);
-        }
+        highWatermark.logCut(done);
     }
 
     /** The log and its producers are as {@link #cut} asked. Only now may the high watermark rise (P10). */
@@ -274,7 +219,7 @@ public final class Follower {
             current.phase = Session.Phase.OPEN;
             current.lastEpoch = EpochView.of(log).lastEpoch();
             current.ackDue = true; // completes the handshake
-            raiseHighWatermark(current);
+            highWatermark.raise(current, settings.durability());
         }
         openParked();
     }
@@ -303,7 +248,7 @@ public final class Follower {
         }
         parked = null;
         if (whyNothingIsTaken() != null) {
-            nack(waiting.message(), waiting.replies(), NackCode.STORAGE_ERROR, whyNothingIsTaken());
+            fence.nack(waiting.message(), waiting.replies(), NackCode.STORAGE_ERROR, whyNothingIsTaken());
         } else {
             begin(waiting.message(), waiting.replies());
         }
@@ -315,19 +260,19 @@ public final class Follower {
         List<Chunk> chunks = append.chunks();
         int next = 0; // from here on they are still ours
         try {
-            Session current = isOfThisEpoch(fromNode, append, replies) ? sessionOf(append, replies) : null;
+            Session current = fence.isOfThisEpoch(fromNode, append, replies) ? sessionOf(append, replies) : null;
             if (current == null) {
                 return;
             }
             AppendCheck.Verdict verdict = AppendCheck.judge(append, current.lastEpoch, log, settings.stagedBytesMax());
             if (verdict.refusal() != null) { // P11: never silence
-                nack(append, replies, verdict.refusal(), verdict.why());
+                fence.nack(append, replies, verdict.refusal(), verdict.why());
                 return;
             }
             int first = verdict.firstNew();
             if (diskFull != null && first < chunks.size()) {
                 session = null;
-                nack(append, replies, NackCode.STORAGE_ERROR, diskFull);
+                fence.nack(append, replies, NackCode.STORAGE_ERROR, diskFull);
                 return;
             }
             while (next < first) {
@@ -359,7 +304,7 @@ public final class Follower {
             return current;
         }
         if (whyNothingIsTaken() != null) {
-            nack(append, replies, NackCode.STORAGE_ERROR, whyNothingIsTaken());
+            fence.nack(append, replies, NackCode.STORAGE_ERROR, whyNothingIsTaken());
         } else {
             unknownSession(append, replies);
         }
@@ -375,26 +320,10 @@ public final class Follower {
             current.leaderSays(commit.highWatermark(), commit.leaderLogStartOffset());
             current.trimOffset = Math.max(current.trimOffset, commit.trimOffset());
             if (current.phase == Session.Phase.OPEN) { // P10
-                raiseHighWatermark(current);
+                highWatermark.raise(current, settings.durability());
             }
         } else if (commit.session() > newestSession) {
             unknownSession(commit, replies);
-        }
-    }
-
-    /** P16; only as far as this replica would not lose it, so that a checkpoint never promises what a crash takes away. */
-    private void raiseHighWatermark(Session current) {
-        long own = settings.durability() == Durability.FLUSHED ? log.flushedEndOffset() : log.writtenEndOffset();
-        long known = Math.min(current.leaderHighWatermark, own);
-        if (known > highWatermark) {
-            moveHighWatermark(known);
-        }
-    }
-
-    private void moveHighWatermark(long to) {
-        if (to != highWatermark) {
-            highWatermark = to;
-            port.highWatermarkMoved(to);
         }
     }
 
@@ -404,7 +333,7 @@ public final class Follower {
         if (current == null || current.phase != Session.Phase.OPEN) {
             return;
         }
-        raiseHighWatermark(current);
+        highWatermark.raise(current, settings.durability());
         current.acknowledge(id, port.brokerEpoch(), log, settings.durability());
     }
 
@@ -417,7 +346,7 @@ public final class Follower {
         if (current != null) {
             session = null;
             current.replies.reply(
-                    nacks.saying(leaderEpoch, current.leaderEpoch, current.number, NackCode.STORAGE_ERROR, detail));
+                    nacks.saying(fence.leaderEpoch(), current.leaderEpoch, current.number, NackCode.STORAGE_ERROR, detail));
         }
         if (cut == null) {
             openParked();
@@ -439,13 +368,13 @@ public final class Follower {
     /** A reset that failed at its end is done now, so the log may begin above what was known to be committed. */
     public void logReopened() {
         storageTrouble = null;
-        moveHighWatermark(Math.max(highWatermark, log.logStartOffset())); // I10
+        highWatermark.logReopened();
     }
 
     /** Follows no more, for good. */
     public void stop(NackCode code, String detail) {
         endSession(code, detail);
-        following = false;
+        fence.stopFollowing();
     }
 
     /** A session that ends without a newer one is ended aloud: what its leader's stream sent and nobody answers counts as under way (I26). */
@@ -455,21 +384,17 @@ public final class Follower {
         session = null;
         parked = null;
         if (current != null) {
-            current.replies.reply(nacks.lastWord(leaderEpoch, current.leaderEpoch, current.number, code, detail));
+            current.replies.reply(nacks.lastWord(fence.leaderEpoch(), current.leaderEpoch, current.number, code, detail));
         }
         if (waiting != null) {
             ReplicaMessage.Open open = waiting.message();
-            waiting.replies().reply(nacks.lastWord(leaderEpoch, open.leaderEpoch(), open.session(), code, detail));
+            waiting.replies().reply(nacks.lastWord(fence.leaderEpoch(), open.leaderEpoch(), open.session(), code, detail));
         }
     }
 
     private void unknownSession(ReplicaMessage.ToFollower message, PeerReplies replies) {
         String open = session == null ? "no session is open" : "session " + session.number + " is " + session.phase;
-        nack(message, replies, NackCode.UNKNOWN_SESSION, open); // P11
-    }
-
-    private void nack(ReplicaMessage.ToFollower message, PeerReplies replies, NackCode code, String detail) {
-        replies.reply(nacks.saying(leaderEpoch, message.leaderEpoch(), message.session(), code, detail));
+        fence.nack(message, replies, NackCode.UNKNOWN_SESSION, open); // P11
     }
 
     /** Where the log may begin, as the leader's does: everything below is committed here, too (P37). */
@@ -477,7 +402,7 @@ public final class Follower {
         Session current = session;
         return current == null || current.phase != Session.Phase.OPEN
                 ? log.logStartOffset()
-                : Math.min(current.leaderLogStart, highWatermark);
+                : Math.min(current.leaderLogStart, highWatermark.offset());
     }
 
     /** The log start offset that the leader wants on this replica's disk (P45). */
@@ -485,12 +410,8 @@ public final class Follower {
         return session == null ? 0 : session.trimOffset;
     }
 
-    private long knownIndex() {
-        return Math.max(port.metadataIndex(), metadataIndex);
-    }
-
     public long highWatermark() {
-        return highWatermark;
+        return highWatermark.offset();
     }
 
     /** Whether a session waits for its cut. */

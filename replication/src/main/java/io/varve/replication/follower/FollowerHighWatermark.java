@@ -1,0 +1,88 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.replication.follower;
+
+import io.varve.replication.InvariantException;
+import io.varve.replication.port.ReplicaLog;
+import io.varve.replication.port.ReplicaPort;
+import io.varve.replication.protocol.PartitionState;
+import io.varve.storage.Durability;
+
+/**
+ * A follower's high watermark. It follows the leader's (P16), guards committed records against truncation (P13), and stays within the log
+ * (I10). <i>Confined to the partition loop.</i>
+ */
+final class FollowerHighWatermark {
+    private final ReplicaLog log;
+    private final ReplicaPort port;
+    private final EpochFence fence;
+    private long offset;
+    private boolean cutIsUnclean;
+
+    FollowerHighWatermark(long offset, ReplicaLog log, ReplicaPort port, EpochFence fence) {
+        this.offset = offset;
+        this.log = log;
+        this.port = port;
+        this.fence = fence;
+    }
+
+    long offset() {
+        return offset;
+    }
+
+    void takeOver(long highWatermarkOfLeader) {
+        offset = highWatermarkOfLeader;
+    }
+
+    /** Throws if the truncation would remove committed records without an unclean election. */
+    void checkTruncation(long to, boolean reset) {
+        cutIsUnclean = isUnclean();
+        // P13. A reset may go below: who missed tombstones is no member, whose log ends above all that is compacted.
+        if (to < offset && !reset && !cutIsUnclean) {
+            throw new InvariantException(
+                    "truncation to offset " + to + " was requested in epoch " + fence.leaderEpoch() + ", but all records below "
+                            + offset + " are committed and no unclean leader election is newer than epoch "
+                            + EpochView.of(log).lastEpoch());
+        }
+    }
+
+    /** Whether records here may be gone for good although they were committed (P13). */
+    private boolean isUnclean() {
+        PartitionState state = fence.state();
+        return state != null && state.lastUncleanEpoch() > EpochView.of(log).lastEpoch();
+    }
+
+    /** Moves the high watermark back into the range of the truncated or reset log. */
+    void logCut(Cut done) {
+        long end = log.stagedEndOffset();
+        if (done.reset()) {
+            moveTo(log.logStartOffset()); // an empty log: I10
+        }
+        if (offset > end) {
+            if (!cutIsUnclean) { // I6: the log removed more than it was told
+                throw new InvariantException("truncation to " + done.toOffset() + " left a log that ends at " + end
+                        + ", below the high watermark " + offset);
+            }
+            moveTo(end);
+        }
+    }
+
+    void logReopened() {
+        moveTo(Math.max(offset, log.logStartOffset())); // I10
+    }
+
+    /** P16; only as far as this replica would not lose it, so that a checkpoint never promises what a crash takes away. */
+    void raise(Session current, Durability durability) {
+        long own = durability == Durability.FLUSHED ? log.flushedEndOffset() : log.writtenEndOffset();
+        long known = Math.min(current.leaderHighWatermark, own);
+        if (known > offset) {
+            moveTo(known);
+        }
+    }
+
+    private void moveTo(long to) {
+        if (to != offset) {
+            offset = to;
+            port.highWatermarkMoved(to);
+        }
+    }
+}
