@@ -47,6 +47,7 @@ public final class Replica {
     private final LogId id;
     private final ReplicaLog log;
     private final ReplicaPort port;
+    private final RoleState current;
     private final Roles roles;
     private final String lossAtStart; // empty unless committed records are missing
     private Role announcedRole = Role.IDLE;
@@ -84,14 +85,15 @@ public final class Replica {
                 : "";
         // Retention never went above the true one (P37), so the start may be ahead of an old checkpoint.
         this.checkpointed = Math.min(Math.max(highWatermark, log.logStartOffset()), end);
-        this.roles = new Roles(name, id, settings, checkpointed, log, port, leaderSettings, this::event);
+        this.current = new RoleState(settings);
+        this.roles = new Roles(name, id, current, checkpointed, log, port, leaderSettings, this::event);
     }
 
     // ---- metadata
 
     /** What the metadata says about this partition; older news than it has is ignored (P3). {@code members} is of the same index. */
     public void onMetadata(PartitionState state, NodeRegistry members, long nowNanos) {
-        roles.timeIs(nowNanos);
+        current.timeIs(nowNanos);
         event(() -> roles.onMetadata(state, members));
         if (roles.role() == Role.FAILED) { // before, or by this
             roles.note(state);
@@ -102,7 +104,7 @@ public final class Replica {
 
     /** The metadata moved on without a change of this partition. */
     public void onMembers(NodeRegistry members, long nowNanos) {
-        roles.timeIs(nowNanos);
+        current.timeIs(nowNanos);
         event(() -> roles.onMembers(members));
     }
 
@@ -111,8 +113,8 @@ public final class Replica {
     /** A message of a peer that leads, or thinks so; takes over the chunks of an append. */
     public void onMessage(
             int fromNode, ReplicaMessage.ToFollower message, PeerReplies replies, long nowNanos, long nowMillis) {
-        roles.timeIs(nowNanos);
-        if (roles.isRunning()) {
+        current.timeIs(nowNanos);
+        if (current.isRunning()) {
             event(() -> roles.follower().onMessage(fromNode, message, replies, nowMillis));
             return;
         }
@@ -125,19 +127,19 @@ public final class Replica {
                 message.session(),
                 port.brokerEpoch(),
                 roles.role() == Role.CLOSED ? NackCode.UNKNOWN_REPLICA : NackCode.STORAGE_ERROR,
-                FollowerPosition.withoutLog(roles.leaderEpoch()),
+                FollowerPosition.withoutLog(current.leaderEpoch()),
                 roles.trouble()));
     }
 
     /** An answer of a peer that follows. */
     public void onAnswer(int fromNode, ReplicaMessage.ToLeader message, long nowNanos) {
-        roles.timeIs(nowNanos);
+        current.timeIs(nowNanos);
         event(() -> roles.onAnswer(fromNode, message));
     }
 
     /** The link to a node is up. */
     public void linkUp(int node, long nowNanos) {
-        roles.timeIs(nowNanos);
+        current.timeIs(nowNanos);
         event(() -> {
             roles.links().up(node);
             asLeader(leader -> leader.linkUp(node, nowNanos));
@@ -146,7 +148,7 @@ public final class Replica {
 
     /** The link to a node is down, and every session on it void. */
     public void linkDown(int node, long nowNanos) {
-        roles.timeIs(nowNanos);
+        current.timeIs(nowNanos);
         event(() -> {
             roles.links().down(node);
             asLeader(leader -> leader.linkDown(node, nowNanos));
@@ -155,7 +157,7 @@ public final class Replica {
 
     /** A sign of life from a node (P23). */
     public void linkHeard(int node, long nowNanos) {
-        roles.timeIs(nowNanos);
+        current.timeIs(nowNanos);
         event(() -> asLeader(leader -> leader.linkHeard(node, nowNanos)));
     }
 
@@ -163,8 +165,8 @@ public final class Replica {
 
     /** Takes over the append's reference of its chunk; its completion is called exactly once. */
     public void append(Append append, long nowNanos, long nowMillis) {
-        roles.timeIs(nowNanos);
-        Leader leader = roles.leader();
+        current.timeIs(nowNanos);
+        Leader leader = current.leader;
         if (leader == null) {
             append.reject(refusal(), sentence());
             return;
@@ -179,8 +181,8 @@ public final class Replica {
 
     /** As {@link #append}, for the batches of one write of a coordinator: all are staged or none (T21). */
     public void appendAll(List<Append> appends, long nowNanos, long nowMillis) {
-        roles.timeIs(nowNanos);
-        Leader leader = roles.leader();
+        current.timeIs(nowNanos);
+        Leader leader = current.leader;
         if (leader == null) {
             appends.forEach(append -> append.reject(refusal(), sentence()));
             return;
@@ -203,8 +205,8 @@ public final class Replica {
 
     /** As {@link #append}, for a marker; see {@link Leader#appendMarker}. */
     public void appendMarker(Append append, @Nullable CoordinatorPosition decision, long nowNanos, long nowMillis) {
-        roles.timeIs(nowNanos);
-        Leader leader = roles.leader();
+        current.timeIs(nowNanos);
+        Leader leader = current.leader;
         if (leader == null) {
             append.reject(refusal(), sentence());
             return;
@@ -218,7 +220,7 @@ public final class Replica {
     }
 
     public void onProposalAnswered(InSyncAnswer answer, long nowNanos) {
-        roles.timeIs(nowNanos);
+        current.timeIs(nowNanos);
         event(() -> asLeader(leader -> leader.onProposalAnswered(answer, nowNanos)));
     }
 
@@ -250,7 +252,7 @@ public final class Replica {
 
     /** As leader, drops what retention says below the high watermark. */
     public void retain(long nowMillis, StartMoved moved) {
-        if (roles.leader() != null) {
+        if (current.leader != null) {
             event(() -> roles.startMoves().retain(nowMillis, roles.highWatermark(), moved));
         } else {
             moved.refused(refusal(), sentence());
@@ -262,7 +264,7 @@ public final class Replica {
      * be elected has the new start on disk (P45).
      */
     public void trim(long offset, StartMoved moved) {
-        Leader leader = roles.leader();
+        Leader leader = current.leader;
         if (leader == null) {
             moved.refused(refusal(), sentence());
         } else if (!leader.knowsLatestOffset() && (offset < 0 || offset > leader.highWatermark())) { // P17
@@ -284,8 +286,8 @@ public final class Replica {
     /** A write or flush failed; both ends are certain. */
     public void logFailed(
             LogException.Kind kind, String detail, long writtenEndOffset, long flushedEndOffset, long nowNanos) {
-        roles.timeIs(nowNanos);
-        event(() -> roles.onLogFailed(kind, detail, writtenEndOffset, flushedEndOffset));
+        current.timeIs(nowNanos);
+        event(() -> roles.failures().onLogFailed(kind, detail, writtenEndOffset, flushedEndOffset));
     }
 
     /**
@@ -305,7 +307,7 @@ public final class Replica {
 
     /** Time passed: an event like others, which {@link #endOfTurn} follows. Due every 10 ms or so while {@link #wantsTicks}, harmless otherwise. */
     public void tick(long nowNanos) {
-        roles.timeIs(nowNanos);
+        current.timeIs(nowNanos);
         if (roles.role() != Role.CLOSED) {
             roles.tick();
         }
@@ -318,7 +320,7 @@ public final class Replica {
 
     /** After the events of a turn: pushes, acknowledges, and tells followers the high watermark, once for all of them. */
     public void endOfTurn(long nowNanos) {
-        roles.timeIs(nowNanos);
+        current.timeIs(nowNanos);
         event(() -> {
             roles.endOfTurn();
             if (checkpointed != roles.highWatermark()) {
@@ -344,7 +346,7 @@ public final class Replica {
 
     /** Stopped for good by what is broken, here or in whoever carries it: others go on. */
     public void fail(Throwable cause) {
-        if (!roles.isRunning()) {
+        if (!current.isRunning()) {
             return;
         }
         roles.producers().lost();
@@ -361,14 +363,14 @@ public final class Replica {
     }
 
     private void asLeader(Consumer<Leader> what) {
-        Leader leader = roles.leader();
+        Leader leader = current.leader;
         if (leader != null) {
             what.accept(leader);
         }
     }
 
     private void event(Runnable what) {
-        if (!roles.isRunning()) {
+        if (!current.isRunning()) {
             return;
         }
         try {
@@ -386,11 +388,11 @@ public final class Replica {
     private void announce() {
         Role role = role();
         if (role != announcedRole
-                || announcedLeaderEpoch != roles.leaderEpoch()
-                || announcedPartitionEpoch != roles.partitionEpoch()) {
+                || announcedLeaderEpoch != current.leaderEpoch()
+                || announcedPartitionEpoch != current.partitionEpoch()) {
             announcedRole = role;
-            announcedLeaderEpoch = roles.leaderEpoch();
-            announcedPartitionEpoch = roles.partitionEpoch();
+            announcedLeaderEpoch = current.leaderEpoch();
+            announcedPartitionEpoch = current.partitionEpoch();
             port.roleChanged(status());
         }
     }
@@ -405,8 +407,8 @@ public final class Replica {
         return new ReplicaStatus(
                 role(),
                 detail(),
-                roles.leaderEpoch(),
-                roles.partitionEpoch(),
+                current.leaderEpoch(),
+                current.partitionEpoch(),
                 highWatermark(),
                 new ReplicaStatus.Ends(
                         log.logStartOffset(), log.stagedEndOffset(), log.writtenEndOffset(), log.flushedEndOffset()));
@@ -424,7 +426,7 @@ public final class Replica {
 
     /** The words to {@link #refusal}. */
     public String sentence() {
-        return "partition " + name + ": " + roles.whyNotLeading();
+        return "partition " + name + ": " + current.whyNotLeading();
     }
 
     /** Why it is not healthy, empty if it is. */
@@ -433,11 +435,11 @@ public final class Replica {
     }
 
     public int leaderEpoch() {
-        return roles.leaderEpoch();
+        return current.leaderEpoch();
     }
 
     public int partitionEpoch() {
-        return roles.partitionEpoch();
+        return current.partitionEpoch();
     }
 
     public long highWatermark() {
@@ -446,7 +448,7 @@ public final class Replica {
 
     /** Null unless the role is LEADING. */
     public @Nullable Leader leader() {
-        return roles.leader();
+        return current.leader;
     }
 
     /** The offset below which every transaction is decided (T15). While the producer state is unknown, that is only the log start offset. */

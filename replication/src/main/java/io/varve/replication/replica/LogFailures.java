@@ -1,0 +1,161 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.replication.replica;
+
+import io.varve.replication.DamageException;
+import io.varve.replication.InvariantException;
+import io.varve.replication.RejectReason;
+import io.varve.replication.Role;
+import io.varve.replication.follower.Follower;
+import io.varve.replication.port.ReplicaLog;
+import io.varve.replication.producer.KnownProducers;
+import io.varve.replication.protocol.PartitionState;
+import io.varve.storage.Durability;
+import io.varve.storage.LogException;
+
+/**
+ * Handles the failures of a replica's log (P36). A leader resigns, a follower ends its session, and the log is reopened if that is possible.
+ * <i>Confined to the partition loop.</i>
+ */
+final class LogFailures {
+    private static final long REOPEN_AGAIN_NANOS = 1_000_000_000L;
+
+    private final String name;
+    private final ReplicaLog log;
+    private final RoleState current;
+    private final KnownProducers producers;
+    private final Follower follower;
+    private final PendingResignation resignation;
+    private final Runnable dropTruncation;
+    private boolean logFailed;
+    private boolean offline; // reopening was refused for good
+    private long reopenAtNanos;
+
+    LogFailures(
+            String name,
+            ReplicaLog log,
+            boolean logFailed,
+            RoleState current,
+            KnownProducers producers,
+            Follower follower,
+            PendingResignation resignation,
+            Runnable dropTruncation) {
+        this.name = name;
+        this.log = log;
+        this.logFailed = logFailed;
+        this.current = current;
+        this.producers = producers;
+        this.follower = follower;
+        this.resignation = resignation;
+        this.dropTruncation = dropTruncation;
+    }
+
+    boolean isLogFailed() {
+        return logFailed;
+    }
+
+    boolean isOffline() {
+        return offline;
+    }
+
+    void reopenIfDue(LogWork work) {
+        if (!offline && current.nowNanos - reopenAtNanos >= 0) {
+            work.reopen(end -> reopened(), this::notReopened);
+        }
+    }
+
+    /** What may pass, and a log that has failed meanwhile, is waited for; damage no replica survives. */
+    void unreadable(String doing, LogException.Kind kind, String detail) {
+        if (log.failed() || kind == LogException.Kind.DISK_FULL || kind == LogException.Kind.IO) {
+            onLogFailed(kind, detail);
+        } else {
+            String why = "partition " + name + ": " + doing + " failed: " + detail;
+            throw kind == LogException.Kind.DAMAGED ? new DamageException(why) : new InvariantException(why);
+        }
+    }
+
+    void onLogFailed(LogException.Kind kind, String detail, long writtenEndOffset, long flushedEndOffset) {
+        logFailed = true; // before the controller is told of the resignation
+        if (current.leader != null || current.role == Role.DEPOSED) {
+            reopenAtNanos = current.nowNanos;
+        }
+        if (current.leader != null) {
+            current.leader.logFailed(reason(kind), detail, writtenEndOffset, flushedEndOffset);
+            current.endLeader(follower, reason(kind), detail);
+            resigned(reason(kind), detail);
+        }
+        onLogFailed(kind, detail);
+    }
+
+    private void onLogFailed(LogException.Kind kind, String detail) {
+        logFailed = true;
+        producers.lost();
+        follower.logFailed(detail);
+        dropTruncation.run();
+        if (current.role != Role.DEPOSED && current.role != Role.RESIGNED) {
+            reopenAtNanos = current.nowNanos + REOPEN_AGAIN_NANOS;
+        }
+        if (current.role == Role.STARTING) {
+            resigned(reason(kind), detail);
+        } else if (current.role == Role.FOLLOWING) {
+            current.trouble = "its log has failed: " + detail;
+        }
+    }
+
+    /** Gives up the epoch. The sole replica comes back by itself, and says so only when it can or cannot. */
+    void resigned(RejectReason reason, String detail) {
+        PartitionState now = current.metadata;
+        gaveUp(reason, detail);
+        if (now != null && now.replicas().size() > 1) {
+            reopenAtNanos = current.nowNanos + REOPEN_AGAIN_NANOS;
+            resignation.tell(now.leaderEpoch(), false, current.nowNanos);
+        }
+    }
+
+    private void gaveUp(RejectReason reason, String detail) {
+        current.role = Role.RESIGNED;
+        current.trouble = "the leader resigned from epoch " + current.leaderEpoch() + ": " + reason + ", " + detail;
+        resignation.gaveUp(
+                current.leaderEpoch(),
+                reason,
+                detail,
+                reason == RejectReason.KAFKA_STORAGE_ERROR
+                        && current.settings.durability() == Durability.WRITTEN
+                        && log.failed()); // a read that failed takes nothing away
+    }
+
+    private void reopened() {
+        logFailed = false;
+        producers.lost();
+        follower.logReopened();
+        PartitionState now = current.metadata;
+        if (current.role == Role.FOLLOWING) {
+            current.trouble = "";
+        } else if (now != null && resignation.isWanted() && (current.role == Role.RESIGNED || now.leader() == 0)) {
+            resignation.tell(now.leaderEpoch(), true, current.nowNanos);
+        }
+    }
+
+    private void notReopened(String doing, LogException.Kind kind, String detail) {
+        if (kind == LogException.Kind.DAMAGED) {
+            throw new DamageException("partition " + name + ": its log cannot be reopened: " + detail);
+        }
+        PartitionState now = current.metadata;
+        if (current.role == Role.STARTING) {
+            gaveUp(reason(kind), detail);
+        }
+        if (now != null && current.role == Role.RESIGNED) {
+            resignation.tell(now.leaderEpoch(), false, current.nowNanos);
+        }
+        if (kind == LogException.Kind.DISK_FULL) {
+            reopenAtNanos = current.nowNanos + REOPEN_AGAIN_NANOS;
+        } else if (current.role == Role.FOLLOWING) {
+            throw new InvariantException("partition " + name + ": its log is offline: " + detail);
+        } else {
+            offline = true;
+        }
+    }
+
+    private static RejectReason reason(LogException.Kind kind) {
+        return kind == LogException.Kind.DISK_FULL ? RejectReason.DISK_FULL : RejectReason.KAFKA_STORAGE_ERROR;
+    }
+}
