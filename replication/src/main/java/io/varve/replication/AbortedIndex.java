@@ -80,7 +80,7 @@ final class AbortedIndex {
 
     private void written(AbortedRanges ranges, List<AbortedRanges.File> files, @Nullable Throwable failure) {
         if (failure == null) {
-            ranges.moveToFiles(files); // After a truncation the replica has other ranges, and these are garbage.
+            ranges.moveToFiles(files); // After a truncation, the replica has other ranges and no longer uses these.
             writing = false;
         } else if (replica.role() != Role.CLOSED) {
             LOG.warn(
@@ -100,7 +100,8 @@ final class AbortedIndex {
             return;
         }
         transactions.aborted().dropBelow(offset);
-        var unused = snapshots.afterFlush(() -> deleteUpTo(offset)); // What fails is deleted after the next pass.
+        // A file that cannot be deleted is retried after the next compaction pass.
+        var unused = snapshots.afterFlush(() -> deleteUpTo(offset));
     }
 
     /** Runs on an I/O thread. */
@@ -149,7 +150,7 @@ final class AbortedIndex {
         }
     }
 
-    /** T18. Readers that need the same file wait for one replay. */
+    /** Rebuilds a damaged file from the log (T18). Readers that need the same file wait for one replay. */
     private synchronized List<AbortedRange> rebuild(AbortedRanges.File file, long fromOffset, long toOffset)
             throws LogException {
         requireRetained(fromOffset);

@@ -3,10 +3,13 @@ package io.varve.replication;
 
 /** What an append waits for before its completion is called. */
 public enum AckLevel {
-    /** The kernel has it. The producer hears nothing; the completion still comes, so that memory can be accounted for. */
+    /**
+     * acks=0: the batch is written to the page cache. The producer gets no response, but the completion is called so that memory can be
+     * released.
+     */
     NONE,
-    /** The leader has it by the topic's durability: written or flushed. It is not yet visible to readers. */
+    /** acks=1: the leader has written or flushed the batch, depending on the topic's durability. Readers may not see it yet. */
     LEADER,
-    /** It is committed: every member of the in-sync set has it by the topic's durability, and that set has its minimum size. */
+    /** acks=all: the batch is committed. Every ISR member has written or flushed it, and the ISR has at least min ISR members. */
     ALL
 }

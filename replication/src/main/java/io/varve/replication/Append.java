@@ -5,14 +5,15 @@ import io.varve.storage.Chunk;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One batch to be appended. *Immutable*, but for the chunk that it carries.
+ * A request to append one batch. <i>Immutable</i>, except for its chunk.
  *
- * @param chunk a batch that passed {@code BatchCheck.checkProduced}; whoever takes the append takes over one reference, and gives it back if it
- *     refuses
- * @param leaderEpoch that the producer believes in, or {@link #ANY_EPOCH}
- * @param deadlineNanos on the clock of {@link System#nanoTime()}; before it an append may be refused as late, after it the answer is INDETERMINATE
- * @param resumesSequence whether a producer that the partition does not know may begin at this batch's sequence; the caller has established that the
- *     producer is not new and has no earlier batch outstanding (P40)
+ * @param chunk a batch that has passed {@code BatchCheck.checkProduced}; the receiver owns one reference, and releases it if it rejects the
+ *     append
+ * @param leaderEpoch the leader epoch that the producer knows, or {@link #ANY_EPOCH}
+ * @param deadlineNanos on the clock of {@link System#nanoTime()}; when it passes, the batch is rejected if it has no offset yet, and
+ *     otherwise its result is indeterminate
+ * @param resumesSequence whether a producer that the partition does not know may begin at this batch's sequence; the caller has established
+ *     that the producer is not new and has no earlier batch outstanding (P40)
  * @param coordinatorCheck not null exactly if a client's batch is transactional (T10)
  * @param expectedEndOffset the offset that the batch must get, or {@link #ANY_OFFSET} (T25)
  */
@@ -28,7 +29,7 @@ public record Append(
     /** The append has no condition. */
     public static final long ANY_OFFSET = -1;
 
-    /** Epochs begin at 1. */
+    /** Skips the check of the leader epoch. Real epochs begin at 1. */
     public static final int ANY_EPOCH = 0;
 
     public Append(
@@ -45,12 +46,12 @@ public record Append(
         this(chunk, acks, leaderEpoch, deadlineNanos, completion, false);
     }
 
-    /** Refuses: gives the chunk back and answers that nothing was applied. */
+    /** Releases the chunk, and reports that nothing was appended. */
     public void reject(RejectReason reason, String message) {
         reject(new AppendResult.Rejected(reason, message));
     }
 
-    /** The same with all that is known of it. */
+    /** As {@link #reject(RejectReason, String)}, with a prepared result. */
     public void reject(AppendResult.Rejected why) {
         chunk.release();
         completion.onResult(why);

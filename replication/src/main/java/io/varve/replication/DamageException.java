@@ -2,7 +2,8 @@
 package io.varve.replication;
 
 /**
- * A copy has lost or changed what was once durable (P34, P35): it may neither lead nor be counted on, and its node says so to the controller.
+ * A replica has lost or corrupted data that was durable (P34, P35). It must neither lead nor count as in sync, and its node reports it to
+ * the controller.
  */
 public final class DamageException extends InvariantException {
     private static final long serialVersionUID = 1L;

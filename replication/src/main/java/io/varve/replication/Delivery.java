@@ -6,13 +6,14 @@ import io.varve.storage.AbortedRange;
 import java.util.List;
 
 /**
- * Something for a reader: whole committed batches as stored, or none when only the numbers are news.
+ * Whole committed batches, as they are stored, and the partition's offsets. The first delivery of a reader may have no batches.
  *
- * @param batches owned by the receiver, who releases it; empty for numbers only
- * @param nextOffset where the reader is after these batches
- * @param leaderEpoch of the leader that answers
- * @param readNanos how long it took to find them; next to nothing in memory
- * @param aborted for a committed reader, the aborted transactions that have records or their marker among these batches, ascending by first offset (T16)
+ * @param batches the receiver owns the buffer and must release it
+ * @param nextOffset the reader's position after these batches
+ * @param leaderEpoch the leader epoch of the serving replica
+ * @param readNanos how long the read from disk took, or 0 for batches from the tail cache
+ * @param aborted for a committed reader, the aborted transactions that have records or their marker among these batches, ascending by first
+ *     offset (T16)
  */
 public record Delivery(
         ByteBuf batches,

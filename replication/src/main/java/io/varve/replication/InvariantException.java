@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.replication;
 
-/** An invariant of a replica does not hold: a defect, or memory or disk that lies. The replica stops; it never goes on. */
+/** An invariant of a replica is violated, because of a bug or of corrupt memory or disk contents. The replica stops permanently. */
 public class InvariantException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
@@ -9,7 +9,7 @@ public class InvariantException extends RuntimeException {
         super(message);
     }
 
-    /** Something else broke, which is no better. */
+    /** Wraps an unexpected exception, which stops the replica in the same way. */
     public InvariantException(String message, Throwable cause) {
         super(message, cause);
     }

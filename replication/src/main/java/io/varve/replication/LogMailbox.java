@@ -7,14 +7,14 @@ import io.varve.storage.LogListener;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * Carries the log's progress from its I/O thread to the loop: however often the log reports, at most one event waits, and it brings the newest ends.
- * *Thread-safe.*
+ * Passes the log's progress from its I/O thread to the partition loop. Reports are coalesced: at most one event is queued, and it reads the
+ * newest offsets. <i>Thread-safe.</i>
  */
 final class LogMailbox implements LogListener, Runnable {
     private final PartitionLoop loop;
     private final ReplicaShell shell;
     private final AtomicBoolean posted = new AtomicBoolean();
-    // Written in this order and read in the other, so that what is read never has flushed above written.
+    // These are written in this order and read in reverse, so that a reader never sees flushed above written.
     private volatile long writtenEndOffset;
     private volatile long flushedEndOffset;
 
@@ -44,7 +44,7 @@ final class LogMailbox implements LogListener, Runnable {
 
     @Override
     public void run() {
-        posted.set(false); // before the reads: what comes after them posts again
+        posted.set(false); // Cleared before the reads, so that later progress posts a new event.
         long flushed = flushedEndOffset;
         long written = writtenEndOffset;
         shell.replica.logProgressed(written, flushed);

@@ -12,25 +12,25 @@ import io.varve.storage.ProducerSnapshot;
 import java.nio.ByteBuffer;
 
 /**
- * What a log's start stands on: the producers as of it are kept on disk before it moves, since what they were told from goes with the records (P41).
- * Whoever begins anew is given them. Blocks on files.
+ * Maintains the producer state as of the log start offset (P41). The state is stored before the start advances, because it cannot be
+ * rebuilt from deleted records, and it is sent to followers whose log is empty. The methods block on file I/O.
  */
 public final class LogStarts {
     /**
-     * From where another log can begin.
+     * The point from which a follower's log can be rebuilt.
      *
-     * @param offset where the batch begins that holds the offset that was asked for
-     * @param producers as of there, by {@link ProducerStates#encode}
+     * @param offset the base offset of the batch that contains the requested offset
+     * @param producers the producer state as of that offset, in the format of {@link ProducerStates#encode}
      * @param complete false if {@code producers} lacks what the damaged snapshot at the log start offset contained
      */
     public record Point(long offset, ByteBuffer producers, boolean complete) {}
 
-    /** More than 80,000 producers: those that were silent longest are not told of. */
+    /** Enough for more than 80,000 producers. Beyond it, the least recently active ones are omitted. */
     private static final int SHIPPED_BYTES_MAX = 8 << 20;
 
     private LogStarts() {}
 
-    /** Before the start moves to {@code offset}. */
+    /** Stores a producer snapshot as of {@code offset}, before the log start offset advances to it. */
     static void keepProducers(PartitionLog log, ProducerOwner owner, long offset, long nowMillis, boolean checked)
             throws LogException {
         if (offset <= log.logStartOffset()) {
@@ -55,7 +55,7 @@ public final class LogStarts {
         }
     }
 
-    /** At {@code offset}, or at the log's start if that has moved above it. */
+    /** Returns the starting point at {@code offset}, or at the log start offset if that is higher. */
     static Point at(
             PartitionLog log,
             ProducerOwner owner,

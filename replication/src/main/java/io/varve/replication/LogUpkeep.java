@@ -6,7 +6,7 @@ import io.varve.storage.LogException;
 import io.varve.storage.PartitionLog;
 import java.util.concurrent.CompletableFuture;
 
-/** What is done to a partition's log beside appending: retention, trimming, snapshots of its producers. *Confined to the partition loop.* */
+/** The maintenance of a partition's log: retention, trims and producer snapshots. <i>Confined to the partition loop.</i> */
 final class LogUpkeep {
     private final Replica replica;
     private final PartitionLog log;
@@ -22,10 +22,10 @@ final class LogUpkeep {
         this.touch = touch;
     }
 
-    /** A snapshot of the producers, so that a restart or a new leader replays little; then what is due to the log. */
+    /** Expires idle producers and takes a producer snapshot, which shortens the next replay. Then it tidies the log and applies retention. */
     void maintain(long nowMillis, long silentMillis, CompletableFuture<Long> start) {
         replica.expireProducers(nowMillis, silentMillis);
-        touch.run(); // a follower tries again what its disk refused
+        touch.run(); // This lets a follower retry what its disk has refused.
         CompletableFuture<Void> kept = new CompletableFuture<>();
         if (snapshots.isWorthwhile() && (replica.role() == Role.LEADING || replica.role() == Role.FOLLOWING)) {
             takeSnapshot(kept);
@@ -67,7 +67,7 @@ final class LogUpkeep {
         touch.run();
     }
 
-    /** Whoever asks has made sure that this replica leads. */
+    /** Trims the log. The caller has checked that this replica is the leader. */
     void trim(long offset, CompletableFuture<OffsetAnswer> answer) {
         int epoch = replica.leaderEpoch();
         replica.trim(offset, new StartMoved() {
@@ -84,7 +84,7 @@ final class LogUpkeep {
         touch.run();
     }
 
-    /** Completes when it was taken, or could not be. */
+    /** Takes a producer snapshot. {@code done} completes normally even if that fails. */
     void takeSnapshot(CompletableFuture<Void> done) {
         if (replica.producers().isEmpty()) {
             done.complete(null);

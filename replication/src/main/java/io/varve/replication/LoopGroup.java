@@ -12,14 +12,14 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The partition loops of a node, about one per core, and the tail cache that they share. A partition stays on the loop that it was
- * given. *Thread-safe.*
+ * The partition loops of a node, about one per core, and the tail cache that they share. A partition never changes its loop.
+ * <i>Thread-safe.</i>
  */
 public final class LoopGroup implements AutoCloseable {
     private final List<PartitionLoop> loops = new ArrayList<>();
     private final AtomicInteger next = new AtomicInteger();
 
-    /** @param tailCacheBytes for all loops together */
+    /** @param tailCacheBytes the size of the tail cache of all loops together */
     public LoopGroup(int loops, long tailCacheBytes) {
         this(loops, tailCacheBytes, LoopThread.factory());
     }
@@ -38,39 +38,41 @@ public final class LoopGroup implements AutoCloseable {
         }
     }
 
-    /** The loop of the next partition, in turn. */
+    /** Chooses the loop for a new partition, by round robin. */
     PartitionLoop next() {
         return loops.get(Math.floorMod(next.getAndIncrement(), loops.size()));
     }
 
-    // ---- what all replicas hear, those that come later among them
+    // ---- events for all replicas, including those that are opened later
 
-    /** The link to a node is up. */
     public void linkUp(int node) {
         loops.forEach(loop -> loop.post(() -> loop.replicas().linkUp(node)));
     }
 
-    /** The link to a node is down, and every session on it void. */
+    /** Reports that the link to a node is down, which ends all sessions on it. */
     public void linkDown(int node) {
         loops.forEach(loop -> loop.post(() -> loop.replicas().linkDown(node)));
     }
 
-    /** A sign of life from a node (P23). */
+    /** Reports a heartbeat from a node (P23). */
     public void linkHeard(int node) {
         loops.forEach(loop -> loop.post(() -> loop.linkHeard(node)));
     }
 
-    /** Whether this node has not heard a controller for 0.8 of a session: then reads and appends with acks 0 and 1 are refused. */
+    /**
+     * Sets whether the node has not heard from a controller for 0.8 of its session timeout. Meanwhile, appends with acks 0 and 1 are
+     * rejected, and so are the reads that need the current end of the log or a follower.
+     */
     public void isolated(boolean isolated) {
         loops.forEach(loop -> loop.post(() -> loop.replicas().isolated(isolated)));
     }
 
-    /** Why the node's disk takes no more, or null: it does again. Followers refuse appends meanwhile (P36). */
+    /** Sets why the node's disk is too full for appends, or null if it has room again. Followers reject appends meanwhile (P36). */
     public void diskFull(@Nullable String why) {
         loops.forEach(loop -> loop.post(() -> loop.replicas().diskFull(why)));
     }
 
-    /** Completes when every loop has done what was posted to it before. */
+    /** Completes when every loop has run the events that were posted before this call. */
     public CompletableFuture<Void> caughtUp() {
         return CompletableFuture.allOf(loops.stream()
                 .map(loop -> {
@@ -85,7 +87,7 @@ public final class LoopGroup implements AutoCloseable {
         return loops.size();
     }
 
-    /** Runs what is queued, then ends the threads. Close the partitions before. */
+    /** Runs the queued events and stops the threads. Close the partitions first. */
     @Override
     public void close() {
         loops.forEach(PartitionLoop::close);

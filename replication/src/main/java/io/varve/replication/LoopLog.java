@@ -17,8 +17,8 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The replica's log: what is staged for the disk is also kept in the tail, and what the disk does later comes back as an event of the loop. *Confined to
- * the partition loop.*
+ * Adapts a {@link PartitionLog} to the replica's loop. It adds staged batches to the tail cache, and delivers the results of disk
+ * operations as events of the loop. <i>Confined to the partition loop.</i>
  */
 final class LoopLog implements ReplicaLog {
     private final PartitionLog log;
@@ -57,7 +57,7 @@ final class LoopLog implements ReplicaLog {
         int sizeBytes = chunk.sizeBytes();
         runtime.probe().staging(log.id(), chunk);
         tailHasTransactions |= chunk.isTransactional();
-        tail.add(chunk); // before: the log may give back the last reference at any time
+        tail.add(chunk); // Added first, because the log may release the last reference at any time.
         boolean staged = false;
         try {
             staged = log.stage(chunk);

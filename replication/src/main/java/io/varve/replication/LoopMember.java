@@ -1,11 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.replication;
 
-/** Something that lives on a {@link PartitionLoop} and acts once per turn, however many events the turn had for it. *Confined to the partition loop.* */
+/**
+ * An object on a {@link PartitionLoop} that acts once per turn, however many events the turn had for it.
+ * <i>Confined to the partition loop.</i>
+ */
 abstract class LoopMember {
     private boolean touched;
 
-    /** True the first time in a turn. */
+    /** Marks the member for this turn. Returns true if it was not marked yet. */
     final boolean touch() {
         boolean first = !touched;
         touched = true;
@@ -17,15 +20,15 @@ abstract class LoopMember {
         endOfTurn();
     }
 
-    /** The turn in which {@link PartitionLoop#touched} was called ends. */
+    /** Called at the end of a turn in which {@link PartitionLoop#touched} was called for this member. */
     abstract void endOfTurn();
 
-    /** About every {@link PartitionLoop#TICK_NANOS}; called until it answers false. */
+    /** Called about every {@link PartitionLoop#TICK_NANOS}, until it returns false. */
     abstract boolean tick(long nowNanos);
 
-    /** When a node gave a sign of life since the last tick; the next one follows. */
+    /** Called directly before a tick, for each node that has answered a heartbeat since the previous tick. */
     abstract void linkHeard(int node, long nanos);
 
-    /** One of the above has thrown. */
+    /** Called when one of the other callbacks has thrown. */
     abstract void failed(Throwable cause);
 }

@@ -10,7 +10,10 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** What the partitions of a loop have for others in one turn: handed over at its end, once for each node. *Confined to the partition loop.* */
+/**
+ * Collects the messages, responses and proposals of a loop's partitions, and passes them on in batches at the end of the turn.
+ * <i>Confined to the partition loop.</i>
+ */
 final class LoopOutbox {
     private final Map<Integer, List<PeerPort.Outgoing>> messages = new LinkedHashMap<>();
     private PeerPort port = PeerPort.NONE;
@@ -18,7 +21,7 @@ final class LoopOutbox {
     private List<PeerPort.Proposal> proposals = new ArrayList<>();
     private boolean holdsMessages;
 
-    /** All partitions of a loop have the same. */
+    /** Sets the port, which must be the same for all partitions of the loop. */
     void connect(PeerPort to) {
         if (port != PeerPort.NONE && port != to) {
             throw new InvariantException("a partition loop has partitions of two nodes");
@@ -44,7 +47,7 @@ final class LoopOutbox {
         proposals.add(new PeerPort.Proposal(partition, proposal));
     }
 
-    /** The turn is over. */
+    /** Passes on everything that the turn has collected. */
     void flush() {
         if (holdsMessages) {
             holdsMessages = false;

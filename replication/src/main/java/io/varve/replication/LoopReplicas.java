@@ -9,7 +9,10 @@ import java.util.TreeSet;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** The replicas of a loop, and what concerns all of them: the state of the links, which one that comes later must know, too. *Confined to the partition loop.* */
+/**
+ * The replicas of a loop, and the node's state that all of them need: links, isolation and a full disk. A replica that is added later gets
+ * the current state. <i>Confined to the partition loop.</i>
+ */
 final class LoopReplicas {
     private final Set<ReplicaShell> replicas = new LinkedHashSet<>();
     private final Set<Integer> up = new TreeSet<>();
@@ -47,7 +50,7 @@ final class LoopReplicas {
         heard.put(node, nowNanos);
     }
 
-    /** When each node gave its last sign of life. */
+    /** Returns the time of each node's last heartbeat. */
     Map<Integer, Long> heard() {
         return heard;
     }

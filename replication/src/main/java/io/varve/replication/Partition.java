@@ -25,25 +25,25 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One partition on this node, for everybody outside of its loop: every method posts to the loop and returns at once.
+ * The handle of one partition for code outside its loop. No method blocks: each reads published state or posts an event to the loop.
  *
- * <p>*Thread-safe.*
+ * <p><i>Thread-safe.</i>
  */
 public final class Partition {
-    /** A producer that was silent for longer is forgotten; far above any delivery timeout (P41). */
+    /** A producer expires after this idle time, which is far above any delivery timeout (P41). */
     static final Duration PRODUCER_EXPIRY = Duration.ofDays(7);
 
-    /** The end of the committed records, as a position to {@link #trim} to. */
+    /** The offset that makes {@link #trim} delete all committed records. */
     public static final long HIGH_WATERMARK = -1;
 
     private final String name;
     private final PartitionLog log;
     private final PartitionLoop loop;
     private final PartitionRuntime runtime;
-    // volatile: set by whoever applies metadata, read by every event loop that checks a batch
+    // volatile: written by the thread that applies metadata, read by every event loop that checks a batch
     private volatile ReplicaSettings settings;
     private final ReplicaShell shell;
-    private final Replica replica; // to be touched on the loop only
+    private final Replica replica; // confined to the partition loop
 
     private Partition(String name, ReplicaSettings settings, PartitionLog log, PartitionRuntime runtime) {
         this.name = name;
@@ -56,9 +56,9 @@ public final class Partition {
     }
 
     /**
-     * Puts an open log on a loop. It is idle until {@link #onMetadata}.
+     * Assigns an open log to a loop. The replica is idle until {@link #onMetadata}.
      *
-     * @param name as people know it, {@code orders-3}
+     * @param name the partition's name for messages, such as {@code orders-3}
      */
     public static Partition open(String name, ReplicaSettings settings, PartitionLog log, PartitionRuntime runtime) {
         Partition partition = new Partition(name, settings, log, runtime);
@@ -92,15 +92,15 @@ public final class Partition {
         return settings;
     }
 
-    /** The topic's settings changed. Durability and node cannot. */
+    /** Applies changed topic settings. The durability and the node id must not change. */
     public void configure(ReplicaSettings changed) {
         settings = changed;
         event(() -> replica.configure(changed));
     }
 
     /**
-     * Appends one batch; takes over the append's reference of its chunk. The completion is called exactly once. Appends posted by one thread reach the
-     * log in that order.
+     * Appends one batch, and takes ownership of the append's chunk reference. The completion is called exactly once. The appends of one
+     * thread reach the log in the order of the calls.
      */
     public void append(Append append) {
         boolean taken = loop.offer(() -> {
@@ -168,11 +168,11 @@ public final class Partition {
     }
 
     /**
-     * What the metadata says, in the order of its indices. Completes when the replica has taken it up: if it is to lead, when appends and reads are taken;
-     * before that, the producers are replayed from the log if they are not known. Completes exceptionally when it cannot lead, or when something newer came
-     * before it did.
+     * Applies the partition's metadata. Calls must come in the order of the metadata indexes. If this replica is the leader, the future
+     * completes when it accepts appends and reads, which may require a replay of the producer state. It completes exceptionally if the
+     * replica cannot lead, or if newer metadata arrives first.
      *
-     * @param members of the same index
+     * @param members the node registry at the same metadata index
      */
     public CompletableFuture<Void> onMetadata(PartitionState state, NodeRegistry members) {
         CompletableFuture<Void> done = new CompletableFuture<>();
@@ -180,18 +180,18 @@ public final class Partition {
         return done;
     }
 
-    /** The metadata moved on, without a change of this partition but with one of the nodes. */
+    /** Applies newer metadata in which the nodes have changed, but this partition has not. */
     public void onMembers(NodeRegistry members) {
         event(() -> replica.onMembers(members, loop.nowNanos()));
     }
 
-    /** What the controller said to a proposal of this partition. */
+    /** Delivers the controller's response to an ISR proposal of this partition. */
     public void onProposalAnswered(InSyncAnswer answer) {
         event(() -> replica.onProposalAnswered(answer, loop.nowNanos()));
     }
 
     /**
-     * Reads from an offset on, for ever. One answer comes at once, also when there is nothing to read yet.
+     * Reads continuously from an offset on. The first delivery comes at once, even if there are no records yet.
      *
      * @return the reader; the listener may be called before this returns
      */
@@ -201,22 +201,25 @@ public final class Partition {
         return reader;
     }
 
-    /** The first offset that exists. */
+    /** Looks up the log start offset. */
     public CompletableFuture<OffsetAnswer> beginning() {
         return ask(shell.readers()::firstOffset);
     }
 
-    /** The end of the committed records. */
+    /** Looks up the high watermark. */
     public CompletableFuture<OffsetAnswer> end() {
         return end(ReadIsolation.UNCOMMITTED);
     }
 
-    /** The high watermark, or for a committed reader the last stable offset (T16). */
+    /** Looks up the high watermark, or the last stable offset for a committed reader (T16). */
     public CompletableFuture<OffsetAnswer> end(ReadIsolation isolation) {
         return ask(() -> shell.readers().latestOffset(isolation));
     }
 
-    /** The first committed record with this timestamp or a later one; the end, without a timestamp, when there is none. */
+    /**
+     * Looks up the first committed record with this timestamp or a later one. If there is none, the result is the end offset without a
+     * timestamp.
+     */
     public CompletableFuture<OffsetAnswer> at(long timestampMillis) {
         return at(timestampMillis, ReadIsolation.UNCOMMITTED);
     }
@@ -229,7 +232,7 @@ public final class Partition {
                         runtime.coldReads());
     }
 
-    /** The committed record with the newest timestamp, the first of several; the end, without a timestamp, when there is none. */
+    /** Looks up the first committed record with the highest timestamp. If there is none, the result is the end offset without a timestamp. */
     public CompletableFuture<OffsetAnswer> atNewestTime() {
         return atNewestTime(ReadIsolation.UNCOMMITTED);
     }
@@ -241,7 +244,7 @@ public final class Partition {
                         end -> end instanceof OffsetAnswer.Found found ? newest(found) : end, runtime.coldReads());
     }
 
-    /** By halves: the log finds the first record that is as new as a time, or none. */
+    /** A binary search over timestamps, because the log can only find the first record at or after a given time. */
     private OffsetAnswer newest(OffsetAnswer.Found end) {
         OffsetAnswer newest = end;
         long from = 0;
@@ -277,8 +280,8 @@ public final class Partition {
     }
 
     /**
-     * Drops the records below {@code offset}, or all that are committed if it is {@link #HIGH_WATERMARK} or lies above them. Only the leader does. Answered
-     * with the log's start once every replica that may be elected has it on disk (P45).
+     * Deletes the records below {@code offset}, or all committed records if it is {@link #HIGH_WATERMARK} or above the high watermark. Only
+     * the leader can trim. The result is the new log start offset, once every electable replica has it on disk (P45).
      */
     public CompletableFuture<OffsetAnswer> trim(long offset) {
         CompletableFuture<OffsetAnswer> answer = new CompletableFuture<>();
@@ -287,10 +290,10 @@ public final class Partition {
     }
 
     /**
-     * What the node does from time to time: rolls an old segment, forgets producers that were silent for a week and keeps a snapshot of the others; and
-     * if it leads, drops what retention says below the high watermark. Completes with the log's start.
+     * Runs the periodic maintenance. It rolls an old segment, expires the producers that have been idle for a week, and takes a producer
+     * snapshot. A leader also applies retention below the high watermark. The result is the log start offset.
      *
-     * @param nowMillis by a {@link io.varve.storage.RetentionClock}
+     * @param nowMillis the time of a {@link io.varve.storage.RetentionClock}
      */
     public CompletableFuture<Long> maintain(long nowMillis) {
         CompletableFuture<Long> start = new CompletableFuture<>();
@@ -320,7 +323,7 @@ public final class Partition {
         return shell.publishedLogEndOffset();
     }
 
-    /** End of the committed records as the loop last published it. */
+    /** The high watermark as the loop last published it. */
     public long highWatermark() {
         return shell.publishedHighWatermark();
     }
@@ -335,7 +338,7 @@ public final class Partition {
         return shell.publishedOldestTransactionMillis();
     }
 
-    /** The transactions that hold back the last stable offset; none while the producer state is unknown. Asks its loop. */
+    /** Returns the transactions that hold back the last stable offset. There are none while the producer state is unknown. */
     public CompletableFuture<OpenTransactions> openTransactions() {
         return ask(() -> {
             Transactions transactions = replica.transactions();
@@ -347,7 +350,7 @@ public final class Partition {
         });
     }
 
-    /** What a compaction pass may rely on, on a leader or a follower (T19). It is empty while the replica cannot tell. Asks its loop. */
+    /** Returns what a compaction pass may rely on, on a leader or a follower (T19). It is empty while the producer state is unknown. */
     public CompletableFuture<Optional<StableLog>> stableLog() {
         return ask(() ->
                 replica.producers().map(states -> new StableLog(replica.lastStableOffset(), states.producerIds())));
@@ -373,7 +376,7 @@ public final class Partition {
                         log.sizeBytes()));
     }
 
-    /** The leader epochs of its log, oldest first: asks its loop. */
+    /** Returns the leader epochs of the log, oldest first. */
     public CompletableFuture<List<EpochEntry>> epochs() {
         CompletableFuture<List<EpochEntry>> answer = new CompletableFuture<>();
         loop.post(() -> answer.complete(log.epochChain()));
@@ -385,7 +388,7 @@ public final class Partition {
         return shell.producers.mayHaveEvicted(producerId);
     }
 
-    /** The idempotent producers, of this moment; none while nobody knows them. Asks its loop. */
+    /** Returns the idempotent producers. There are none while the producer state is unknown. */
     public CompletableFuture<List<ProducerView>> producers() {
         CompletableFuture<List<ProducerView>> answer = new CompletableFuture<>();
         loop.post(() ->
@@ -393,7 +396,7 @@ public final class Partition {
         return answer;
     }
 
-    /** Everything that the replica knows, of one moment: asks its loop. */
+    /** Returns a consistent snapshot of the replica's state, for diagnostics. */
     public CompletableFuture<PartitionView> view() {
         CompletableFuture<PartitionView> answer = new CompletableFuture<>();
         loop.post(() -> answer.complete(shell.view(status())));
@@ -401,8 +404,8 @@ public final class Partition {
     }
 
     /**
-     * Takes nothing more. What waits is answered INDETERMINATE, readers end, the producers are kept; then it completes. The log stays open: its
-     * directory closes or deletes it. Idempotent.
+     * Closes the replica. It completes pending appends as indeterminate, ends the readers, and takes a producer snapshot. The log stays
+     * open, because its storage directory closes or deletes it. Idempotent.
      */
     public CompletableFuture<Void> close(String why) {
         CompletableFuture<Void> done = new CompletableFuture<>();

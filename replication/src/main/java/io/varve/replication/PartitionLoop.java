@@ -15,16 +15,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The many partitions of one {@link Loop}. Each that was touched acts once at the end of the turn, so that the work per event stays small under load; then
- * what all of them have for other nodes is handed over.
+ * Runs many partitions on one {@link Loop}. Each partition that had an event acts once at the end of the turn, which keeps the work per
+ * event small under load. Then the loop passes on their messages for other nodes.
  *
- * <p>*Thread-safe*; methods that say so are *confined to the partition loop*.
+ * <p><i>Thread-safe</i>, except for the methods that are marked as confined to the partition loop.
  */
 public final class PartitionLoop implements AutoCloseable {
-    /** Granularity of the deadlines of appends, while few wait. */
+    /** The shortest interval between ticks, and therefore the granularity of the deadlines of appends. */
     static final long TICK_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
-    /** A tick visits all that wait. With more than this ticks are rarer, or waiting would take the time that ends it. */
+    /** A tick visits every waiting member. The interval grows with each this many members, so that ticks do not starve the other events. */
     private static final int MEMBERS_PER_TICK = 20;
 
     private static final long LONGEST_TICK_NANOS = 10 * TICK_NANOS;
@@ -40,7 +40,7 @@ public final class PartitionLoop implements AutoCloseable {
     private final TailCache tailCache;
     private final NodePush push;
     private final Loop loop;
-    private boolean ticks; // the next tick is on its way
+    private boolean ticks; // whether the next tick is scheduled
     private boolean closed;
 
     PartitionLoop(String name, Loop.Factory loops, TailBudget tail, NodePush push) {
@@ -50,12 +50,12 @@ public final class PartitionLoop implements AutoCloseable {
         this.tailCache = tail.open(loop::post);
     }
 
-    /** Brings an event, unless too many wait or the loop is closed; false: it will not run. */
+    /** Submits an event. Returns false, and does not run it, if the queue is full or the loop is closed. */
     boolean offer(Runnable event) {
         return loop.offer(event);
     }
 
-    /** Brings an event that must not be lost. */
+    /** Submits an event that must not be rejected. */
     void post(Runnable event) {
         loop.post(event);
     }
@@ -69,7 +69,7 @@ public final class PartitionLoop implements AutoCloseable {
         loop.assertCurrent();
     }
 
-    /** Something happened to the member: it acts when the turn ends. Confined to the partition loop. */
+    /** Marks a member that had an event, so that it acts at the end of the turn. Confined to the partition loop. */
     void touched(LoopMember member) {
         if (member.touch()) {
             touched.add(member);
@@ -83,8 +83,8 @@ public final class PartitionLoop implements AutoCloseable {
     }
 
     /**
-     * A sign of life from a node, passed on with the next tick. Whoever is at rest has nobody who could be late, and is spared the news. Confined to the
-     * partition loop.
+     * Records a heartbeat from a node, and passes it on with the next tick. Members that need no ticks have no lagging follower, so they
+     * are not notified. Confined to the partition loop.
      */
     void linkHeard(int node) {
         replicas.linkHeard(node, loop.nowNanos());
@@ -93,12 +93,12 @@ public final class PartitionLoop implements AutoCloseable {
         }
     }
 
-    /** When this turn began. Confined to the partition loop. */
+    /** Returns the monotonic time at which this turn began. Confined to the partition loop. */
     long nowNanos() {
         return loop.nowNanos();
     }
 
-    /** When this turn began. Confined to the partition loop. */
+    /** Returns the wall-clock time at which this turn began. Confined to the partition loop. */
     long nowMillis() {
         return loop.nowMillis();
     }
@@ -108,7 +108,7 @@ public final class PartitionLoop implements AutoCloseable {
         return tailCache;
     }
 
-    /** Of the whole node. */
+    /** Returns the budgets that all loops of the node share. */
     NodePush push() {
         return push;
     }
@@ -149,7 +149,7 @@ public final class PartitionLoop implements AutoCloseable {
     }
 
     private void endOfTurn() {
-        // by index: a member may touch another one while it acts
+        // The loop uses an index, because a member may touch another one while it acts.
         for (int i = 0; i < touched.size(); i++) {
             LoopMember member = touched.get(i);
             try {
@@ -165,11 +165,11 @@ public final class PartitionLoop implements AutoCloseable {
             LOG.error("{}: messages for other nodes were lost; their replication sessions will be reopened", name, t);
         }
         if (closed) {
-            tailCache.close(); // a late event may have put something into it
+            tailCache.close(); // A late event may have added batches to it.
         }
     }
 
-    /** Runs what is queued, and ends; waits for that. Idempotent. */
+    /** Runs the queued events, stops the loop, and waits for that. Idempotent. */
     @Override
     public void close() {
         loop.close();

@@ -21,14 +21,14 @@ import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the committed batches of one partition in order, from an offset on, for ever. At the tail it takes them from the chunks that the replica just
- * appended, on the loop; behind the tail from the files, on the pool for cold reads, one read at a time. Its position moves on the loop only and every
- * batch goes through it, so that a change between the two neither repeats nor leaves out a batch.
+ * Reads the committed batches of one partition continuously and in order, from an offset on. Batches in the tail cache are read on the
+ * loop. Older ones are read from the files on another thread (a cold read), one read at a time. The position changes only on the loop, so a
+ * switch between the two sources neither repeats nor skips a batch.
  *
  * <p>Three limits apply: the consumer's credit, the window of bytes that were delivered but not yet {@link #consumed}, and the listener's
- * {@link ReadListener#permit permit}. Each lets one whole batch through while anything is left of it.
+ * {@link ReadListener#permit permit}. Each allows one whole batch as long as it is not exhausted.
  *
- * <p>*Thread-safe*; every other field and method is *confined to the partition loop*.
+ * <p>The public methods are <i>thread-safe</i>. All others are <i>confined to the partition loop</i>.
  */
 public final class PartitionReader {
     /** The most that one delivery carries, unless a single batch is larger. */
@@ -43,17 +43,17 @@ public final class PartitionReader {
     private final AtomicLong grantedBytes;
     private final AtomicLong consumedBytes = new AtomicLong();
     private final List<Chunk> gathered = new ArrayList<>();
-    // Set by the loop before it looks at the two counters a last time, read by whoever raises them: one of both sees
-    // the other.
+    // The loop sets this before it checks the two counters a last time, and a thread that raises a counter reads it
+    // afterwards. At least one of them sees the other's write, so no wake-up is lost.
     private volatile boolean starved;
     private volatile boolean closed; // read by the loop, set by any thread
     private long position;
     private long deliveredBytes;
     private boolean announced;
-    private boolean compared; // what was read before with what is here
+    private boolean compared; // whether the consumer's last read epoch was checked against the log
     private boolean ended;
-    private boolean reading; // a cold read is under way
-    private boolean paused; // the last read was not permitted, or is still asking
+    private boolean reading; // whether a cold read is in flight
+    private boolean paused; // The last read was not permitted, or its permit is still pending.
     private long readBegan;
 
     PartitionReader(ReadSource source, ReadRequest request, ReadListener listener) {
@@ -65,7 +65,7 @@ public final class PartitionReader {
         this.position = request.offset();
     }
 
-    /** Lets the reader deliver {@code bytes} more, at least 1. */
+    /** Allows the reader to deliver {@code bytes} more, which must be at least 1. */
     public void addCredit(long bytes) {
         if (bytes < 1) {
             throw new IllegalArgumentException("the credit is " + bytes + " bytes, but it must be at least 1");
@@ -74,7 +74,7 @@ public final class PartitionReader {
         wakeIfStarved();
     }
 
-    /** The receiver is done with that many bytes of deliveries: their buffers are on their way or released. */
+    /** Reports that the receiver has sent or released this many delivered bytes, which reopens the window. */
     public void consumed(long bytes) {
         consumedBytes.addAndGet(bytes);
         wakeIfStarved();
@@ -88,7 +88,7 @@ public final class PartitionReader {
         });
     }
 
-    /** Ends it without a word to the listener. A delivery that is under way may still arrive. Idempotent. */
+    /** Closes the reader without notifying the listener. A delivery in flight may still arrive. Idempotent. */
     public void close() {
         closed = true;
         source.loop().post(() -> source.remove(this));
@@ -114,7 +114,7 @@ public final class PartitionReader {
         }
     }
 
-    /** Delivers what there is, until a limit, the high watermark or a cold read stops it. */
+    /** Delivers batches until it reaches a limit or the visible end of the log, or starts a cold read. */
     void pump() {
         source.loop().assertInLoop();
         while (!closed && !ended && !reading) {
@@ -139,7 +139,8 @@ public final class PartitionReader {
             if (isRedirected()) {
                 return;
             }
-            if (paused || position >= visibleEnd()) { // P17, P18: wait, also in (hw, leo]
+            if (paused || position >= visibleEnd()) {
+                // P17, P18: a reader between the high watermark and the log end offset waits too.
                 announce();
                 return;
             }
@@ -181,8 +182,8 @@ public final class PartitionReader {
     }
 
     /**
-     * Whether this log lost, in an unclean election, what was read before the offset; then the reader has ended (P32). Looks
-     * once: no reader outlives a truncation.
+     * Returns whether this log diverges from what the consumer has read, as after an unclean election; the reader has then ended (P32). One
+     * check is enough, because a truncation ends all readers.
      */
     private boolean isTruncated() {
         int epoch = request.lastReadEpoch();
@@ -211,7 +212,7 @@ public final class PartitionReader {
         return true;
     }
 
-    /** Where the records of this epoch and older ones end. */
+    /** Returns the offset at which the records of this epoch and of older ones end. */
     private static long endOfEpoch(PartitionLog log, int epoch) {
         for (EpochEntry entry : log.epochChain()) {
             if (entry.leaderEpoch() > epoch) {
@@ -239,7 +240,7 @@ public final class PartitionReader {
         return Math.min(credit, window);
     }
 
-    /** The first answer tells the numbers, even when there is nothing to read yet. */
+    /** Sends the first delivery, with only the offsets, if there are no records to read yet. */
     private void announce() {
         if (!announced) {
             announced = true;
@@ -286,7 +287,7 @@ public final class PartitionReader {
         deliver(batches, aborted, 0);
     }
 
-    /** One buffer over the chunks' own memory. */
+    /** Returns one buffer that shares the memory of the gathered chunks. */
     private ByteBuf share() {
         try {
             if (gathered.size() == 1) {
@@ -421,8 +422,9 @@ public final class PartitionReader {
             return;
         }
         switch (storage.kind()) {
-            case OUT_OF_RANGE -> end(RejectReason.OFFSET_OUT_OF_RANGE, message(storage)); // retention was faster
-            case DAMAGED -> end(source.damagedReason(), message(storage)); // P34: never sent
+            // Retention has deleted the records meanwhile.
+            case OUT_OF_RANGE -> end(RejectReason.OFFSET_OUT_OF_RANGE, message(storage));
+            case DAMAGED -> end(source.damagedReason(), message(storage)); // P34: damaged data is never sent.
             case CLOSED -> end(RejectReason.NOT_LEADER_OR_FOLLOWER, message(storage));
             default -> end(RejectReason.KAFKA_STORAGE_ERROR, message(storage));
         }
@@ -441,7 +443,7 @@ public final class PartitionReader {
         return end;
     }
 
-    /** The replica cannot be read here any more. */
+    /** Ends the reader, and tells the listener why. */
     void end(RejectReason reason, String message) {
         if (!ended && !closed) {
             ended = true;

@@ -6,11 +6,11 @@ import io.varve.storage.ReadCache;
 import java.util.concurrent.Executor;
 
 /**
- * What the partitions of a node share.
+ * The resources that the partitions of a node share. <i>Thread-safe.</i>
  *
- * @param coldReads runs what blocks on files for followers and coordinators behind the tail, for look-ups by time and for the replay of producers
- * @param allocator of the buffers of cold reads
- *     <p>*Thread-safe.*
+ * @param coldReads runs blocking file I/O: reads for followers and coordinators behind the tail cache, lookups by time, and producer
+ *     replays
+ * @param allocator allocates the buffers of cold reads
  */
 public record PartitionRuntime(
         LoopGroup loops,
@@ -43,7 +43,7 @@ public record PartitionRuntime(
         this(loops, coldReads, allocator, events, node, peers, ReplicaProbe.NONE);
     }
 
-    /** Of a node without others. */
+    /** Creates the runtime of a node without peers. */
     public PartitionRuntime(
             LoopGroup loops, Executor coldReads, ByteBufAllocator allocator, PartitionEvents events, NodeFacts node) {
         this(loops, coldReads, allocator, events, node, PeerPort.NONE);

@@ -2,17 +2,20 @@
 package io.varve.replication;
 
 /**
- * A partition at one moment, for people. The positions are read one after the other, so they may be of slightly different moments. *Immutable.*
+ * A partition's status, for diagnostics. The positions are read one after another, so they may not be consistent with each other.
+ * <i>Immutable.</i>
  *
- * @param detail empty when the state says it all, else why it is not healthy
+ * @param detail why the replica is not healthy, or empty
  */
 public record PartitionStatus(Role state, String detail, int leaderEpoch, int partitionEpoch, Positions positions) {
     /**
+     * The offsets and the size of the log. The end offsets are exclusive.
+     *
      * @param logStartOffset the first offset that still exists
-     * @param highWatermark end of the committed records (exclusive)
-     * @param logEndOffset end of the log (exclusive), with what is not written yet
-     * @param flushedEndOffset end of what is on disk (exclusive)
-     * @param sizeBytes of the log on disk
+     * @param highWatermark the end of the committed records
+     * @param logEndOffset the end of the log, including batches that are not written yet
+     * @param flushedEndOffset the end of the flushed records
+     * @param sizeBytes the size of the log on disk
      */
     public record Positions(
             long logStartOffset, long highWatermark, long logEndOffset, long flushedEndOffset, long sizeBytes) {}

@@ -5,13 +5,13 @@ import io.varve.replication.leader.FollowerView;
 import java.util.List;
 
 /**
- * Everything that a replica knows of its partition, of one moment. *Immutable.*
+ * A consistent snapshot of a replica's state. <i>Immutable.</i>
  *
- * @param writtenEndOffset end of what this replica has written (exclusive), flushed or not
- * @param isr the in-sync set as the metadata has it; empty unless this replica leads
- * @param maximalIsr who counts: those, and who would be among them if the proposal that is under way were accepted (P22)
- * @param followers of the leader: how far each of them is; empty unless this replica leads
- * @param takenNanos when, on the clock of {@link FollowerView#lastCaughtUpNanos}
+ * @param writtenEndOffset the end of the records that this replica has written, flushed or not (exclusive)
+ * @param isr the ISR according to the metadata; empty unless this replica leads
+ * @param maximalIsr the union of the ISR and the members of the pending proposal (P22)
+ * @param followers the progress of each follower; empty unless this replica leads
+ * @param takenNanos the time of the snapshot, on the clock of {@link FollowerView#lastCaughtUpNanos}
  */
 public record PartitionView(
         PartitionStatus status,

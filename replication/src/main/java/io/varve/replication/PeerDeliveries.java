@@ -9,19 +9,19 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * What other nodes have for this one's replicas: gathered while a link or an inbox has its turn, and handed over with one event for each partition loop.
- * *Confined* to the loop of its link or inbox.
+ * Collects the messages that a link or an inbox receives in one turn, and passes them to the replicas with one event per partition loop.
+ * <i>Confined</i> to the loop of its link or inbox.
  */
 public final class PeerDeliveries {
     private final Map<PartitionLoop, List<Runnable>> events = new LinkedHashMap<>();
 
-    /** From a peer that leads; takes over the chunks of an append. {@code replies} hears of it by {@link PeerPort#answer}. */
+    /** Adds a leader's message, and takes ownership of its chunks. Responses reach {@code replies} through {@link PeerPort#answer}. */
     public void message(Partition to, int fromNode, ReplicaMessage.ToFollower message, PeerReplies replies) {
         ReplicaShell shell = to.shell();
         of(to).add(() -> shell.onMessage(fromNode, message, replies));
     }
 
-    /** From a peer that follows. */
+    /** Adds a follower's response. */
     public void answer(Partition to, int fromNode, ReplicaMessage.ToLeader message) {
         ReplicaShell shell = to.shell();
         of(to).add(() -> shell.onAnswer(fromNode, message));
@@ -31,7 +31,7 @@ public final class PeerDeliveries {
         return events.computeIfAbsent(partition.loop(), loop -> new ArrayList<>());
     }
 
-    /** Hands everything over, before whatever is posted later. */
+    /** Posts the collected messages. They run before any event that is posted later. */
     public void flush() {
         if (!events.isEmpty()) {
             events.forEach((loop, turn) -> loop.post(() -> turn.forEach(Runnable::run)));

@@ -14,7 +14,7 @@ import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Rebuilds the producers' state from the newest snapshot and the batches after it (P41). Blocks on files. */
+/** Rebuilds the producer state from the newest snapshot and the batches after it (P41). The methods block on file I/O. */
 public final class ProducerReplay {
     private static final Logger LOG = LoggerFactory.getLogger(ProducerReplay.class);
 
@@ -37,7 +37,7 @@ public final class ProducerReplay {
     /**
      * Returns the state as of the log's written end, and charges it to no node.
      *
-     * @param checked whether a wrong checksum is to fail it; not for the only copy, which goes on with what it has (P34)
+     * @param checked whether a wrong checksum fails the replay; false for the only copy, which keeps running despite damage (P34)
      */
     public static ProducerStates of(PartitionLog log, String partition, long nowMillis, boolean checked)
             throws LogException {

@@ -12,40 +12,43 @@ import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Keeps the producers' state beside the log now and then (P41). *Confined to the partition loop*; the writing happens on the given pool. */
+/**
+ * Writes periodic snapshots of the producer state next to the log (P41), and orders them with the other changes of its files.
+ * <i>Confined to the partition loop</i>; the files are written on the given executor.
+ */
 final class ProducerSnapshotter {
     private static final Logger LOG = LoggerFactory.getLogger(ProducerSnapshotter.class);
 
     private static final CompletableFuture<Void> NOTHING = CompletableFuture.completedFuture(null);
 
-    /** What a replay may have to read before a snapshot is worth a file and its flushes. */
+    /** A snapshot is worth its file and its flushes once a replay would have to read this many bytes. */
     private static final long REPLAYED_BYTES = 256 << 10;
 
-    /** A replay goes from header to header, and reads one block of a batch however large it is. */
+    /** A replay reads only the headers, which costs at most one block per batch. */
     private static final int BLOCK_BYTES = 8 << 10;
 
-    /** But each producer's first and last batch may be read whole, for their checksums: so 4 MiB are enough, too. */
+    /** A replay may also read whole batches for their checksums, so 1/16 of a batch's size counts at least: 4 MiB justify a snapshot. */
     private static final int WHOLE_ONE_IN = 16;
 
     private final String partition;
     private final PartitionLog log;
     private final Executor io;
     private long newestEndOffset;
-    private long replayBytes; // since the newest snapshot
+    private long replayBytes; // the estimated cost of a replay from the newest snapshot
     private CompletableFuture<Void> newest = NOTHING;
 
     ProducerSnapshotter(String partition, PartitionLog log, Executor io) {
         this.partition = partition;
         this.log = log;
         this.io = io;
-        this.replayBytes = log.sizeBytes(); // nobody knows how much of it an earlier process has kept
+        this.replayBytes = log.sizeBytes(); // How much of the log an earlier snapshot covers is unknown.
     }
 
     void staged(int sizeBytes) {
         replayBytes += Math.max(Math.min(sizeBytes, BLOCK_BYTES), sizeBytes / WHOLE_ONE_IN);
     }
 
-    /** The log was cut; snapshots beyond its end have gone with it. */
+    /** Notes that the log was truncated, which has deleted the snapshots beyond its end. */
     void cut(long endOffset) {
         if (endOffset < newestEndOffset) {
             newestEndOffset = 0;
@@ -58,8 +61,8 @@ final class ProducerSnapshotter {
     }
 
     /**
-     * Keeps {@code states}, which hold as of {@code endOffset}. The log is flushed up to there first: a snapshot ahead of the log would know batches
-     * that a crash took away. A failure is logged and costs only a longer replay.
+     * Writes a snapshot of {@code states} as of {@code endOffset}. The log is flushed first, because a snapshot ahead of the log could
+     * contain batches that a crash loses. A failure is logged, and only makes the next replay longer.
      */
     CompletableFuture<Void> take(ProducerStates states, long endOffset) {
         replayBytes = 0;
@@ -81,12 +84,12 @@ final class ProducerSnapshotter {
         return newest;
     }
 
-    /** Work on the files beside the log. */
+    /** Blocking work on the files next to the log. */
     interface FileWork<T> {
         T run() throws LogException;
     }
 
-    /** Flushes the log and then runs {@code work} on the pool, after what is being written and before the log is cut. */
+    /** Flushes the log and then runs {@code work} on the executor, after the pending writes and before any later truncation. */
     <T> CompletableFuture<T> afterFlush(FileWork<T> work) {
         CompletableFuture<T> done = newest.thenCompose(none -> log.flush())
                 .thenApplyAsync(
@@ -102,12 +105,12 @@ final class ProducerSnapshotter {
         return done;
     }
 
-    /** What is kept before the log's start moves, and to where. */
+    /** Stores what must be on disk before the log start offset advances, and returns the new offset. */
     interface Preparation {
         long prepare() throws LogException;
     }
 
-    /** Prepares a move of the log's start and makes it, after what is being written and before the log is cut. */
+    /** Prepares and performs a change of the log start offset, after the pending writes and before any later truncation. */
     CompletableFuture<Long> moving(Preparation preparation, Function<Long, CompletableFuture<Long>> move) {
         CompletableFuture<Long> moved = newest.thenApplyAsync(
                         none -> {
@@ -123,7 +126,10 @@ final class ProducerSnapshotter {
         return moved;
     }
 
-    /** Completes when nothing is being written and the start does not move: what the log is cut to then must not get a snapshot of before (P41). */
+    /**
+     * Completes when no write or change of the log start offset is pending. A truncation waits for it, so that no snapshot of the removed
+     * records is written afterwards (P41).
+     */
     CompletableFuture<Void> settled() {
         return newest;
     }

@@ -2,13 +2,13 @@
 package io.varve.replication;
 
 /**
- * What a reader wants. *Immutable.*
+ * The parameters of a {@link PartitionReader}. <i>Immutable.</i>
  *
- * @param offset of the first record wanted; the first batch may begin before it. Above the high watermark: waits
- * @param lastReadEpoch of the record read before {@code offset}, 0 for none: is it not this one here, the reader ends at once (P32)
- * @param leaderEpoch that the reader believes in, or {@link Append#ANY_EPOCH}
- * @param creditBytes how much may be delivered before {@link PartitionReader#addCredit}; at least one batch while above zero
- * @param windowBytes how much may be delivered and not yet be {@link PartitionReader#consumed}: what a slow receiver costs in memory
+ * @param offset the first offset to read; the first batch may begin below it, and above the high watermark the reader waits
+ * @param lastReadEpoch the epoch of the record that was read before {@code offset}, or 0; if the log differs, the reader ends at once (P32)
+ * @param leaderEpoch the leader epoch that the consumer knows, or {@link Append#ANY_EPOCH}
+ * @param creditBytes how much may be delivered before {@link PartitionReader#addCredit}; any positive credit allows one batch
+ * @param windowBytes how much may be delivered but not yet {@link PartitionReader#consumed}, which bounds the memory of a slow receiver
  * @param allowsFollower whether an in-sync follower may serve the reader (P55)
  */
 public record ReadRequest(
@@ -35,7 +35,7 @@ public record ReadRequest(
         this(offset, lastReadEpoch, leaderEpoch, creditBytes, windowBytes, ReadIsolation.UNCOMMITTED);
     }
 
-    /** Without anything read before. */
+    /** Reads without checking the epoch of an earlier record. */
     public ReadRequest(long offset, int leaderEpoch, long creditBytes, int windowBytes) {
         this(offset, 0, leaderEpoch, creditBytes, windowBytes);
     }

@@ -5,7 +5,7 @@ import io.varve.storage.LogTail;
 import io.varve.storage.PartitionLog;
 import org.jspecify.annotations.Nullable;
 
-/** The partition as its readers see it. Confined to the partition loop, but for {@link #log()}, {@link #runtime()} and {@link #loop()}. */
+/** The partition as its readers see it. Confined to the partition loop, except for {@link #log()}, {@link #runtime()} and {@link #loop()}. */
 interface ReadSource {
     String name();
 
@@ -22,10 +22,10 @@ interface ReadSource {
     /** Whether this replica leads, and the node is an in-sync follower that is connected and has reached the offset (P56). */
     boolean canFollowerServe(int node, long offset);
 
-    /** A consumer was sent to this follower. */
+    /** Notes that a consumer was redirected to this follower. */
     void redirectedTo(int node);
 
-    /** Why the reader cannot read here now; null if it can. */
+    /** Returns why this replica cannot serve the reader now, or null. */
     OffsetAnswer.@Nullable Refused whyNotReadable(int leaderEpochOfReader, boolean allowsFollower);
 
     /** Why the high watermark may not be the end of the committed records; null while the replica leads and cannot have been deposed. */
@@ -33,19 +33,19 @@ interface ReadSource {
 
     int leaderEpoch();
 
-    /** Up to where readers may read (P18). */
+    /** Returns the offset below which readers may read (P18). */
     long highWatermark();
 
-    /** Up to where committed readers may read (T15). */
+    /** Returns the offset below which committed readers may read (T15). */
     long lastStableOffset();
 
     AbortedIndex aborted();
 
-    /** What a reader is told that met damage, which is never sent (P34): to look for another leader, if there is to be one. */
+    /** Returns the error for a reader that has met damaged data (P34). It sends the consumer to another leader if one will be elected. */
     RejectReason damagedReason();
 
     void remove(PartitionReader reader);
 
-    /** A reader's event threw: the replica stops. */
+    /** Stops the replica because a reader's event has thrown. */
     void failed(Throwable cause);
 }

@@ -16,8 +16,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who reads a partition here, and what they may see: served while the replica leads, or follows in the ISR (P55).
- * A reader that ends while it is called removes itself, so calls go over a copy. *Confined to the partition loop.*
+ * The readers of a partition, and what they may see. They are served while the replica leads, or follows in the ISR (P55). A reader may
+ * remove itself while it is called, so iterations use a copy of the set. <i>Confined to the partition loop.</i>
  */
 final class Readers implements ReadSource {
     private final Partition partition;
@@ -27,7 +27,8 @@ final class Readers implements ReadSource {
     private final PartitionRuntime runtime;
     private final AbortedIndex aborted;
     private final Consumer<Throwable> onFailure;
-    private Set<PartitionReader> readers = Collections.emptySet(); // of thousands of partitions few have any
+    // Allocated on first use, because most partitions have none.
+    private Set<PartitionReader> readers = Collections.emptySet();
     private Set<Integer> followersWithConsumers = Set.of(); // It outlives a leader epoch, as a client's choice does.
     private int servedEpoch; // 0 while the replica neither leads nor follows
     private boolean isInSync;
@@ -56,7 +57,7 @@ final class Readers implements ReadSource {
         }
         readers.add(reader);
         try {
-            reader.pump(); // also when nobody is served: then it ends and says why
+            reader.pump(); // If the replica does not serve reads, this ends the reader with the reason.
         } catch (Throwable t) {
             failed(t);
         }
@@ -74,7 +75,7 @@ final class Readers implements ReadSource {
         }
     }
 
-    /** Something may have become visible. */
+    /** Lets every reader deliver the records that have become visible. */
     void pump() {
         if (servedEpoch > 0 && !readers.isEmpty()) {
             List.copyOf(readers).forEach(PartitionReader::pump);
@@ -104,7 +105,7 @@ final class Readers implements ReadSource {
         servedEpoch = serves ? now.leaderEpoch() : 0;
     }
 
-    // ---- where records begin and end
+    // ---- offset lookups
 
     OffsetAnswer firstOffset() {
         OffsetAnswer.Refused refused = whyNotReadable(Append.ANY_EPOCH, false);
@@ -129,7 +130,7 @@ final class Readers implements ReadSource {
         return new OffsetAnswer.Found(offset, OffsetAnswer.NO_TIMESTAMP, replica.leaderEpoch());
     }
 
-    // ---- what a reader sees
+    // ---- ReadSource
 
     @Override
     public boolean isLeader() {

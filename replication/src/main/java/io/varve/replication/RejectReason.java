@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.replication;
 
-/** Why an append or a read was refused or failed. Each has the name of the public error reason that it becomes at the edge. */
+/** Why an append or a read was rejected or failed. Each constant has the name of the public error reason that clients get for it. */
 public enum RejectReason {
     NOT_LEADER_OR_FOLLOWER,
-    /** This replica is about to lead and still reads what it needs for that. */
+    /** This replica is the new leader, but is still preparing its log or establishing its high watermark. */
     LEADER_NOT_AVAILABLE,
     FENCED_LEADER_EPOCH,
     UNKNOWN_LEADER_EPOCH,
@@ -27,17 +27,17 @@ public enum RejectReason {
     OFFSET_MISMATCH,
     INVALID_REQUIRED_ACKS,
     INVALID_REQUEST,
-    /** A record says a time that the topic does not take. */
+    /** A record's timestamp is outside the range that the topic allows. */
     INVALID_TIMESTAMP,
     REQUEST_TIMED_OUT,
     KAFKA_STORAGE_ERROR,
     DISK_FULL,
     THROTTLING_QUOTA_EXCEEDED,
     OFFSET_OUT_OF_RANGE,
-    /** The records before the position are not those that were read there (P32). */
+    /** The log diverges from the records that the consumer has read (P32). */
     LOG_TRUNCATED,
     CORRUPT_MESSAGE,
-    /** The partition was closed: the node shuts down or the topic was deleted. */
+    /** The partition was closed, because the node is shutting down or the topic was deleted. */
     NETWORK_EXCEPTION,
     /** A broken invariant stopped the replica. */
     UNKNOWN_SERVER_ERROR

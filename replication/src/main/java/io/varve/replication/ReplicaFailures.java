@@ -7,7 +7,10 @@ import io.varve.storage.PartitionLog;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Tells why a replica stopped or resigned: the log for people, the node, and of damage also the disk. *Confined to the partition loop.* */
+/**
+ * Reports that a replica has stopped or resigned. It logs the reason, notifies the node, and marks a damaged log on disk.
+ * <i>Confined to the partition loop.</i>
+ */
 final class ReplicaFailures {
     private static final Logger LOG = LoggerFactory.getLogger(ReplicaFailures.class);
 
@@ -41,7 +44,7 @@ final class ReplicaFailures {
                     partition.name(),
                     leaderEpoch,
                     cause.getMessage());
-            // Marked first: what the controller hears must be true after a crash.
+            // The log is marked first, so that the report to the controller still holds after a crash.
             var unused = log.markDamaged(String.valueOf(cause.getMessage()))
                     .whenComplete((marked, failure) -> events.onFailed(partition, cause));
         } else {
@@ -54,7 +57,7 @@ final class ReplicaFailures {
         }
     }
 
-    /** Damage of the only copy. */
+    /** Logs the damage of a replica that keeps running because it is the only copy. */
     void goesOn(Damage damage) {
         LOG.error(
                 "partition {}: damaged at offset {}, and no other in-sync replica is available; the replica"

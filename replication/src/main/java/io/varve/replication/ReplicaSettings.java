@@ -4,14 +4,14 @@ package io.varve.replication;
 import io.varve.storage.Durability;
 
 /**
- * What a replica needs to know of its topic and node. All but the first two may change while it runs. *Immutable.*
+ * The settings of a replica's topic and node. All except the first two may change while the replica runs. <i>Immutable.</i>
  *
- * @param nodeId of this node
- * @param durability what counts as having a record (P14)
- * @param logAppendTime whether the leader's clock stamps the records ({@code message.timestamp.type=LogAppendTime})
- * @param timestamps what the records of producers may say; not looked at if the leader's clock stamps them
+ * @param nodeId the id of this node
+ * @param durability whether a record counts once it is written or once it is flushed (P14)
+ * @param logAppendTime whether the leader sets the timestamps ({@code message.timestamp.type=LogAppendTime})
+ * @param timestamps the allowed range of producers' timestamps, which is ignored with {@code logAppendTime}
  * @param maxBatchBytes the topic's {@code max.message.bytes}
- * @param stagedBytesMax appends are refused while this much waits to be written
+ * @param stagedBytesMax appends are rejected while this many bytes wait to be written
  */
 public record ReplicaSettings(
         int nodeId,
@@ -23,7 +23,7 @@ public record ReplicaSettings(
     /** Enough for half a second of a fast disk; beyond it a queue only adds latency. */
     public static final long DEFAULT_STAGED_BYTES_MAX = 64L << 20;
 
-    /** Of a topic that takes any timestamp. */
+    /** Creates the settings of a topic that accepts any timestamp. */
     public ReplicaSettings(
             int nodeId, Durability durability, boolean logAppendTime, int maxBatchBytes, long stagedBytesMax) {
         this(nodeId, durability, logAppendTime, TimestampBounds.NONE, maxBatchBytes, stagedBytesMax);

@@ -25,11 +25,9 @@ import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Gives a {@link Replica} its log, its readers and its place on a loop. *Confined to the partition loop*, but for what a field says.
- */
+/** Connects a {@link Replica} to its log, its readers and its loop. <i>Confined to the partition loop</i>, except for the volatile fields. */
 final class ReplicaShell extends LoopMember {
-    /** What other threads may see of the replica. */
+    /** The replica's status as other threads see it. */
     record Published(Role state, String detail, int leaderEpoch, int partitionEpoch) {}
 
     private final Partition partition;
@@ -45,9 +43,10 @@ final class ReplicaShell extends LoopMember {
     private final Readers readers;
     private final AbortedIndex aborted;
     private final ReplicaFailures failures;
-    private @Nullable CompletableFuture<Void> starting; // waits until the replica leads
-    private int ledEpoch; // that others were told; 0 for none
-    // volatile: written by the loop, read by anybody who asks for the status
+    private @Nullable CompletableFuture<Void> starting; // completes when the replica leads
+    private int ledEpoch; // the epoch that onLeading last reported, or 0
+
+    // volatile: written by the loop, read by any thread that asks for the status
     private volatile Published published = new Published(Role.IDLE, "", 0, -1);
     private volatile long highWatermark;
     private volatile long logEndOffset;
@@ -88,7 +87,7 @@ final class ReplicaShell extends LoopMember {
         this.logEndOffset = log.stagedEndOffset();
     }
 
-    /** The first event. */
+    /** Runs as the replica's first event. */
     void open() {
         loop.outbox().connect(runtime.peers());
         runtime.probe().opened(partition, replica);
@@ -120,10 +119,10 @@ final class ReplicaShell extends LoopMember {
         touched();
     }
 
-    /** Completes when the replica has taken up what the state says: leads, if it is to lead. */
+    /** Completes {@code done} when the replica has applied the state and, if it is the leader, accepts appends. */
     void onMetadata(PartitionState state, NodeRegistry members, CompletableFuture<Void> done) {
         loop.assertInLoop();
-        refuseStart(); // something newer came
+        refuseStart(); // Newer metadata supersedes a pending start.
         starting = done;
         replica.onMetadata(state, members, loop.nowNanos());
         if (state.partitionEpoch() == replica.partitionEpoch()) { // P3
@@ -131,7 +130,8 @@ final class ReplicaShell extends LoopMember {
         }
         boolean registered = members.brokerEpoch(nodeId)
                 .equals(OptionalLong.of(runtime.node().brokerEpoch()));
-        if (state.leader() != nodeId || !registered) { // of an old image comes nothing before there is a newer one
+        if (state.leader() != nodeId || !registered) {
+            // A leader does not start until the metadata has this node's registration.
             starting = null;
             done.complete(null);
         } else {
@@ -309,7 +309,7 @@ final class ReplicaShell extends LoopMember {
         Leader leader = replica.leader();
         int epoch = leader != null && leader.knowsLatestOffset() && !leader.mayBeDeposed() ? leader.leaderEpoch() : 0;
         if (epoch != epochOfKnownEnd) {
-            epochOfKnownEnd = 0; // No thread may take the offsets of one leadership for those of another.
+            epochOfKnownEnd = 0; // A thread must not attribute the offsets of one leader epoch to another.
         }
 
         logEndOffset = log.stagedEndOffset();
@@ -348,7 +348,7 @@ final class ReplicaShell extends LoopMember {
         }
     }
 
-    /** What the replica says. */
+    /** Routes the replica's effects to the loop and the node. */
     private final class Port implements ReplicaPort {
         @Override
         public long brokerEpoch() {

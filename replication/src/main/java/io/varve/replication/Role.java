@@ -1,22 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.replication;
 
-/** What a replica does at the moment. */
+/** The current role of a replica. */
 public enum Role {
-    /** Nobody leads, or nothing is known yet. */
+    /** The partition has no leader, or no metadata has arrived yet. */
     IDLE,
-    /** Is to lead and waits for its log: a truncation, a reopening or the replay of producers. */
+    /** The replica is the new leader, and waits until its log is reopened or truncated and its producer state is replayed. */
     STARTING,
     LEADING,
-    /** Gave up its epoch after a failed write or flush. */
+    /** The replica has given up its leadership after a failure of its log. */
     RESIGNED,
-    /** Stopped by a broken invariant or a damaged log. */
+    /** A violated invariant or a damaged log has stopped the replica. */
     FAILED,
     CLOSED,
-    /** Another node leads. */
+    /** Another node is the leader. */
     FOLLOWING,
-    /** Follows, and makes its log a prefix of the leader's. */
+    /** The replica is a follower, and is truncating its log to a prefix of the leader's. */
     TRUNCATING,
-    /** Heard of a higher epoch than the one it leads in: neither takes nor gives until the metadata arrives. */
+    /** The leader has learned of a higher epoch from a follower. It serves neither appends nor reads until the metadata arrives. */
     DEPOSED
 }

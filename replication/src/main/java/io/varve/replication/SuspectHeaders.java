@@ -13,9 +13,9 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A replay reads headers without their records, and so without their checksums. A header with a wrong bit in its producer's
- * id, epoch or sequence does not fit between that producer's batches before and after it: only those that lack such
- * a neighbour need be read whole (P34). <i>Confined to one thread.</i>
+ * Finds the batches whose checksum a replay must verify (P34). A replay reads only headers, and so cannot verify checksums. A header with a
+ * corrupt producer id, epoch or sequence does not fit between that producer's previous and next batch, so only the batches that lack a
+ * matching neighbour are read in full. <i>Confined to one thread.</i>
  */
 final class SuspectHeaders {
     private record Last(long offset, short epoch, long nextSequence, boolean transactional) {}
@@ -83,11 +83,11 @@ final class SuspectHeaders {
         producers.put(producer, new Last(lastOffset, epoch, nextSequence, true));
     }
 
-    /** Once, after a replay up to this offset. Throws DAMAGED. */
+    /** Verifies the remaining suspects, once, after a replay up to this offset. Throws a DAMAGED exception if any batch was corrupt. */
     void check(long endOffset) throws LogException {
-        doubted.add(lastOffset); // nothing after it has confirmed its number of records
+        doubted.add(lastOffset); // No later batch confirms its number of records.
         if (nextOffset < endOffset) {
-            doubted.add(nextOffset); // it says that it reaches beyond the end
+            doubted.add(nextOffset); // The next header claims to reach beyond the end offset.
         }
         readSuspects();
         if (failure != null) {
@@ -105,7 +105,7 @@ final class SuspectHeaders {
                 log.read(Math.max(offset, log.logStartOffset()), 1, Long.MAX_VALUE, UnpooledByteBufAllocator.DEFAULT)
                         .release();
             } catch (LogException e) {
-                if (e.kind() != LogException.Kind.OUT_OF_RANGE) { // else it has gone meanwhile
+                if (e.kind() != LogException.Kind.OUT_OF_RANGE) { // Otherwise retention has deleted it meanwhile.
                     failure = e;
                 }
             }

@@ -4,16 +4,17 @@ package io.varve.replication;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How far a producer's timestamps may be from the leader's clock, in milliseconds; {@link Long#MAX_VALUE} for any distance. *Immutable.*
+ * How far a producer's timestamps may be from the leader's clock, in milliseconds; {@link Long#MAX_VALUE} allows any distance.
+ * <i>Immutable.</i>
  *
  * @param beforeMaxMillis the topic's {@code message.timestamp.before.max.ms}
  * @param afterMaxMillis the topic's {@code message.timestamp.after.max.ms}
  */
 public record TimestampBounds(long beforeMaxMillis, long afterMaxMillis) {
-    /** Everything is allowed. */
+    /** Allows any timestamp. */
     public static final TimestampBounds NONE = new TimestampBounds(Long.MAX_VALUE, Long.MAX_VALUE);
 
-    /** What is wrong with one of a batch's timestamps, which is -1 for a record without one; null if nothing is. */
+    /** Returns why the timestamp is not allowed, or null. A record without a timestamp has -1, which is always allowed. */
     public @Nullable String problem(long timestampMillis, long nowMillis) {
         long ahead = timestampMillis - nowMillis;
         if (timestampMillis < 0) {

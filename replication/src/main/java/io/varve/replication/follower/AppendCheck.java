@@ -9,19 +9,19 @@ import io.varve.storage.Chunk;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Judges an append of an open session before anything is done with it (P11, P12). */
+/** Validates an append of an open session before any of it is written (P11, P12). */
 final class AppendCheck {
     /**
-     * What to do with it. *Immutable.*
+     * The result of the validation. <i>Immutable.</i>
      *
-     * @param firstNew index of the first chunk to append; their number if the log has all of them
-     * @param refusal null if it is accepted
+     * @param firstNew the index of the first chunk to append, or the number of chunks if the log has all of them
+     * @param refusal null if the append is accepted
      */
     record Verdict(int firstNew, @Nullable NackCode refusal, String why) {}
 
     private AppendCheck() {}
 
-    /** @param lastEpoch of the last record in the log, 0 for none */
+    /** @param lastEpoch the epoch of the last record in the log, or 0 */
     static Verdict judge(ReplicaMessage.Append append, int lastEpoch, ReplicaLog log, long stagedBytesMax) {
         long end = log.stagedEndOffset();
         String damage = damage(append); // P12
@@ -48,7 +48,7 @@ final class AppendCheck {
         return new Verdict(0, null, "");
     }
 
-    /** Nobody knows the epoch of a record below the log's start. */
+    /** The epoch of a record below either log's start offset is unknown, so it cannot be compared. */
     private static boolean isPrevEpoch(int lastEpoch, ReplicaMessage.Append append, ReplicaLog log) {
         return append.prevEpoch() == lastEpoch
                 || append.baseOffset() == log.logStartOffset()
@@ -89,14 +89,14 @@ final class AppendCheck {
         return new Verdict(0, code, why);
     }
 
-    /** What is wrong with the batches, in themselves and one after another; null if nothing is. */
+    /** Returns why a batch is corrupt or does not follow its predecessor, or null if all batches are valid. */
     private static @Nullable String damage(ReplicaMessage.Append append) {
         List<Chunk> chunks = append.chunks();
         long expected = append.baseOffset();
         int epoch = append.prevEpoch();
         for (int i = 0; i < chunks.size(); i++) {
             Chunk chunk = chunks.get(i);
-            // a batch may be larger than the topic's limit of today
+            // A stored batch may exceed the topic's current size limit.
             BatchCheck check = BatchCheck.check(chunk.nioBuffer(), 0, chunk.sizeBytes(), Integer.MAX_VALUE);
             if (!check.isValid()) {
                 return "batch " + chunk.baseOffset() + ": " + check.detail();
@@ -115,7 +115,6 @@ final class AppendCheck {
         return null;
     }
 
-    /** The end of the last batch. */
     private static long endOffset(ReplicaMessage.Append append) {
         List<Chunk> chunks = append.chunks();
         return chunks.isEmpty()

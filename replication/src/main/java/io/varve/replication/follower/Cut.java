@@ -5,9 +5,9 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a follower wants removed of the log.
+ * The truncation that a follower requests of its log.
  *
- * @param reset everything, to begin anew at {@code toOffset}
- * @param producers the producers' state of the log, which has no record then, as the leader encoded it; null if it is what the log says
+ * @param reset whether to delete the whole log and restart it at {@code toOffset}
+ * @param producers the leader's encoded producer state for a log that will be empty, or null to derive the state from the log
  */
 public record Cut(long toOffset, boolean reset, @Nullable ByteBuffer producers) {}

@@ -16,7 +16,7 @@ final class EpochFence {
     private final ReplicaPort port;
     private final Nacks nacks;
     private @Nullable PartitionState state;
-    private long metadataIndex; // the node's may be older, while it tells its replicas one by one
+    private long metadataIndex; // The node's index may be lower while it updates its replicas one by one.
     private int leaderEpoch;
     private boolean following;
 
@@ -52,14 +52,14 @@ final class EpochFence {
         return state;
     }
 
-    /** P2. */
+    /** Returns whether the message is from the leader of the current epoch, and otherwise rejects it (P2). */
     boolean isOfThisEpoch(int fromNode, ReplicaMessage.ToFollower message, PeerReplies replies) {
         int epoch = message.leaderEpoch();
         if (epoch < leaderEpoch) {
             nack(message, replies, NackCode.FENCED, "epoch " + epoch + " is stale; current is " + leaderEpoch);
             return false;
         }
-        if (epoch > leaderEpoch) { // never adopted
+        if (epoch > leaderEpoch) { // An epoch is never adopted from a peer.
             unknownEpoch(message, replies, "epoch " + epoch + " is not known yet; current is " + leaderEpoch);
             return false;
         }

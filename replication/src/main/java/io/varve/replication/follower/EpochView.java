@@ -7,27 +7,27 @@ import io.varve.storage.EpochEntry;
 import java.util.List;
 
 /**
- * A log's epoch chain at one moment. *Immutable.*
+ * A snapshot of a log's epoch chain. <i>Immutable.</i>
  *
- * @param chain oldest first
- * @param logEndOffset where its last epoch ends
+ * @param chain the epochs, oldest first
+ * @param logEndOffset the end of the last epoch
  */
 record EpochView(List<EpochEntry> chain, long logEndOffset) {
     static EpochView of(ReplicaLog log) {
         return new EpochView(log.epochChain(), log.stagedEndOffset());
     }
 
-    /** Epoch of the record at {@code offset}, 0 if the chain does not say. */
+    /** Returns the epoch of the record at {@code offset}, or 0 if the chain does not cover it. */
     int epochAt(long offset) {
         return EpochEntry.epochAt(chain, offset);
     }
 
-    /** Epoch of the last record: an epoch that began at the end and has none does not count. */
+    /** Returns the epoch of the last record. A later epoch without records does not count. */
     int lastEpoch() {
         return epochAt(logEndOffset - 1);
     }
 
-    /** The newest epochs below {@code epochsBelow}, as many as one answer holds. */
+    /** Returns the newest epochs below {@code epochsBelow}, as many as fit into one response. */
     EpochPage page(int epochsBelow) {
         int end = chain.size();
         while (end > 0 && chain.get(end - 1).leaderEpoch() >= epochsBelow) {

@@ -17,18 +17,19 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The follower of one partition. Its methods are its events. It knows every state of the partition, also those in which this node does not follow, for
- * it is the one who answers the messages of leaders (P2, P11).
+ * The follower of one partition. Its methods are its events. It gets the partition's metadata in every role, because it also rejects the
+ * messages of leaders while this node is not a follower (P2, P11). A session has these phases:
  *
  * <pre>
- * no session   until an Open of the current epoch, and after a higher epoch or a failure of the log
+ * no session   before an Open of the current epoch, and after a higher epoch or a failure of the log
  * OPENED       State was sent
- * CUTTING      after Truncate, until cutDone()
- * OPEN         acks are sent, appends are taken
+ * CUTTING      Truncate has arrived, and the truncation is not complete
+ * OPEN         appends are accepted and acknowledged
  * </pre>
  *
- * Invariants: the log is cut once per session, before any append of it (P9), and never below the own high watermark unless an unclean election is newer
- * than the log (P13, I6); the high watermark never falls otherwise (I10). *Confined to the loop.*
+ * <p>Invariants: the log is truncated once per session, before its first append (P9), and never below the follower's high watermark unless
+ * an unclean election is newer than the log (P13, I6); otherwise the high watermark never decreases (I10).
+ * <i>Confined to the partition loop.</i>
  */
 public final class Follower {
     private final LogId id;
@@ -40,16 +41,16 @@ public final class Follower {
     private final FollowerHighWatermark highWatermark;
     private ReplicaSettings settings;
     private @Nullable Session session;
-    private long newestSession; // of this epoch, open or not
-    private @Nullable Cut cut; // due or under way, whatever became of its session
-    private boolean startMoves; // the log's: nobody can say where it begins
-    private @Nullable ParkedOpen parked; // answered when the log can be looked at
-    private @Nullable String storageTrouble; // the log has failed
-    private @Nullable String diskFull; // the log is well, and nothing may be added to it
+    private long newestSession; // the highest session number of this epoch, open or not
+    private @Nullable Cut cut; // due or in progress, even if its session has ended
+    private boolean startMoves; // The log start offset is being advanced, so it cannot be reported.
+    private @Nullable ParkedOpen parked; // answered when the log's offsets are stable again
+    private @Nullable String storageTrouble; // why the log has failed
+    private @Nullable String diskFull; // why the healthy log must not grow
 
     private record ParkedOpen(ReplicaMessage.Open message, PeerReplies replies) {}
 
-    /** @param highWatermark as checkpointed, and not above the log's end */
+    /** @param highWatermark the checkpointed high watermark, at most the log end offset */
     public Follower(
             LogId id,
             ReplicaSettings settings,
@@ -71,7 +72,7 @@ public final class Follower {
         settings = changed;
     }
 
-    /** What the metadata says, newer than what it said before (P3). No session survives a higher leader epoch. */
+    /** Applies a partition state that is newer than the previous one (P3). A higher leader epoch ends the session. */
     public void onMetadata(PartitionState now) {
         boolean isNewEpoch = now.leaderEpoch() > fence.leaderEpoch();
         fence.onMetadata(now, settings.nodeId());
@@ -82,17 +83,20 @@ public final class Follower {
         }
     }
 
-    /** As of which the metadata is known here. */
+    /** Sets the index of the metadata that this replica has applied. */
     public void metadataIndex(long index) {
         fence.metadataIndex(index);
     }
 
-    /** This replica led until now: its high watermark is the leader's. */
+    /** Takes over the high watermark when this replica stops being the leader. */
     public void takeOver(long highWatermarkOfLeader) {
         highWatermark.takeOver(highWatermarkOfLeader);
     }
 
-    /** One message of a peer that leads, or did; takes over the chunks of an append. Always answered, but for old Commits. */
+    /**
+     * Handles a message from a current or former leader, and takes ownership of the chunks of an append. A rejection is explicit, except
+     * for a repeated Truncate and a Commit of an old session.
+     */
     public void onMessage(int fromNode, ReplicaMessage.ToFollower message, PeerReplies replies, long nowMillis) {
         if (message instanceof ReplicaMessage.Append append) {
             onAppend(fromNode, append, replies, nowMillis);
@@ -130,7 +134,7 @@ public final class Follower {
         } else if (whyNothingIsTaken() != null) {
             fence.nack(open, replies, NackCode.STORAGE_ERROR, whyNothingIsTaken());
         } else if (cut != null || startMoves) {
-            session = null; // the log is not to be looked at before that is done
+            session = null; // The log's offsets must not be reported until the change is complete.
             newestSession = open.session();
             parked = new ParkedOpen(open, replies);
         } else {
@@ -138,10 +142,10 @@ public final class Follower {
         }
     }
 
-    /** A higher number voids the lower ones. One Open that comes twice is answered twice, until its Truncate has come. */
+    /** A higher session number invalidates the lower ones. A repeated Open is answered again until its Truncate has arrived. */
     private boolean isOld(ReplicaMessage.Open open) {
         if (session != null && session.leaderEpoch != open.leaderEpoch()) {
-            return false; // another node's numbers, which says nothing
+            return false; // The session numbers of different leaders are not comparable.
         }
         if (open.session() == newestSession) {
             return session == null || session.phase != Session.Phase.OPENED;
@@ -163,14 +167,14 @@ public final class Follower {
                 EpochView.of(log).page(open.epochsBelow())));
     }
 
-    /** P41: comes before the Truncate that it belongs to. */
+    /** P41: the producer state arrives before the Truncate that it belongs to. */
     private void onProducers(ReplicaMessage.Producers part, PeerReplies replies) {
         if (session == null || !session.carries(part) || !session.take(part)) {
             unknownSession(part, replies);
         }
     }
 
-    /** P9: once per session, before any append of it. */
+    /** P9: a session truncates once, before its first append. */
     private void onTruncate(ReplicaMessage.Truncate truncate, PeerReplies replies) {
         Session current = session;
         if (current == null || !current.carries(truncate)) {
@@ -181,8 +185,8 @@ public final class Follower {
             return;
         }
         ByteBuffer shipped = current.producers(truncate.producerParts());
-        if (shipped == null
-                && truncate.producerParts() > 0) { // incomplete, or damaged: a new session brings them again
+        if (shipped == null && truncate.producerParts() > 0) {
+            // The parts are incomplete or corrupt, and a new session sends them again.
             session = null;
             unknownSession(truncate, replies);
             return;
@@ -194,14 +198,15 @@ public final class Follower {
     }
 
     /**
-     * What to remove, to make the log a prefix of the leader's, and its producers' state that of the log (P10); also when there is nothing to remove. Ends with
-     * {@link #cutDone}, or with {@link #cutDropped} if the log was not touched. Null if nothing is due.
+     * Returns the truncation that is due, or null. It makes the log a prefix of the leader's and the producer state match the log (P10),
+     * and is due even if there is nothing to remove. The caller ends it with {@link #cutDone}, or with {@link #cutDropped} if it has not
+     * changed the log.
      */
     public @Nullable Cut cut() {
         return cut;
     }
 
-    /** The log is as {@link #cut} asked, its producers may not be. The high watermark falls with it (I10). */
+    /** Called when the log is truncated, possibly before the producer state is rebuilt. The high watermark must stay within the log (I10). */
     public void logCut() {
         Cut done = cut;
         if (done == null) {
@@ -210,7 +215,7 @@ public final class Follower {
         highWatermark.logCut(done);
     }
 
-    /** The log and its producers are as {@link #cut} asked. Only now may the high watermark rise (P10). */
+    /** Called when the log is truncated and the producer state matches it. Only now may the high watermark rise (P10). */
     public void cutDone() {
         logCut();
         cut = null;
@@ -218,13 +223,13 @@ public final class Follower {
         if (current != null && current.phase == Session.Phase.CUTTING) {
             current.phase = Session.Phase.OPEN;
             current.lastEpoch = EpochView.of(log).lastEpoch();
-            current.ackDue = true; // completes the handshake
+            current.ackDue = true; // This Ack completes the handshake.
             highWatermark.raise(current, settings.durability());
         }
         openParked();
     }
 
-    /** The log was not touched: what had asked for it is over. */
+    /** Cancels a truncation that has not changed the log, and ends the session that requested it. */
     public void cutDropped() {
         cut = null;
         if (session != null && session.phase == Session.Phase.CUTTING) {
@@ -233,7 +238,7 @@ public final class Follower {
         openParked();
     }
 
-    /** Whether the log's start moves, so that nobody can say where the log begins. */
+    /** Sets whether the log start offset is being advanced. An Open waits meanwhile, because its response reports that offset. */
     public void startMoves(boolean now) {
         startMoves = now;
         if (cut == null) {
@@ -258,14 +263,14 @@ public final class Follower {
 
     private void onAppend(int fromNode, ReplicaMessage.Append append, PeerReplies replies, long nowMillis) {
         List<Chunk> chunks = append.chunks();
-        int next = 0; // from here on they are still ours
+        int next = 0; // This method still owns the chunks from this index on.
         try {
             Session current = fence.isOfThisEpoch(fromNode, append, replies) ? sessionOf(append, replies) : null;
             if (current == null) {
                 return;
             }
             AppendCheck.Verdict verdict = AppendCheck.judge(append, current.lastEpoch, log, settings.stagedBytesMax());
-            if (verdict.refusal() != null) { // P11: never silence
+            if (verdict.refusal() != null) { // P11: a rejection is explicit.
                 fence.nack(append, replies, verdict.refusal(), verdict.why());
                 return;
             }
@@ -289,7 +294,7 @@ public final class Follower {
                 }
                 current.lastEpoch = epoch;
             }
-            current.ackDue |= first == chunks.size(); // nothing will be written that would be acknowledged
+            current.ackDue |= first == chunks.size(); // No write will trigger an Ack for a duplicate.
             current.leaderSays(append.leader().highWatermark(), append.leader().logStartOffset());
         } finally {
             while (next < chunks.size()) {
@@ -311,9 +316,9 @@ public final class Follower {
         return null;
     }
 
-    // ---- high watermark, acks
+    // ---- high watermark and acknowledgements
 
-    /** Comes on a stream of its own, so it may be of a session that is over: that is no news. */
+    /** A Commit uses the control stream, so it may arrive after its session has ended. It is then ignored. */
     private void onCommit(ReplicaMessage.Commit commit, PeerReplies replies) {
         Session current = session;
         if (current != null && current.carries(commit)) {
@@ -337,9 +342,9 @@ public final class Follower {
         current.acknowledge(id, port.brokerEpoch(), log, settings.durability());
     }
 
-    // ---- the log
+    // ---- log events
 
-    /** It takes nothing until {@link #logReopened}: the leader is told at once, and the session is over. */
+    /** Ends the session and notifies the leader at once. The follower accepts nothing until {@link #logReopened}. */
     public void logFailed(String detail) {
         storageTrouble = detail;
         Session current = session;
@@ -354,8 +359,9 @@ public final class Follower {
     }
 
     /**
-     * The node's disk is too full for appends, or null: it no longer is. A session ends only when it brings something, so that replicas that have
-     * everything stay in sync while all disks are full; who is behind may not stay, and another session begins when there is room (P36).
+     * Sets why the node's disk is too full for appends, or null if it has room again (P36). A session ends only when it brings new records,
+     * so replicas that are caught up stay in the ISR while all disks are full. A replica that falls behind leaves the ISR, and gets a new
+     * session when there is room.
      */
     public void diskFull(@Nullable String why) {
         diskFull = why;
@@ -365,19 +371,19 @@ public final class Follower {
         return storageTrouble != null ? storageTrouble : diskFull;
     }
 
-    /** A reset that failed at its end is done now, so the log may begin above what was known to be committed. */
+    /** Accepts sessions again. Reopening completes an interrupted reset, so the log may now start above the high watermark. */
     public void logReopened() {
         storageTrouble = null;
         highWatermark.logReopened();
     }
 
-    /** Follows no more, for good. */
+    /** Stops following permanently. */
     public void stop(NackCode code, String detail) {
         endSession(code, detail);
         fence.stopFollowing();
     }
 
-    /** A session that ends without a newer one is ended aloud: what its leader's stream sent and nobody answers counts as under way (I26). */
+    /** Ends the session with a Nack. Otherwise the leader's link would count its unacknowledged appends as in flight forever (I26). */
     private void endSession(NackCode code, String detail) {
         Session current = session;
         ParkedOpen waiting = parked;
@@ -397,7 +403,7 @@ public final class Follower {
         fence.nack(message, replies, NackCode.UNKNOWN_SESSION, open); // P11
     }
 
-    /** Where the log may begin, as the leader's does: everything below is committed here, too (P37). */
+    /** Returns the log start offset to advance to: the leader's, but at most this replica's high watermark (P37). */
     public long startWanted() {
         Session current = session;
         return current == null || current.phase != Session.Phase.OPEN
@@ -414,7 +420,7 @@ public final class Follower {
         return highWatermark.offset();
     }
 
-    /** Whether a session waits for its cut. */
+    /** Returns whether a session waits for its truncation. */
     public boolean isCutting() {
         return session != null && session.phase == Session.Phase.CUTTING;
     }

@@ -36,7 +36,8 @@ final class FollowerHighWatermark {
     /** Throws if the truncation would remove committed records without an unclean election. */
     void checkTruncation(long to, boolean reset) {
         cutIsUnclean = isUnclean();
-        // P13. A reset may go below: who missed tombstones is no member, whose log ends above all that is compacted.
+        // P13. A reset is exempt: a replica that missed tombstones is not in the ISR, because the log of every member
+        // ends above the compacted records.
         if (to < offset && !reset && !cutIsUnclean) {
             throw new InvariantException(
                     "truncation to offset " + to + " was requested in epoch " + fence.leaderEpoch() + ", but all records below "
@@ -45,7 +46,7 @@ final class FollowerHighWatermark {
         }
     }
 
-    /** Whether records here may be gone for good although they were committed (P13). */
+    /** Returns whether an unclean election is newer than the log, so that committed records may have been lost (P13). */
     private boolean isUnclean() {
         PartitionState state = fence.state();
         return state != null && state.lastUncleanEpoch() > EpochView.of(log).lastEpoch();
@@ -55,10 +56,10 @@ final class FollowerHighWatermark {
     void logCut(Cut done) {
         long end = log.stagedEndOffset();
         if (done.reset()) {
-            moveTo(log.logStartOffset()); // an empty log: I10
+            moveTo(log.logStartOffset()); // I10: the log is empty.
         }
         if (offset > end) {
-            if (!cutIsUnclean) { // I6: the log removed more than it was told
+            if (!cutIsUnclean) { // I6: the log removed more than was requested.
                 throw new InvariantException("truncation to " + done.toOffset() + " left a log that ends at " + end
                         + ", below the high watermark " + offset);
             }
@@ -70,7 +71,7 @@ final class FollowerHighWatermark {
         moveTo(Math.max(offset, log.logStartOffset())); // I10
     }
 
-    /** P16; only as far as this replica would not lose it, so that a checkpoint never promises what a crash takes away. */
+    /** Adopts the leader's high watermark as far as this log is durable, so that a checkpoint never exceeds what survives a crash (P16). */
     void raise(Session current, Durability durability) {
         long own = durability == Durability.FLUSHED ? log.flushedEndOffset() : log.writtenEndOffset();
         long known = Math.min(current.leaderHighWatermark, own);

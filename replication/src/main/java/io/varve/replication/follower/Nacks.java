@@ -8,7 +8,7 @@ import io.varve.replication.protocol.NackCode;
 import io.varve.replication.protocol.ReplicaMessage;
 import io.varve.storage.LogId;
 
-/** Refusals, as a follower words them. *Confined to the loop.* */
+/** Creates a follower's Nack messages. <i>Confined to the partition loop.</i> */
 final class Nacks {
     private final LogId id;
     private final ReplicaLog log;
@@ -20,14 +20,14 @@ final class Nacks {
         this.port = port;
     }
 
-    /** With where the log stands. */
+    /** Returns a Nack that reports the log's position. */
     ReplicaMessage.Nack saying(int knownEpoch, int epochOfMessage, long session, NackCode code, String detail) {
         FollowerPosition here = new FollowerPosition(
                 knownEpoch, log.stagedEndOffset(), EpochView.of(log).lastEpoch());
         return new ReplicaMessage.Nack(id, epochOfMessage, session, port.brokerEpoch(), code, here, detail);
     }
 
-    /** Says nothing of the log, which may be what is broken. */
+    /** Returns a Nack without reading the log, which may be what has failed. */
     ReplicaMessage.Nack lastWord(int knownEpoch, int epochOfSession, long session, NackCode code, String detail) {
         FollowerPosition here = FollowerPosition.withoutLog(knownEpoch);
         return new ReplicaMessage.Nack(id, epochOfSession, session, port.brokerEpoch(), code, here, detail);

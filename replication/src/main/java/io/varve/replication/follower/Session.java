@@ -12,30 +12,30 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** One session with one leader. *Confined to the loop.* */
+/** The follower's side of one replication session. <i>Confined to the partition loop.</i> */
 final class Session {
-    /** How far it got. */
+    /** The progress of the handshake. */
     enum Phase {
-        /** Said where the log stands. */
+        /** The follower has reported the state of its log. */
         OPENED,
-        /** Told where to cut, and not done yet. */
+        /** The leader has requested the truncation, which is not complete yet. */
         CUTTING,
-        /** The log is a prefix of the leader's: appends are taken. */
+        /** The log is a prefix of the leader's, and appends are accepted. */
         OPEN
     }
 
-    /** Far more than a leader sends. */
+    /** The limit for received producer state, far above what a leader sends. */
     private static final long PART_BYTES_MAX = 32L << 20;
 
     final int leaderEpoch;
     final long number;
-    final PeerReplies replies; // of the stream that carries it: acks return there
+    final PeerReplies replies; // Acks return on the stream that carries the session.
     Phase phase = Phase.OPENED;
-    int lastEpoch; // of the last record here, while OPEN
+    int lastEpoch; // the epoch of the log's last record, while OPEN
     long leaderHighWatermark;
     long leaderLogStart;
     long trimOffset; // The leader waits until the durable log start offset has reached it (P45).
-    private final List<ByteBuffer> parts = new ArrayList<>(); // of the producers that go with the cut
+    private final List<ByteBuffer> parts = new ArrayList<>(); // the producer state for the truncation
     private long partBytes;
     boolean ackDue;
     private long ackedWritten = -1;
@@ -56,7 +56,7 @@ final class Session {
 
     /** Sends a cumulative Ack if the log has advanced in a way that the leader waits for (P14, P45). */
     void acknowledge(LogId id, long brokerEpoch, ReplicaLog log, Durability durability) {
-        long flushed = log.flushedEndOffset(); // before written, which is never below it
+        long flushed = log.flushedEndOffset(); // Read first, so that it cannot exceed the written offset.
         long written = log.writtenEndOffset();
         long start = log.durableStartOffset();
         boolean counts = flushed != ackedFlushed || (written != ackedWritten && durability == Durability.WRITTEN);
@@ -70,7 +70,7 @@ final class Session {
         }
     }
 
-    /** False if it is not the one that comes next. */
+    /** Adds a part of the producer state. Returns false if it is out of order or exceeds the limit. */
     boolean take(ReplicaMessage.Producers part) {
         int bytes = part.bytes().remaining();
         if (phase != Phase.OPENED || part.part() != parts.size() || partBytes + bytes > PART_BYTES_MAX) {
@@ -80,7 +80,7 @@ final class Session {
         return parts.add(part.bytes());
     }
 
-    /** What was taken, once; null if it is not whole. */
+    /** Returns the received producer state and clears the parts. Returns null if the state is incomplete or corrupt. */
     @Nullable
     ByteBuffer producers(int expectedParts) {
         ByteBuffer whole = expectedParts > 0 && expectedParts == parts.size() ? ProducerParts.join(parts) : null;

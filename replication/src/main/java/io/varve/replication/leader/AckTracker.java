@@ -7,17 +7,17 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * Counts how far each replica has got in the current leader epoch and derives the high watermark (P15). A replica counts with what it has flushed, or
- * only written, by the topic's durability; the leader counts itself by the same rule (P14).
+ * Tracks each replica's progress in the current leader epoch, and derives the high watermark (P15). A replica counts with its flushed or
+ * its written end offset, depending on the topic's durability. The leader counts its own records in the same way (P14).
  *
- * <p>Invariants: the high watermark never falls in an epoch; what counts includes the leader; a member's written end ≥ its flushed end. *Confined to the partition
- * loop.*
+ * <p>Invariants: the high watermark never decreases within an epoch; the counted members include the leader; a member's written end offset
+ * is at least its flushed end offset. <i>Confined to the partition loop.</i>
  */
 final class AckTracker {
     private static final class Member {
         final int id;
-        boolean counts; // member of maximalIsr
-        boolean sessionDone; // P15: nothing learned in an older epoch counts
+        boolean counts; // whether it is in the maximal ISR
+        boolean sessionDone; // P15: progress counts only after a handshake in this epoch
         long writtenEndOffset;
         long flushedEndOffset;
 
@@ -42,7 +42,7 @@ final class AckTracker {
         this.members = new Member[] {self};
     }
 
-    /** The epoch begins, with nothing known of any follower (P4). The leader's session with itself is done. */
+    /** Starts the epoch without any knowledge of the followers (P4). The leader itself needs no handshake. */
     void begin(List<Integer> isr, int minInSync, long writtenEndOffset, long flushedEndOffset) {
         Member self = member(selfId);
         self.sessionDone = true;
@@ -51,7 +51,7 @@ final class AckTracker {
         configure(isr, isr, minInSync);
     }
 
-    /** The in-sync set as committed, and the set that counts: the larger one while a change is under way (P22). */
+    /** Sets the committed ISR and the members that count, which are the maximal ISR while a change is pending (P22). */
     void configure(List<Integer> isr, List<Integer> counted, int minInSync) {
         if (!counted.contains(selfId) || minInSync < 1) {
             throw new InvariantException("node " + selfId + " cannot lead with ISR " + isr + ", counted replicas "
@@ -74,7 +74,7 @@ final class AckTracker {
         advance();
     }
 
-    /** The follower's session ended: nothing counts for it until it has completed another. */
+    /** Discards the progress of a follower whose session has ended. It counts again after its next handshake. */
     void forget(int id) {
         if (id != selfId) {
             Member member = member(id);
@@ -84,13 +84,13 @@ final class AckTracker {
         }
     }
 
-    /** The follower's log is a prefix of the leader's from now on: what it acknowledges counts. */
+    /** Notes a completed handshake. The follower's log is now a prefix of the leader's, so its acknowledgements count. */
     void sessionDone(int id) {
         member(id).sessionDone = true;
         advance();
     }
 
-    /** Takes a cumulative acknowledgement; an older one changes nothing. */
+    /** Records a cumulative acknowledgement. An older one has no effect. */
     void progress(int id, long writtenEndOffset, long flushedEndOffset) {
         if (flushedEndOffset > writtenEndOffset) {
             throw new InvariantException(
@@ -122,7 +122,7 @@ final class AckTracker {
         return member(selfId).writtenEndOffset;
     }
 
-    /** The leader's end as its durability counts it: what acks=1 waits for. */
+    /** Returns the leader's counted end offset, which appends with acks=1 wait for. */
     long ownEndOffset() {
         return countedEndOffset(member(selfId));
     }
@@ -135,7 +135,7 @@ final class AckTracker {
         return member(id).flushedEndOffset;
     }
 
-    /** How far a member counts by the topic's durability. */
+    /** Returns the member's flushed or written end offset, depending on the topic's durability. */
     long countedEndOffset(int id) {
         return countedEndOffset(member(id));
     }
@@ -156,7 +156,7 @@ final class AckTracker {
     }
 
     private void advance() {
-        if (isrSize < minIsr) { // P15: |isr|, not |maximalIsr|
+        if (isrSize < minIsr) { // P15: the size of the committed ISR, not of the maximal ISR
             return;
         }
         long least = joiningId == 0 ? Long.MAX_VALUE : countedEndOffset(joiningId);

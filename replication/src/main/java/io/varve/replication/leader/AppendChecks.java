@@ -43,7 +43,7 @@ final class AppendChecks {
             return epoch.rejection(
                     RejectReason.REQUEST_TIMED_OUT, "the request timed out before the batch was appended");
         }
-        if (append.acks() != AckLevel.ALL && append.chunk().producerId() >= 0) { // its duplicates could not be told
+        if (append.acks() != AckLevel.ALL && append.chunk().producerId() >= 0) { // Deduplication needs acks=all.
             return epoch.rejection(
                     RejectReason.INVALID_REQUIRED_ACKS, "an idempotent producer needs acks=all, not " + append.acks());
         }
@@ -55,7 +55,7 @@ final class AppendChecks {
             return epoch.rejection(
                     RejectReason.INVALID_REQUEST, "a batch in a transaction cannot have an expected end offset");
         }
-        if (append.acks() != AckLevel.ALL && isolated) { // another leader may be elected any moment
+        if (append.acks() != AckLevel.ALL && isolated) { // Another leader may be elected at any moment.
             return epoch.rejection(
                     RejectReason.NOT_LEADER_OR_FOLLOWER, "this node has lost contact with the controller");
         }

@@ -3,7 +3,7 @@ package io.varve.replication.leader;
 
 import org.jspecify.annotations.Nullable;
 
-/** How fast a follower got what it lacked lately: over the span that runs and the one before. *Confined to the partition loop.* */
+/** Measures a follower's recent catch-up rate, over the current window and the previous one. <i>Confined to the partition loop.</i> */
 final class CatchUpSpeed {
     private static final long SPAN_NANOS = 10_000_000_000L;
 
@@ -14,7 +14,7 @@ final class CatchUpSpeed {
     private long bytesBefore;
     private long bytes;
 
-    /** It is not behind any more, or begins to be. */
+    /** Resets the measurement when the follower starts or finishes catching up. */
     void clear() {
         before = null;
         now = null;
@@ -23,13 +23,13 @@ final class CatchUpSpeed {
     }
 
     /**
-     * It acknowledged what was read for it.
+     * Records bytes that the follower has acknowledged.
      *
-     * @param lag records that it still lacks
+     * @param lag the number of records that it still lacks
      */
     void got(long gotBytes, long lag, long nowNanos) {
         if (now == null) {
-            now = new Span(nowNanos, lag); // what came before this took nobody knows how long
+            now = new Span(nowNanos, lag); // The time that these bytes took is unknown.
             return;
         }
         bytes += gotBytes;

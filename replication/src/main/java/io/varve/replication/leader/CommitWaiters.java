@@ -12,8 +12,10 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Appended batches of one epoch that wait for one end offset (the leader's own or the high watermark) to pass them. Invariant: end offsets in the queue
- * grow from head to tail; every waiter is answered exactly once, and nothing of it is kept after that. *Confined to the partition loop.*
+ * The appends of one epoch that wait until an end offset, the leader's own or the high watermark, has passed them.
+ *
+ * <p>Invariants: the end offsets in the queue increase from head to tail; every waiter is completed exactly once, and is not retained
+ * afterwards. <i>Confined to the partition loop.</i>
  */
 final class CommitWaiters {
     private static final class Waiter {
@@ -24,7 +26,7 @@ final class CommitWaiters {
         final AppendCompletion completion;
 
         @Nullable
-        Waiter next; // in the queue
+        Waiter next; // the next waiter in the queue
 
         Waiter(
                 long baseOffset,
@@ -42,16 +44,16 @@ final class CommitWaiters {
 
     private static final NavigableMap<Long, List<Waiter>> NO_DUPLICATES = Collections.emptyNavigableMap();
 
-    // The queue: of thousands of partitions few have anybody in it.
+    // The waiters link themselves, because most of a node's thousands of partitions have none.
     private @Nullable Waiter first;
     private @Nullable Waiter last;
-    /** Of batches in the queue, or timed out of it, by end offset. */
+    /** The duplicates of batches that are in the queue or have timed out of it, by end offset. */
     private NavigableMap<Long, List<Waiter>> duplicates = NO_DUPLICATES;
 
     private boolean anyDeadline;
-    private long earliestDeadlineNanos; // meaningful only while anyDeadline: nanoTime has no origin
+    private long earliestDeadlineNanos; // valid only while anyDeadline is set, because nanoTime has no origin
 
-    /** Adds a batch; one that does not end above those that wait is a duplicate of one of them. */
+    /** Adds a waiter. A batch that does not end above the last waiter is a duplicate of an earlier batch. */
     void add(long baseOffset, long endOffset, long timeMillis, long deadlineNanos, AppendCompletion completion) {
         Waiter waiter = new Waiter(baseOffset, endOffset, timeMillis, deadlineNanos, completion);
         if (last == null || last.endOffset < endOffset) {
@@ -65,7 +67,7 @@ final class CommitWaiters {
         noteDeadline(deadlineNanos);
     }
 
-    /** Answers everything that ends at or before {@code endOffset}, in order. */
+    /** Completes, in order, every waiter that ends at or below {@code endOffset}. */
     void completeUpTo(long endOffset, long logStartOffset) {
         for (Waiter head = first; head != null && head.endOffset <= endOffset; head = first) {
             completeDuplicatesBelow(head.endOffset, logStartOffset);
@@ -91,7 +93,7 @@ final class CommitWaiters {
                 new AppendResult.Appended(waiter.baseOffset, waiter.logAppendTimeMillis, logStartOffset));
     }
 
-    /** Answers those whose deadline has come INDETERMINATE, and forgets them. */
+    /** Removes the waiters whose deadline has passed, and completes them as indeterminate. */
     void expire(long nowNanos, String partition) {
         if (!anyDeadline || earliestDeadlineNanos - nowNanos > 0) {
             return;
@@ -133,7 +135,7 @@ final class CommitWaiters {
         return isLate;
     }
 
-    /** Answers all INDETERMINATE and forgets them (P5). */
+    /** Removes all waiters, and completes them as indeterminate (P5). */
     void failAll(RejectReason reason, String message) {
         AppendResult result = new AppendResult.Indeterminate(reason, message);
         for (Waiter head = first; head != null; head = first) {
@@ -161,7 +163,7 @@ final class CommitWaiters {
 
     private void removeFirst(Waiter head) {
         first = head.next;
-        head.next = null; // an old one would keep the young one alive
+        head.next = null; // A dead waiter in the old generation would keep its successor alive.
         if (first == null) {
             last = null;
         }

@@ -6,15 +6,15 @@ import io.varve.storage.EpochEntry;
 import java.util.List;
 
 /**
- * Where a follower's log stops being a prefix of the leader's (P8): the largest offset below which both epoch chains agree about every record. One round
- * trip is enough even after several quick elections, unless the chains differ in more epochs than a message carries.
+ * Finds where a follower's log diverges from the leader's (P8): the largest offset below which both epoch chains agree about every record.
+ * One round trip is enough even after several quick elections, unless the chains differ in more epochs than one message carries.
  */
 final class Divergence {
     /**
-     * What the follower is to be told.
+     * Where the follower must truncate its log.
      *
-     * @param reset drop everything and begin anew at {@code toOffset}, the leader's log start
-     * @param olderThanEpoch not 0: the chains differ in all that was sent; the part below this epoch is needed to tell
+     * @param reset whether it must delete its log and restart it at {@code toOffset}, the leader's log start offset
+     * @param olderThanEpoch if not 0, all reported epochs differ, and the leader must request the chain below this epoch
      */
     record Point(long toOffset, boolean reset, int olderThanEpoch) {
         boolean isKnown() {
@@ -25,14 +25,14 @@ final class Divergence {
     private Divergence() {}
 
     /**
-     * Told to cut, the follower keeps what lies between its log's start and that offset, and all of it must be the leader's. What is below its start was
-     * committed when retention removed it, there or in the log that it was made from, and says nothing against it. So a log begins anew only if it ends
-     * below the leader's start, or if no record that both have can tell.
+     * After a truncation, the follower keeps the records between its log start offset and the result, and all of them must match the
+     * leader's. The records below its log start offset were committed when retention deleted them, so they cannot conflict. A log is
+     * therefore reset only if it ends below the leader's log start offset, or if no common record proves that the logs match.
      */
     static Point find(List<EpochEntry> leader, long leaderStart, long leaderEnd, State follower) {
         List<EpochEntry> page = follower.epochs().entries();
         long start = follower.logStartOffset();
-        if (page.isEmpty() || leader.isEmpty()) { // no record to compare
+        if (page.isEmpty() || leader.isEmpty()) { // There is no record to compare.
             boolean mayGoOn = start == follower.logEndOffset() && leaderStart <= start && start <= leaderEnd;
             return mayGoOn ? new Point(start, false, 0) : new Point(leaderStart, true, 0);
         }
@@ -42,15 +42,16 @@ final class Divergence {
         if (agreed == low && low == oldestKnown && !follower.epochs().complete()) {
             return new Point(0, false, page.get(0).leaderEpoch());
         }
-        boolean isShown = agreed > low || (agreed == start && agreed <= leaderEnd); // or nothing is left to show
+        // The logs share a record, or the follower keeps none.
+        boolean isShown = agreed > low || (agreed == start && agreed <= leaderEnd);
         return isShown && agreed >= Math.max(leaderStart, start)
                 ? new Point(agreed, false, 0)
                 : new Point(leaderStart, true, 0);
     }
 
     /**
-     * {@link #find} for a leader whose log lacks tombstones below {@code horizon}: a follower that keeps less than that may keep what they deleted, and begins
-     * anew. One without records keeps nothing.
+     * As {@link #find}, for a leader whose compaction may have removed the tombstones below {@code horizon}. A follower whose remaining
+     * records end below it may still have the deleted keys, so its log is reset. A follower without records needs no reset.
      */
     static Point find(List<EpochEntry> leader, long leaderStart, long leaderEnd, long horizon, State follower) {
         Point point = find(leader, leaderStart, leaderEnd, follower);
@@ -59,7 +60,10 @@ final class Divergence {
         return mayKeepDeleted ? new Point(leaderStart, true, 0) : point;
     }
 
-    /** The first offset at or above {@code low} at which the epochs differ, at most {@code end}; {@code low} if that is beyond {@code end}. */
+    /**
+     * Returns the first offset at or above {@code low} at which the epochs differ, but at most {@code end}. Returns {@code low} if that is
+     * above {@code end}.
+     */
     private static long agreedFrom(long low, long end, List<EpochEntry> one, List<EpochEntry> other) {
         long agreed = low;
         int i = indexAt(one, 0, low);

@@ -2,24 +2,24 @@
 package io.varve.replication.leader;
 
 /**
- * Whether a follower keeps up: when it last had all that the leader had (P23), and whether its disk stalls. Constant space: of the appends under way it
- * remembers two, one to be acknowledged next and the newest. *Confined to the partition loop.*
+ * Tracks whether a follower keeps up: when it was last caught up with the leader, and whether its disk has stalled (P23). To use constant
+ * space, it times only two of the appends in flight: the next one to be acknowledged and the newest. <i>Confined to the partition loop.</i>
  */
 final class FollowerPace {
     private final LeaderSettings bounds;
     private long lastCaughtUpNanos;
-    private boolean caughtUp; // as of the last look: until the next one it is taken to be
+    private boolean caughtUp; // as of the last update, and assumed to hold until the next one
     private boolean marked;
-    private long markEndOffset; // the leader's end when it sent, and when that was
+    private long markEndOffset; // the leader's log end offset when it sent the timed append
     private long markNanos;
     private long newestEndOffset;
     private long newestNanos;
-    private boolean flushDue; // something was sent that it has not flushed
+    private boolean flushDue; // The follower has not flushed everything that was sent.
     private long flushSinceNanos;
     private long heardNanos;
     private long ackDelayNanos;
     private boolean leftForFlushes;
-    private long unsteadyNanos; // when it was stalled, behind for too long, or gone last
+    private long unsteadyNanos; // when it was last stalled, lagging or unavailable
 
     FollowerPace(LeaderSettings bounds, long nowNanos) {
         this.bounds = bounds;
@@ -29,7 +29,7 @@ final class FollowerPace {
         this.unsteadyNanos = nowNanos;
     }
 
-    /** Something was sent while the leader's log ended at {@code leaderEndOffset}. */
+    /** Notes an append that was sent while the leader's log ended at {@code leaderEndOffset}. */
     void sent(long leaderEndOffset, long nowNanos) {
         newestEndOffset = leaderEndOffset;
         newestNanos = nowNanos;
@@ -56,7 +56,7 @@ final class FollowerPace {
         }
     }
 
-    /** It acknowledged: it counts up to {@code countedEndOffset} by the topic's durability. */
+    /** Notes an acknowledgement up to {@code countedEndOffset}, which is written or flushed depending on the topic's durability. */
     void acknowledged(long countedEndOffset, boolean hasAdvanced, boolean hasAll, long nowNanos) {
         heardNanos = nowNanos;
         if (hasAdvanced || !flushDue) {
@@ -77,7 +77,7 @@ final class FollowerPace {
         }
     }
 
-    /** At {@code nanos}, which may be a while ago. */
+    /** Notes that the follower was alive at {@code nanos}, which may be in the past. */
     void heard(long nanos) {
         if (nanos - heardNanos > 0) {
             heardNanos = nanos;
@@ -87,7 +87,7 @@ final class FollowerPace {
         }
     }
 
-    /** Called when anything may have changed; between two looks at which it had all, it was never behind. */
+    /** Updates the state after any event. A follower that was caught up at the previous update counts as caught up until now. */
     void look(boolean hasAll, long nowNanos) {
         if (caughtUp) {
             caughtUpAt(nowNanos);
@@ -98,19 +98,19 @@ final class FollowerPace {
         }
     }
 
-    /** The session ended: what was under way says nothing any more. */
+    /** Discards the appends that were in flight in the session. */
     void sessionEnded(long nowNanos) {
         look(false, nowNanos);
         marked = false;
         flushDue = false;
     }
 
-    /** It is not there, or was not until now. */
+    /** Notes that the follower is unavailable, or was until now, which restarts its stable period. */
     void unsteady(long nowNanos) {
         unsteadyNanos = nowNanos;
     }
 
-    /** It joined the in-sync set: its time begins now. */
+    /** Notes that the follower has joined the ISR. Its lag is measured from now. */
     void joined(long nowNanos) {
         caughtUpAt(nowNanos);
         leftForFlushes = false;
@@ -120,7 +120,7 @@ final class FollowerPace {
         return !caughtUp && nowNanos - lastCaughtUpNanos > bounds.lagNanosMax();
     }
 
-    /** Sent something long ago, alive, and not a byte of it flushed: the disk, not the network. */
+    /** Returns whether the follower responds but has flushed nothing for too long, which points to its disk and not to the network. */
     boolean isStalled(long nowNanos) {
         return flushDue
                 && nowNanos - flushSinceNanos > bounds.flushStallNanos()
@@ -136,13 +136,16 @@ final class FollowerPace {
         leftForFlushes = true;
     }
 
-    /** Whether it has yet to show that it is steady: for {@code steadyNanos}, and longer if it left for its flushes. */
+    /**
+     * Returns whether the follower has not yet been stable for {@code steadyNanos}. A follower that was removed for a flush stall must be
+     * stable for at least the initial period.
+     */
     boolean isOnProbation(long steadyNanos, long nowNanos) {
         long nanos = leftForFlushes ? Math.max(steadyNanos, bounds.steadiness().firstNanos()) : steadyNanos;
         return nanos > 0 && (isStalled(nowNanos) || nowNanos - unsteadyNanos < nanos);
     }
 
-    /** It has all, and nothing that it was sent waits for its disk. */
+    /** Returns whether the follower is caught up and has no flush outstanding. */
     boolean isPrompt() {
         return caughtUp && !flushDue;
     }

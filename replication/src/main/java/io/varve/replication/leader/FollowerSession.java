@@ -18,20 +18,23 @@ import java.util.List;
 import java.util.OptionalLong;
 
 /**
- * The leader's side of one follower in one leader epoch: opens sessions (P7), tells where to cut (P8), counts what is acknowledged, begins anew when
- * something went wrong.
+ * The leader's state for one follower in one leader epoch. It opens sessions (P7), tells the follower where to truncate (P8), counts
+ * acknowledgements, and opens a new session after a failure.
  *
  * <pre>
  * WAITING -Open-> OPENING -State-> CUT_DUE -Truncate-> CUTTING -Ack-> STREAM
  *    ^               |                                    |             |
  *    +---------------+---- link down, Nack, no answer ----+-------------+
  * </pre>
- * Between OPENING and CUT_DUE comes PREPARING for a follower that will have no record: what it begins with is read from the disk (P41).
  *
- * Invariant: nothing counts for a follower but what its current session acknowledged after its truncation. *Confined to the partition loop.*
+ * <p>If the follower's log will be empty, PREPARING follows OPENING. In that stage, the leader reads the follower's starting offset and
+ * producer state from disk (P41).
+ *
+ * <p>Invariant: only what a follower has acknowledged in its current session, after its truncation, counts for it.
+ * <i>Confined to the partition loop.</i>
  */
 final class FollowerSession {
-    /** Where the handshake stands. */
+    /** The stages of the handshake. */
     enum Stage {
         WAITING,
         OPENING,
@@ -59,15 +62,18 @@ final class FollowerSession {
     private PeerStream stream = PeerStream.DATA;
     private int epochsBelow = Integer.MAX_VALUE;
     private Divergence.Point cut = new Divergence.Point(0, false, 0);
-    private List<ByteBuffer> producers = List.of(); // that go with the cut
+    private List<ByteBuffer> producers = List.of(); // the producer state that is sent with the truncation
     private int prevEpochAtCut;
     private long horizonAtCut;
-    private long firstOffset; // of what this session sends
-    private long dueNanos; // WAITING: open at; OPENING, CUTTING: give up at
+    private long firstOffset; // the offset at which this session began to stream
+    private long dueNanos; // when to open a session, or when the pending step of the handshake times out
     private long retryNanos;
     private int timeouts;
     private long durableStartOffset; // as acknowledged in this session (P45)
-    /** Its log was begun anew when this was the leader's, so nothing is in it that tombstones below had deleted; negative for none. */
+    /**
+     * The leader's tombstone horizon when the follower's log was last empty or reset, or negative if it never was. The follower has no
+     * record that a tombstone below this offset deleted.
+     */
     private long horizonAtStart = NO_HORIZON;
 
     private boolean cannotFollow;
@@ -83,7 +89,7 @@ final class FollowerSession {
         this.progress = epoch.port.push().progress(node, nowNanos);
     }
 
-    // ---- what happens to it
+    // ---- events
 
     void linkUp(long nowNanos) {
         linkUp = true;
@@ -97,7 +103,7 @@ final class FollowerSession {
         pace.unsteady(nowNanos);
     }
 
-    /** The metadata changed: another incarnation of the follower has nothing of what this one acknowledged (P7). */
+    /** Restarts the session if the follower has a new incarnation, for which earlier acknowledgements do not count (P7). */
     void membersChanged(long nowNanos) {
         OptionalLong registered = epoch.members().brokerEpoch(node);
         if (targetBrokerEpoch >= 0 && (registered.isEmpty() || !isBoundTo(registered.getAsLong()))) {
@@ -111,13 +117,13 @@ final class FollowerSession {
         }
     }
 
-    /** Moves to the other stream: a new session there voids this one. */
+    /** Moves the follower to another stream. The new session there invalidates the current one. */
     void move(PeerStream to, long nowNanos) {
         stream = to;
         begin(nowNanos, 0);
     }
 
-    /** Voids the session; another one is opened after {@code delayNanos}, if the link is up. */
+    /** Ends the session. A new one is opened after {@code delayNanos}, if the link is up. */
     void begin(long nowNanos, long delayNanos) {
         stage = Stage.WAITING;
         dueNanos = nowNanos + delayNanos;
@@ -129,7 +135,7 @@ final class FollowerSession {
         durableStartOffset = 0;
     }
 
-    /** What is to be sent cannot be read: retention may have removed it, which a new session finds out. */
+    /** Restarts the session after a failed read. The new handshake detects whether retention has deleted the records. */
     void readFailed(long askedNanos) {
         beginAfterTrouble(askedNanos, false);
     }
@@ -139,9 +145,9 @@ final class FollowerSession {
         retryNanos = Math.min(LAST_RETRY_NANOS, Math.max(FIRST_RETRY_NANOS, retryNanos * 2));
     }
 
-    // ---- what it sends
+    // ---- messages to the follower
 
-    /** Sends what is due. */
+    /** Handles the handshake's timeout, and sends the messages that are due. */
     void work(long nowNanos) {
         boolean waits = stage == Stage.OPENING || stage == Stage.PREPARING || stage == Stage.CUTTING;
         if (waits && nowNanos - dueNanos >= 0) {
@@ -181,7 +187,7 @@ final class FollowerSession {
         OptionalLong target = epoch.members().brokerEpoch(node);
         OptionalLong self = epoch.members().brokerEpoch(epoch.selfId);
         if (target.isEmpty() || self.isEmpty()) {
-            return; // membersChanged() will tell
+            return; // The session is opened once both nodes are registered.
         }
         session = epoch.port.nextSession();
         if (targetBrokerEpoch != target.getAsLong()) {
@@ -208,9 +214,9 @@ final class FollowerSession {
         return nowNanos + (epoch.bounds.openTimeoutNanos() << timeouts);
     }
 
-    // ---- what it hears
+    // ---- responses from the follower
 
-    /** An answer of this leader epoch. Of another session or incarnation it counts for nothing (P7). */
+    /** Handles a response of this leader epoch. One from another session or incarnation is ignored (P7). */
     void onAnswer(ToLeader answer, long nowNanos) {
         boolean sameSession = answer.session() == session;
         if (answer instanceof Nack nack) {
@@ -252,7 +258,7 @@ final class FollowerSession {
         }
     }
 
-    /** Counts only while its session lasts. */
+    /** Receives the follower's starting point. The result is ignored if the session has ended. */
     private final class Preparation implements ReplicaLog.StartCompletion {
         private final long ofSession;
         private final long askedNanos;
@@ -269,7 +275,8 @@ final class FollowerSession {
         @Override
         public void found(long offset, ByteBuffer encoded, boolean complete) {
             if (isWanted()) {
-                if (cut.reset() || offset > cut.toOffset()) { // the log's start has moved above an empty one's end
+                if (cut.reset() || offset > cut.toOffset()) {
+                    // The leader's log start offset may have passed the end of the empty log.
                     cut = new Divergence.Point(offset, true, 0);
                     prevEpochAtCut = 0;
                 }
@@ -298,15 +305,15 @@ final class FollowerSession {
                 epoch.log.epochChain(), logStart, logEnd, horizonAtStart >= horizon ? 0 : horizon, state); // P8
     }
 
-    /** Whether what the disk holds at {@code offset} may lack tombstones that the follower needs: it was compacted while it was sent. */
+    /** Returns whether compaction may have removed tombstones at {@code offset} while the follower was catching up. */
     boolean hasMissedTombstones(long offset) {
         long horizon = epoch.log.tombstoneHorizon();
         return offset < horizon && horizonAtStart < horizon;
     }
 
-    /** The handshake is complete: its log is a prefix of this one, and from here on its acknowledgements count (P15). */
+    /** Completes the handshake. The follower's log is now a prefix of the leader's, and its acknowledgements count (P15). */
     private void onTruncated(Ack ack, long nowNanos) {
-        if (ack.writtenEndOffset() > cut.toOffset()) { // not cut as it was told
+        if (ack.writtenEndOffset() > cut.toOffset()) { // The follower did not truncate as requested.
             beginAfterTrouble(nowNanos, false);
             return;
         }
@@ -325,7 +332,8 @@ final class FollowerSession {
 
     private void onAck(Ack ack, long nowNanos) {
         if (ack.writtenEndOffset() > epoch.log.stagedEndOffset()) {
-            beginAfterTrouble(nowNanos, false); // more than there is: whatever it has, it is not from this session
+            // The follower is ahead of the leader, so its records are not from this session.
+            beginAfterTrouble(nowNanos, false);
             return;
         }
         long before = epoch.acks.countedEndOffset(node);
@@ -340,7 +348,7 @@ final class FollowerSession {
         durableStartOffset = Math.max(durableStartOffset, ack.durableStartOffset());
         pusher.acknowledged(ack.writtenEndOffset(), nowNanos);
         pace.acknowledged(counted, counted > before, counted >= pusher.nextOffset(), nowNanos);
-        if (counted > firstOffset) { // appends get through again
+        if (counted > firstOffset) { // Appends succeed again, so the backoff is reset.
             retryNanos = 0;
         }
     }
@@ -356,16 +364,16 @@ final class FollowerSession {
         beginAfterTrouble(nowNanos, atOnce);
     }
 
-    /** P34: what a follower calls damaged may be damaged here. */
+    /** P34: a batch that a follower reports as corrupt may be corrupt on the leader's disk. */
     private void verifyOwnCopy(long offset) {
         if (offset >= epoch.log.logStartOffset() && offset < epoch.log.writtenEndOffset()) {
             epoch.read(offset, epoch.bounds.appendBytesMax(), new OwnCopyCheck(epoch));
         }
     }
 
-    // ---- what it looks like
+    // ---- state
 
-    /** All that the leader has, as it counts. */
+    /** Returns whether the follower's counted end offset has reached the leader's log end offset. */
     private boolean hasAll() {
         return stage == Stage.STREAM && epoch.acks.countedEndOffset(node) >= epoch.log.stagedEndOffset();
     }
@@ -382,7 +390,7 @@ final class FollowerSession {
         return linkUp;
     }
 
-    /** It said so: its disk refuses, its replica failed or is gone. */
+    /** Returns whether the follower has reported that its disk refuses writes, or that its replica has failed or was removed. */
     boolean cannotFollow() {
         return cannotFollow;
     }
@@ -399,7 +407,7 @@ final class FollowerSession {
         return targetBrokerEpoch;
     }
 
-    /** P7: whether this session is one with that incarnation of the follower. */
+    /** Returns whether this session is with that incarnation of the follower (P7). */
     boolean isBoundTo(long brokerEpoch) {
         return brokerEpoch == targetBrokerEpoch;
     }

@@ -5,11 +5,11 @@ import io.varve.replication.protocol.PeerStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the leader knows of one follower, to be looked at. *Immutable.*
+ * A snapshot of the leader's state for one follower, for diagnostics. <i>Immutable.</i>
  *
- * @param session the current one, 0 before the first
- * @param match what counts for it in this leader epoch
- * @param catchUp what it got of what it lacks; null while it does not get it from the disk
+ * @param session the current session number, or 0 before the first session
+ * @param match the follower's acknowledged offsets in this leader epoch
+ * @param catchUp its recent progress, or null unless it is on the catch-up stream or throttled
  * @param lastCaughtUpNanos on the monotonic clock of the events
  */
 public record FollowerView(
@@ -21,25 +21,25 @@ public record FollowerView(
         @Nullable CatchUp catchUp,
         long inFlightBytes,
         long lastCaughtUpNanos) {
-    /** Up to where its log is known to be a prefix of the leader's; 0 while nothing is. */
+    /** The offsets up to which the follower's log is known to match the leader's; 0 while that is unknown. */
     public record Match(long writtenEndOffset, long flushedEndOffset) {}
 
     /**
-     * What it got of what was read from the disk for it.
+     * A follower's recent progress while it catches up.
      *
-     * @param bytes that it got since then
+     * @param bytes the bytes that it has acknowledged since {@code sinceNanos}
      * @param sinceNanos on the monotonic clock of the events
-     * @param lagThen records that it lacked
+     * @param lagThen the number of records that it lacked at that time
      */
     public record CatchUp(long bytes, long sinceNanos, long lagThen) {}
 
-    /** Where the session stands. */
+    /** The state of the session. */
     public enum State {
-        /** No session, or one whose Open is unanswered. */
+        /** There is no session, or its Open has no response yet. */
         PROBE,
-        /** Told where to cut its log. */
+        /** The truncation is being prepared, or has not been acknowledged yet. */
         TRUNCATING,
-        /** Its log is a prefix of the leader's: appends flow, acknowledgements count. */
+        /** The follower's log is a prefix of the leader's. Appends are sent, and acknowledgements count. */
         STREAM
     }
 }

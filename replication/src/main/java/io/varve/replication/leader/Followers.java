@@ -8,7 +8,10 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The sessions of one leader epoch, one per other replica, by node id. Nothing of them outlives the epoch (P4). *Confined to the partition loop.* */
+/**
+ * The sessions of one leader epoch, one for each follower, ordered by node id. None of their state outlives the epoch (P4).
+ * <i>Confined to the partition loop.</i>
+ */
 final class Followers {
     private final LedEpoch epoch;
     private final Links links;
@@ -19,7 +22,7 @@ final class Followers {
         this.links = links;
     }
 
-    /** Who holds a replica by the metadata: new ones get a session, those that went lose it. */
+    /** Applies the replica assignment: added replicas get a session, and removed replicas lose theirs. */
     void assign(PartitionState now, long nowNanos) {
         List<FollowerSession> kept = new ArrayList<>();
         for (int node : now.replicas().stream().sorted().toList()) {
@@ -43,7 +46,7 @@ final class Followers {
         return new FollowerSession(node, epoch, links.isUp(node), nowNanos);
     }
 
-    /** The epoch ended: gives back what is held. */
+    /** Ends the epoch, and releases the buffers and the credit of all sessions. */
     void stop() {
         epoch.end();
         sessions.forEach(session -> session.pusher.reset());
@@ -71,7 +74,7 @@ final class Followers {
         }
     }
 
-    /** An answer of this epoch or an older one. */
+    /** Passes a response to its session, unless it belongs to an older epoch. */
     void onAnswer(int node, ToLeader answer, long nowNanos) {
         FollowerSession session = find(node);
         if (session != null && answer.leaderEpoch() == epoch.leaderEpoch) { // P4
@@ -85,7 +88,10 @@ final class Followers {
         }
     }
 
-    /** Whether time matters: someone is on the way to a session, behind, in the in-sync set without a link, or to be told what is committed. */
+    /**
+     * Returns whether a timeout is running: a follower is in its handshake, is behind or outside the ISR, is in the ISR without a link, or
+     * has yet to be sent the high watermark.
+     */
     boolean needTime(List<Integer> isr) {
         for (FollowerSession session : sessions) {
             boolean inSync = isr.contains(session.node);

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * share of the node's produce budget, which bounds them. <i>Confined to the partition loop.</i>
  */
 final class HeldAppends {
-    /** How often one batch's question is asked before the producer is told to retry. */
+    /** How often the coordinator is asked about one batch before the producer is told to retry. */
     private static final int QUESTIONS_MAX = 4;
 
     private static final int REFUSALS_MAX = 64;
@@ -49,7 +49,7 @@ final class HeldAppends {
         final CoordinatorCheck check;
         final ArrayDeque<Append> appends = new ArrayDeque<>(2);
         int questions;
-        /** The latest decision among the markers that were appended since the question was asked. */
+        /** The latest decision among the markers that were appended since the coordinator was asked. */
         @Nullable
         CoordinatorPosition decision;
 
@@ -65,7 +65,7 @@ final class HeldAppends {
     private final ProducerStates producers;
     private final Release release;
     private final Map<Long, Hold> holds = new LinkedHashMap<>();
-    /** The batch that each of the producers that were last told to retry must send next. */
+    /** For each producer that was recently told to retry, the batch that it must send next. */
     private final Map<Long, Refusal> refusals = new LinkedHashMap<>();
 
     HeldAppends(LedEpoch epoch, ProducerStates producers, Release release) {
@@ -107,7 +107,7 @@ final class HeldAppends {
         return true;
     }
 
-    /** Holds the first batch of a transaction, and asks. */
+    /** Holds the first batch of a transaction, and asks the coordinator whether it may be appended. */
     void hold(Append append, CoordinatorCheck check) {
         Hold hold = new Hold(append.chunk().producerId(), check);
         hold.appends.add(append);
@@ -196,7 +196,7 @@ final class HeldAppends {
         }
     }
 
-    /** Rejects the first batch and those that depend on it. A retry of it, or a batch of another epoch, deserves its own question. */
+    /** Rejects the first batch and those that depend on it. A retry of it, or a batch of another epoch, gets a check of its own. */
     private void refuse(ArrayDeque<Append> appends, AppendResult.Rejected why) {
         Append first = appends.removeFirst();
         Chunk refused = first.chunk();

@@ -3,13 +3,16 @@ package io.varve.replication.leader;
 
 import java.util.Arrays;
 
-/** Appends that are sent and not acknowledged yet, or staged and not committed: where each ends and how large it is, in a ring. *Confined to the partition loop.* */
+/**
+ * A ring buffer of the end offsets and sizes of appends that are sent but not acknowledged, or staged but not committed.
+ * <i>Confined to the partition loop.</i>
+ */
 final class InFlight {
     private static final int FIRST_CAPACITY = 8;
     private static final long[] NO_ENDS = {};
     private static final int[] NO_SIZES = {};
 
-    private long[] ends = NO_ENDS; // of thousands of partitions few have any
+    private long[] ends = NO_ENDS; // allocated on first use, because most partitions are idle
     private int[] sizes = NO_SIZES;
     private int head;
     private int count;

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Decides which ISR changes the leader proposes, one at a time (P19-P23, P53). The ISR changes only through metadata with a higher partition epoch.
- * A response neither commits nor withdraws a proposal, because the leader cannot know whether it was applied. *Confined to the partition loop.*
+ * A response neither commits nor withdraws a proposal, because the leader cannot know whether it was applied. <i>Confined to the partition loop.</i>
  */
 final class IsrChanges {
     private static final long REFUSED_PAUSE_NANOS = 100_000_000L;
@@ -29,11 +29,11 @@ final class IsrChanges {
     private PartitionState state;
     private List<Integer> counted;
     private @Nullable InSyncProposal pending;
-    private List<Integer> proposed = List.of(); // of the pending proposal, or of the last one
-    private int proposedAt = -1; // its partition epoch
-    private boolean resend; // nobody has said yet that it arrived
+    private List<Integer> proposed = List.of(); // the members of the pending proposal, or of the last one
+    private int proposedAt = -1; // the partition epoch of that proposal
+    private boolean resend; // No response has confirmed that the proposal arrived.
     private boolean ineligible;
-    private long dueNanos; // the next time to send it
+    private long dueNanos; // when to send it again
     private long quietUntilNanos;
 
     IsrChanges(
@@ -53,7 +53,7 @@ final class IsrChanges {
         this.quietUntilNanos = nowNanos;
     }
 
-    /** Metadata with a higher partition epoch: whatever was asked for is decided (P22). */
+    /** Applies metadata with a higher partition epoch, which settles any pending proposal (P22). */
     void committed(PartitionState now, long nowNanos) {
         List<Integer> before = state.isr();
         state = now;
@@ -87,23 +87,23 @@ final class IsrChanges {
         if (answer.leaderEpoch() != epoch.leaderEpoch || answer.partitionEpoch() != proposedAt) {
             return;
         }
-        if (pending == null) { // the metadata was faster
+        if (pending == null) { // The metadata arrived before the response.
             if (answer.verdict() == InSyncAnswer.Verdict.INELIGIBLE && proposedAt < state.partitionEpoch()) {
                 refuse(nowNanos);
             }
             return;
         }
         switch (answer.verdict()) {
-            case ACCEPTED, OUTDATED, INVALID -> resend = false; // newer metadata is on its way
+            case ACCEPTED, OUTDATED, INVALID -> resend = false; // Newer metadata will follow.
             case INELIGIBLE -> {
                 resend = false;
                 ineligible = true;
             }
-            case UNKNOWN -> {} // P22: it may have been applied all the same
+            case UNKNOWN -> {} // P22: it may have been applied nevertheless.
         }
     }
 
-    /** P20: whoever was to be added and is not waits; so does everything else, for a moment. */
+    /** P20: starts a backoff for each follower that the proposal would have added, and briefly pauses all proposals. */
     private void refuse(long nowNanos) {
         ineligible = false;
         quietUntilNanos = nowNanos + REFUSED_PAUSE_NANOS;
@@ -115,7 +115,7 @@ final class IsrChanges {
         }
     }
 
-    /** Sends again what is unanswered, or asks for what the followers give reason to. */
+    /** Repeats a proposal that has no response, or proposes a change that the followers' state requires. */
     void work(long nowNanos) {
         if (pending != null && resend && nowNanos - dueNanos >= 0) {
             send(pending, nowNanos);
@@ -145,7 +145,7 @@ final class IsrChanges {
         assist.withdraw();
     }
 
-    /** Nearly always, and after every turn: worth not to look further. */
+    /** The fast path for the common case, because the ISR is checked after every turn. */
     private boolean allIsWell() {
         for (FollowerSession follower : followers.all()) {
             if (!follower.pace.isPrompt()
@@ -158,7 +158,7 @@ final class IsrChanges {
         return true;
     }
 
-    /** First without those that have to leave; with new ones only when nobody has to. */
+    /** Returns the ISR that the leader wants. Removals come first: followers are added only if none has to leave. */
     private List<Integer> wanted(long nowNanos) {
         List<Integer> stay = new ArrayList<>(state.isr());
         for (FollowerSession follower : followers.all()) {
@@ -220,7 +220,10 @@ final class IsrChanges {
                 && trims.areStoredBy(follower); // P45
     }
 
-    /** P23: only while the set can do without it; and for having left again and again, nobody is kept from a leader that stands alone. */
+    /**
+     * P23: a follower must first be stable for some time, but only while the ISR has min ISR members without it. Repeated departures do not
+     * delay it if the leader is the only member.
+     */
     private boolean isOnProbation(FollowerSession follower, long nowNanos) {
         int inSync = state.isr().size();
         long steadyNanos = inSync > 1 ? epoch.relapses.steadyNanos(follower.node, brokerEpoch(follower.node)) : 0;
@@ -239,7 +242,7 @@ final class IsrChanges {
         proposed = List.copyOf(newIsr);
         proposedAt = state.partitionEpoch();
         ineligible = false;
-        count(); // before it leaves: the controller may apply it at any moment from then on
+        count(); // The new members must count before the controller can apply the proposal.
         send(pending, nowNanos);
     }
 
@@ -249,7 +252,7 @@ final class IsrChanges {
         epoch.port.propose(proposal);
     }
 
-    /** P22: while a change is under way both sets count. */
+    /** P22: while a change is pending, the members of both the old and the new ISR count. */
     private void count() {
         List<Integer> all = new ArrayList<>(state.isr());
         if (pending != null) {

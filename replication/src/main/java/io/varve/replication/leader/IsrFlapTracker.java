@@ -10,17 +10,18 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How often each replica has left the in-sync set although its process lived on: frozen, cut off, or too slow. Each time it held up every append until it
- * was out, so it is asked back at once only after the first (P23). A restart is another life, and owes nothing.
+ * Counts how often each replica has left the ISR without a restart, because it was frozen, unreachable or too slow. Each departure delays
+ * all appends until the replica is removed, so a replica may rejoin immediately only after its first one (P23). A new node epoch resets the
+ * count.
  *
- * <p>Told by the metadata in every role of the replica that keeps it, so that a change of leaders forgets nothing. *Confined to the partition loop.*
+ * <p>A replica feeds it with the metadata in every role, so the counts survive a change of leader. <i>Confined to the partition loop.</i>
  */
 public final class IsrFlapTracker {
     private static final class Record {
         final long brokerEpoch;
         int count;
         boolean inSync;
-        long changedNanos; // when it joined or left last
+        long changedNanos; // when the replica last joined or left the ISR
 
         Record(long brokerEpoch) {
             this.brokerEpoch = brokerEpoch;
@@ -28,7 +29,8 @@ public final class IsrFlapTracker {
     }
 
     private final LeaderSettings.Steadiness bounds;
-    private Map<Integer, Record> byNode = Collections.emptyMap(); // of thousands of partitions few have any
+    // Allocated on first use, because most partitions need none.
+    private Map<Integer, Record> byNode = Collections.emptyMap();
     private List<Integer> isr = List.of();
     private int partitionEpoch = -1;
 
@@ -36,7 +38,7 @@ public final class IsrFlapTracker {
         this.bounds = bounds;
     }
 
-    /** Old news is ignored (P3). */
+    /** Records the ISR changes in this state. A state that is not newer than the last one is ignored (P3). */
     public void onMetadata(PartitionState now, NodeRegistry members, long nowNanos) {
         if (now.partitionEpoch() <= partitionEpoch) {
             return;
@@ -74,7 +76,7 @@ public final class IsrFlapTracker {
         record.changedNanos = nowNanos;
     }
 
-    /** For how long it must have been steady before it returns; 0 for not at all. */
+    /** Returns how long the replica must be stable before it rejoins, or 0 if it need not wait. */
     long steadyNanos(int node, long brokerEpoch) {
         @Nullable Record record = byNode.get(node);
         if (record == null || record.brokerEpoch != brokerEpoch || record.count < 2) {

@@ -9,8 +9,8 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Whom the controller would not have in the in-sync set, and until when nobody asks again (P20): until the node is registered anew, fenced or unfenced,
- * a new session is open, or a pause is over that doubles each time. *Confined to the partition loop.*
+ * The followers that the controller has rejected for the ISR (P20). Such a follower is not proposed again until its node has registered
+ * again or was fenced or unfenced, a new session is open, or an exponential backoff has passed. <i>Confined to the partition loop.</i>
  */
 final class JoinRefusals {
     private static final long FIRST_PAUSE_NANOS = 500_000_000L;
@@ -29,7 +29,8 @@ final class JoinRefusals {
         }
     }
 
-    private Map<Integer, Refusal> byNode = Collections.emptyMap(); // of thousands of partitions few have any
+    // Allocated on first use, because most partitions need none.
+    private Map<Integer, Refusal> byNode = Collections.emptyMap();
 
     void add(FollowerSession follower, NodeRegistry members, long nowNanos) {
         if (byNode.isEmpty()) {

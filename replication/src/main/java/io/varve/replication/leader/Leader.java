@@ -17,11 +17,12 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Leads one partition for one leader epoch: gives every append its place, has it copied, and answers it once it is as safe as its acks ask for. Its methods are
- * its events; what it has to send it sends in {@link #endOfTurn}, which follows the events of a turn. It ends with {@link #stop}, and another epoch has another
- * leader: within one the log is never shortened, and an (epoch, offset) never re-used.
+ * Leads one partition for one leader epoch. It assigns offsets to appends, replicates them, and completes each one when its acks level is
+ * reached. Its methods are its events, and it sends its messages in {@link #endOfTurn}, after the events of a turn. It ends with
+ * {@link #stop}, and each epoch has a new instance. Within an epoch, the log is never truncated and no offset is reused.
  *
- * <p>Invariants: logStartOffset ≤ highWatermark ≤ stagedEndOffset (I10); the high watermark never falls. *Confined to the partition loop.*
+ * <p>Invariants: logStartOffset ≤ highWatermark ≤ stagedEndOffset (I10); the high watermark never decreases.
+ * <i>Confined to the partition loop.</i>
  */
 public final class Leader {
     private final LedEpoch epoch;
@@ -30,16 +31,16 @@ public final class Leader {
     private final Followers followers;
     private final Trims trims;
     private final IsrChanges inSync;
-    private final InFlight uncommitted = new InFlight(); // whatever its acks
+    private final InFlight uncommitted = new InFlight(); // the appends of all acks levels
     private final PendingAppends unanswered;
     private final Appender appender;
     private long highWatermark;
 
     /**
-     * Begins an epoch; {@link #onMetadata} with the same follows.
+     * Starts an epoch. The caller must then call {@link #onMetadata} with the same state.
      *
-     * @param highWatermark as the replica knows it; the true one may be higher (P17)
-     * @param producers as the log has them now (P41); borrowed, as appends change it
+     * @param highWatermark the replica's own high watermark, which may be stale (P17)
+     * @param producers the producer state as of the log end offset (P41); it is borrowed, and appends change it
      */
     public Leader(
             LeaderParts parts,
@@ -66,15 +67,15 @@ public final class Leader {
         epoch.maxBatchBytes = settings.maxBatchBytes();
     }
 
-    /** The topic's settings changed; durability and node never do. */
+    /** Applies changed topic settings. The durability and the node id never change. */
     public void configure(ReplicaSettings changed) {
         appender.configure(changed);
         epoch.maxBatchBytes = changed.maxBatchBytes();
     }
 
-    // ---- what the metadata says
+    // ---- metadata
 
-    /** Of this epoch, and newer than what it said before (P3). */
+    /** Applies a partition state that has this leader epoch and is newer than the previous one (P3). */
     public void onMetadata(PartitionState now, NodeRegistry members, long nowNanos) {
         followers.membersChanged(members, nowNanos);
         epoch.isOnlyReplica = now.assignment().replicas().size() == 1;
@@ -90,13 +91,13 @@ public final class Leader {
         }
     }
 
-    /** Nodes were registered, fenced or unfenced (P19, P20). */
+    /** Called when nodes were registered, fenced or unfenced (P19, P20). */
     public void membersChanged(NodeRegistry members, long nowNanos) {
         followers.membersChanged(members, nowNanos);
         inSync.membersChanged();
     }
 
-    /** The controller answered a proposal. */
+    /** Handles the controller's response to an ISR proposal. */
     public void onProposalAnswered(InSyncAnswer answer, long nowNanos) {
         inSync.onAnswer(answer, nowNanos);
         progressed();
@@ -104,7 +105,7 @@ public final class Leader {
 
     // ---- followers
 
-    /** The link to a node is up; sessions over an earlier one are void. */
+    /** Called when the link to a node is up. The sessions of an earlier link are invalid. */
     public void linkUp(int node, long nowNanos) {
         FollowerSession follower = followers.find(node);
         if (follower != null) {
@@ -112,7 +113,7 @@ public final class Leader {
         }
     }
 
-    /** The link to a node is down, and every session on it void. */
+    /** Called when the link to a node is down, which ends all sessions on it. */
     public void linkDown(int node, long nowNanos) {
         FollowerSession follower = followers.find(node);
         if (follower != null) {
@@ -120,7 +121,7 @@ public final class Leader {
         }
     }
 
-    /** A sign of life from a node: whoever is caught up stays so, though there is nothing to send (P23). */
+    /** Notes a heartbeat from a node. A follower that is caught up stays so while there is nothing to send (P23). */
     public void linkHeard(int node, long nowNanos) {
         FollowerSession follower = followers.find(node);
         if (follower != null) {
@@ -128,7 +129,7 @@ public final class Leader {
         }
     }
 
-    /** A follower answered, and knows no higher epoch. */
+    /** Handles a follower's response. The caller has checked that it reports no higher epoch. */
     public void onAnswer(int node, ReplicaMessage.ToLeader answer, long nowNanos) {
         followers.onAnswer(node, answer, nowNanos);
         progressed();
@@ -155,14 +156,17 @@ public final class Leader {
         appender.appendMarker(append, decision, nowNanos, nowMillis);
     }
 
-    // ---- the log, time, the end
+    // ---- log events, timeouts and shutdown
 
-    /** Returns the listener for a trim of this leader's log. {@code answer} hears of a success once every replica that may be elected has it (P45). */
+    /**
+     * Returns the listener for a trim of this leader's log. It reports success to {@code answer} when every electable replica has the trim
+     * (P45).
+     */
     public StartMoved onceReplicated(StartMoved answer) {
         return trims.onceReplicated(answer);
     }
 
-    /** The log got further; both ends are cumulative. */
+    /** Called when the log has written or flushed more records. Both offsets are cumulative. */
     public void logProgressed(long writtenEndOffset, long flushedEndOffset) {
         if (writtenEndOffset > log.stagedEndOffset()) {
             throw new InvariantException(epoch.says("the log reports writes up to offset " + writtenEndOffset
@@ -172,14 +176,14 @@ public final class Leader {
         progressed();
     }
 
-    /** A write or flush failed after offsets were assigned, which ends the epoch (P36). Both ends are certain and still count. */
+    /** Ends the epoch after a failed write or flush (P36). The records below both offsets were written or flushed, and still count. */
     public void logFailed(RejectReason reason, String detail, long writtenEndOffset, long flushedEndOffset) {
         acks.progress(epoch.selfId, writtenEndOffset, flushedEndOffset);
         progressed();
         stop(reason, detail);
     }
 
-    /** What has become safe is answered. */
+    /** Takes over the new high watermark, and completes the appends that have reached their acks level. */
     private void progressed() {
         long moved = acks.highWatermark();
         if (moved < highWatermark) {
@@ -199,7 +203,7 @@ public final class Leader {
         }
     }
 
-    /** Time passed: appends whose deadline has come are answered INDETERMINATE. What else is due, {@link #endOfTurn} does. */
+    /** Completes the appends whose deadline has passed as indeterminate. {@link #endOfTurn} handles the timeouts of the sessions. */
     public void tick(long nowNanos) {
         if (inSync.isPending()) {
             inSync.tick(nowNanos);
@@ -209,14 +213,14 @@ public final class Leader {
         appender.tick(nowNanos);
     }
 
-    /** Called once after the events of a turn, a tick among them: sends what they gave reason to. */
+    /** Sends the messages and the proposal that are due. It is called once after the events of a turn, including a tick. */
     public void endOfTurn(long nowNanos) {
         trims.work(inSync.maximalIsr(), inSync.elr(), nowNanos);
         followers.work(nowNanos);
         inSync.work(nowNanos);
     }
 
-    /** The controller was not heard for most of a session: appends with acks 0 and 1 are refused, those with acks=all need no lease. */
+    /** Sets whether the node has lost contact with the controller. Appends with acks 0 and 1 then fail; acks=all needs no lease. */
     public void isolated(boolean now) {
         if (now && !epoch.isolated) {
             unanswered.failUnreplicated(
@@ -226,7 +230,7 @@ public final class Leader {
         epoch.isolated = now;
     }
 
-    /** Leads no longer, for good. What waits is INDETERMINATE. */
+    /** Ends the leadership permanently. Pending appends are completed as indeterminate. */
     public void stop(RejectReason reason, String detail) {
         appender.rejectHeld(reason, detail);
         followers.stop();
@@ -234,7 +238,7 @@ public final class Leader {
         unanswered.failAll(reason, detail + "; the batch may or may not survive"); // P5
     }
 
-    // ---- what it knows
+    // ---- state
 
     /**
      * Whether another replica may have been elected without this one's knowledge: its lease has ended, and a candidate exists. An operator
@@ -248,7 +252,7 @@ public final class Leader {
         return epoch.leaderEpoch;
     }
 
-    /** Where this epoch's records begin. */
+    /** Returns the first offset of this epoch. */
     public long epochStartOffset() {
         return epoch.startOffset;
     }
@@ -257,22 +261,22 @@ public final class Leader {
         return highWatermark;
     }
 
-    /** Up to where readers may read (P18). */
+    /** Returns the offset below which readers may read (P18). */
     public long visibleEndOffset() {
         return highWatermark;
     }
 
-    /** Whether the high watermark is the true one (P17): until then "the latest offset" has no answer. */
+    /** Returns whether the high watermark has reached this epoch. Until then, the leader must not report the latest offset (P17). */
     public boolean knowsLatestOffset() {
         return highWatermark >= epoch.startOffset;
     }
 
-    /** The in-sync set as the metadata has it. */
+    /** Returns the ISR according to the metadata. */
     public List<Integer> isr() {
         return inSync.isr();
     }
 
-    /** Who counts: the in-sync set, and who would be in it if the proposal that is under way were accepted (P22). */
+    /** Returns the union of the ISR and the members of the pending proposal (P22). */
     public List<Integer> maximalIsr() {
         return inSync.maximalIsr();
     }
@@ -281,7 +285,7 @@ public final class Leader {
         return followers.views();
     }
 
-    /** Whether time matters to it: something waits for an answer, or a follower is not where it should be. */
+    /** Returns whether the leader needs ticks, because a request or a proposal is pending or a follower is not in a settled state. */
     public boolean isWaiting() {
         return !unanswered.isEmpty()
                 || appender.hasHeld()

@@ -7,11 +7,12 @@ import io.varve.storage.LogId;
 import java.util.function.Consumer;
 
 /**
- * What a replica keeps for whenever it leads. *Immutable*, but for what it carries.
+ * The dependencies that a replica passes to each of its leaders. <i>Immutable</i>, but its components are not.
  *
- * @param partition its name in messages
- * @param events runs what a read brings as an event of the replica; does nothing once that has stopped
- * @param damaged hears that the leader's own copy of what a follower lacks is damaged (P34): it may neither lead nor serve any more, if another one can
+ * @param partition the partition's name, for messages
+ * @param events runs the completion of a read as an event of the replica, and does nothing once the replica has stopped
+ * @param damaged is called when a read for a follower finds the leader's log damaged; the replica then stops if another one can take over
+ *     (P34)
  */
 public record LeaderParts(
         String partition,
@@ -23,6 +24,6 @@ public record LeaderParts(
         Consumer<Runnable> events,
         Consumer<String> damaged) {
 
-    /** What outlives every role. */
+    /** The knowledge about other nodes that survives role changes. */
     public record Peers(Links links, IsrFlapTracker relapses) {}
 }

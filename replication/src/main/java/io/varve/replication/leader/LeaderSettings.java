@@ -2,16 +2,16 @@
 package io.varve.replication.leader;
 
 /**
- * How a leader pushes, and how long it waits for whom. *Immutable.*
+ * A leader's limits and timeouts. <i>Immutable.</i>
  *
- * @param windowBytes sent to one follower and not yet acknowledged as written, at most; one append is let through whatever its size
- * @param appendBytesMax in one append, unless a single batch is larger
- * @param uncommittedBytesMax appends with acks=all are refused while this much of the epoch is not committed
- * @param lagNanosMax how long a member of the in-sync set may be behind before it is taken out (P23)
- * @param flushStallNanos how long a member may take to flush what it was sent
- * @param steadiness of a member that was taken out for its flushes, or again and again, before it returns
- * @param openTimeoutNanos after which an unanswered Open is repeated; longer each time
- * @param proposalTimeoutNanos after which an unanswered proposal is sent again
+ * @param windowBytes the most that one follower may have in flight; a single append may exceed it
+ * @param appendBytesMax the maximum size of one append, unless a single batch is larger
+ * @param uncommittedBytesMax appends with acks=all are rejected while this many bytes of the epoch are uncommitted
+ * @param lagNanosMax how long an ISR member may be behind before it is removed (P23), like Kafka's {@code replica.lag.time.max.ms}
+ * @param flushStallNanos how long an ISR member may take to flush what it was sent
+ * @param steadiness the waiting periods of a follower that was removed for a flush stall, or repeatedly
+ * @param openTimeoutNanos the initial timeout of a step of the handshake, which doubles after a timeout
+ * @param proposalTimeoutNanos the time after which a proposal without a response is sent again
  */
 public record LeaderSettings(
         int windowBytes,
@@ -25,11 +25,11 @@ public record LeaderSettings(
     private static final long SECOND_NANOS = 1_000_000_000L;
 
     /**
-     * For how long a follower must have been steady: heard, eligible, and prompt.
+     * How long a follower must be stable, that is connected, eligible and neither lagging nor stalled, before it rejoins the ISR.
      *
-     * @param firstNanos before it returns from a stall of its disk, or from its second departure
-     * @param longestNanos twice as long each time, up to this
-     * @param forgottenNanos so long in the in-sync set, and its departures count no more
+     * @param firstNanos the period after a flush stall, or after its second departure
+     * @param longestNanos the maximum of the period, which doubles with each further departure
+     * @param forgottenNanos the time in the ISR after which earlier departures no longer count
      */
     public record Steadiness(long firstNanos, long longestNanos, long forgottenNanos) {
         public static final Steadiness DEFAULT =

@@ -13,8 +13,8 @@ import java.nio.ByteBuffer;
 import java.util.List;
 
 /**
- * What every part of a leader needs for as long as its epoch lasts: what never changes, and what the newest metadata says of the nodes.
- * *Confined to the partition loop.*
+ * The context that all parts of a leader share during one epoch: its constants, its ports and the newest node registry.
+ * <i>Confined to the partition loop.</i>
  */
 final class LedEpoch {
     final String name;
@@ -28,7 +28,7 @@ final class LedEpoch {
     final IsrFlapTracker relapses;
     final LeaderSettings bounds;
     private final LeaderParts parts;
-    int maxBatchBytes; // of the topic
+    int maxBatchBytes; // the topic's max.message.bytes
     boolean isolated; // The node has lost contact with the controller.
     boolean isOnlyReplica;
     private NodeRegistry members;
@@ -53,7 +53,7 @@ final class LedEpoch {
         return members;
     }
 
-    /** What was asked of the log comes too late: it may have been cut since. */
+    /** Returns whether the epoch has ended. Results from the log must then be ignored, because it may have been truncated. */
     boolean isOver() {
         return over;
     }
@@ -62,7 +62,7 @@ final class LedEpoch {
         over = true;
     }
 
-    /** An older view than the one that is known is ignored (P3). */
+    /** Updates the node registry, unless the given one is older (P3). */
     void members(NodeRegistry newer) {
         if (newer.metadataIndex() >= members.metadataIndex()) {
             members = newer;
@@ -87,7 +87,7 @@ final class LedEpoch {
         port.post(() -> parts.events().accept(event));
     }
 
-    /** The epoch of the record before {@code offset}, 0 if there is none (P11). */
+    /** Returns the epoch of the record before {@code offset}, or 0 if there is none (P11). */
     int epochBefore(long offset) {
         if (offset <= log.logStartOffset()) {
             return 0;
@@ -95,14 +95,14 @@ final class LedEpoch {
         return EpochEntry.epochAt(log.epochChain(), offset - 1);
     }
 
-    /** This node's own copy is damaged (P34). */
+    /** Reports that the leader's own log is damaged (P34). */
     void damaged(String detail) {
         if (!over) {
             parts.damaged().accept(detail);
         }
     }
 
-    /** Reads from the disk: what comes of it is an event of the replica, so that damage stops the replica and nothing else (P34). */
+    /** Reads from disk. The completion runs as an event of the replica, so that damage stops only this replica (P34). */
     void read(long offset, int maxBytes, ReplicaLog.ReadCompletion completion) {
         log.read(offset, maxBytes, new ReplicaLog.ReadCompletion() {
             @Override
@@ -124,7 +124,7 @@ final class LedEpoch {
         });
     }
 
-    /** The same of where another log can begin. */
+    /** Finds a follower's starting point. The completion runs as an event of the replica, as for {@link #read}. */
     void startingPoint(long offset, ReplicaLog.StartCompletion completion) {
         log.startingPoint(offset, new ReplicaLog.StartCompletion() {
             @Override

@@ -5,12 +5,13 @@ import java.util.Arrays;
 import java.util.stream.IntStream;
 
 /**
- * Whom this node can reach: which links are up, and whether it hears the controller. Outlives every role. *Confined to the partition loop.*
+ * The node's connectivity: which links are up, and whether it is in contact with the controller. It survives role changes.
+ * <i>Confined to the partition loop.</i>
  */
 public final class Links {
     private static final int[] NONE = {};
 
-    private int[] up = NONE; // node ids: they are few, and thousands of replicas know them
+    private int[] up = NONE; // node ids; an array is smallest, and thousands of replicas have one
     private boolean isolated;
 
     public void up(int node) {
@@ -21,7 +22,7 @@ public final class Links {
         up = without(up, node);
     }
 
-    /** Whether no controller was heard for 0.8 of a session. */
+    /** Sets whether the node has not heard from a controller for 0.8 of its session timeout. */
     public void isolated(boolean now) {
         isolated = now;
     }

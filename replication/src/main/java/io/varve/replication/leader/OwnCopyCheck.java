@@ -5,7 +5,7 @@ import io.varve.replication.port.ReplicaLog;
 import io.varve.storage.Chunk;
 import java.util.List;
 
-/** Reads, and looks only at whether that is possible (P34): a read checks every batch. */
+/** Discards the result of a read and reports only damage. The read itself verifies every batch (P34). */
 record OwnCopyCheck(LedEpoch epoch) implements ReplicaLog.ReadCompletion {
     @Override
     public void read(List<Chunk> chunks) {

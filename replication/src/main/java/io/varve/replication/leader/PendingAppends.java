@@ -4,11 +4,11 @@ package io.varve.replication.leader;
 import io.varve.replication.AckLevel;
 import io.varve.replication.RejectReason;
 
-/** Appends that have their place and wait to be as safe as their acks ask for. *Confined to the partition loop.* */
+/** The appends that have an offset and wait for their acks level. <i>Confined to the partition loop.</i> */
 final class PendingAppends {
     private final String partition;
     private final CommitWaiters untilWritten =
-            new CommitWaiters(); // acks=0: nobody is told, but memory is accounted for
+            new CommitWaiters(); // acks=0: the completion only releases memory
     private final CommitWaiters untilOwn = new CommitWaiters(); // acks=1
     private final CommitWaiters untilCommitted = new CommitWaiters(); // acks=all
 
@@ -27,14 +27,15 @@ final class PendingAppends {
     void progressed(AckTracker acks, long highWatermark, long logStartOffset) {
         untilWritten.completeUpTo(acks.ownWrittenEndOffset(), logStartOffset);
         untilOwn.completeUpTo(acks.ownEndOffset(), logStartOffset);
-        untilCommitted.completeUpTo(highWatermark, logStartOffset); // I15: in the epoch of the append, below hw
+        // I15: in the append's epoch, and below the high watermark.
+        untilCommitted.completeUpTo(highWatermark, logStartOffset);
     }
 
     void failUncommitted(RejectReason reason, String why) {
         untilCommitted.failAll(reason, says(why));
     }
 
-    /** Those that only this node has promised. */
+    /** Fails the appends with acks 0 and 1, which rely on this node alone. */
     void failUnreplicated(RejectReason reason, String why) {
         untilWritten.failAll(reason, says(why));
         untilOwn.failAll(reason, says(why));

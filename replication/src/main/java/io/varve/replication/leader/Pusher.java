@@ -18,13 +18,13 @@ import org.jspecify.annotations.Nullable;
  * else from the disk, one read at a time. A follower outside the ISR that needs the disk moves to the catch-up stream, so that it does not delay the
  * ISR members, and returns to the data stream when it has caught up or joined the ISR.
  *
- * <p>Owns the chunks that a read handed over until they are sent. *Confined to the partition loop.*
+ * <p>Owns the chunks that a read handed over until they are sent. <i>Confined to the partition loop.</i>
  */
 final class Pusher {
-    private static final int CHUNKS_MAX = 256; // of one append
+    private static final int CHUNKS_MAX = 256; // per append
     private static final int THROTTLED_APPENDS_PER_SECOND = 4;
 
-    /** While records come, the next append says it; only a follower's consumers wait for it. */
+    /** How long a new high watermark waits for the next append to carry it. Only a follower's consumers need it sooner. */
     private static final long COMMIT_PATIENCE_NANOS = 50_000_000;
 
     /** A follower retries a checkpoint that its disk refused only when it gets an event. */
@@ -36,14 +36,14 @@ final class Pusher {
     private final InFlight inFlight = new InFlight();
     private final CatchUpSpeed speed = new CatchUpSpeed();
     private CatchUpPace catchUpPace = CatchUpPace.RETURNING;
-    private boolean hasPlace; // or had one: among those that are read for
+    private boolean hasPlace; // It may have a slot in CatchUps, unless that has expired.
     private List<Chunk> fromDisk = List.of();
     private @Nullable CatchUpRead reading;
     private int reservedBytes; // charged to the throttle for the latest read
     private long readBytes; // of the read in progress, or of its result
     private long nextOffset;
-    private int prevEpoch; // of the record before nextOffset
-    private long toldHighWatermark; // what the follower has made its own once everything sent has arrived
+    private int prevEpoch; // the epoch of the record before nextOffset
+    private long toldHighWatermark; // the follower's high watermark once all sent messages have arrived
     private long toldLogStart;
     private long trimOffset; // the log start offset that the follower must store (P45)
     private long toldTrimOffset;
@@ -57,10 +57,10 @@ final class Pusher {
         this.credit = new PushCredit(epoch, follower.node);
     }
 
-    /** How fast it may get what it lacks, from now on. */
+    /** Sets the follower's priority and rate limit. */
     void pace(CatchUpPace now) {
         if (now.kind() != catchUpPace.kind()) {
-            leavePlace(); // it is one of the others now
+            leavePlace(); // Each kind has its own slots.
             if (follower.stream() == PeerStream.DATA) {
                 speed.clear();
             }
@@ -79,7 +79,7 @@ final class Pusher {
         }
     }
 
-    /** The session is void: nothing of it is under way any more. */
+    /** Releases everything that the ended session holds. */
     void reset() {
         leavePlace();
         inFlight.clear();
@@ -90,12 +90,12 @@ final class Pusher {
         credit.settle(0);
     }
 
-    /** A session streams from {@code offset} on; the follower's record before it is of {@code epochBefore}. */
+    /** Starts to stream at {@code offset}. The follower's record before that offset has the epoch {@code epochBefore}. */
     void startAt(long offset, int epochBefore) {
         nextOffset = offset;
         prevEpoch = epochBefore;
         toldHighWatermark = 0;
-        toldLogStart = epoch.log.logStartOffset(); // Open said it
+        toldLogStart = epoch.log.logStartOffset(); // The Open message carried it.
         toldTrimOffset = 0;
         owesCommit = false;
     }
@@ -123,7 +123,7 @@ final class Pusher {
         }
     }
 
-    /** Whether the follower is to hear of a high watermark even if nothing else happens. */
+    /** Returns whether a Commit message is due even if nothing else happens. */
     boolean owesCommit() {
         return owesCommit && follower.isStreaming();
     }
@@ -206,13 +206,13 @@ final class Pusher {
         // Charged before the read, or every partition would start one within the same allowance.
         reservedBytes = isThrottled() ? (int) roomBytes : 0;
         charge(reservedBytes, nowNanos);
-        // the log's start may lie inside of the batch that the follower needs next
+        // The log start offset may lie inside the batch that the follower needs next.
         epoch.read(Math.max(nextOffset, epoch.log.logStartOffset()), (int) roomBytes, reading);
     }
 
     private boolean pushFromDisk(long nowNanos) {
         if (follower.hasMissedTombstones(nextOffset)) {
-            follower.begin(nowNanos, 0); // and the follower its log
+            follower.begin(nowNanos, 0); // The new session resets the follower's log.
             return false;
         }
         List<Chunk> chunks = fromDisk;
@@ -277,8 +277,8 @@ final class Pusher {
     }
 
     /**
-     * The high watermark moved and no append said so for a while. A follower takes over only as much of it as it has records for (P16), so it is told again
-     * when it has more.
+     * Sends a Commit if no append has carried the new high watermark for a while, or if the log start offset has moved. A follower adopts
+     * the high watermark only as far as it has records (P16), so it gets the value again when it has more.
      */
     private void tellCommitted(long nowNanos) {
         long highWatermark = epoch.acks.highWatermark();
@@ -321,7 +321,7 @@ final class Pusher {
         return inFlight.bytes();
     }
 
-    /** The follower's log may end where, here, batches without records were joined by compaction: it gets the rest of that one. */
+    /** Compaction may have merged empty batches across the follower's log end offset. The follower then gets the rest of that batch. */
     private List<Chunk> fromHere(List<Chunk> chunks) {
         Chunk first = chunks.get(0);
         if (first.baseOffset() == nextOffset || first.recordCount() > 0 || first.producerId() >= 0) {
@@ -333,7 +333,7 @@ final class Pusher {
         return cut;
     }
 
-    /** Counts only while its session lasts: whatever comes later is given back. */
+    /** Receives the result of a read. A result that arrives after its session has ended is released. */
     private final class CatchUpRead implements ReplicaLog.ReadCompletion {
         private final long askedNanos;
 
@@ -362,7 +362,7 @@ final class Pusher {
                 chunks.forEach(Chunk::release);
                 readBytes = mine ? 0 : readBytes;
             }
-            if (beyond) { // retention has removed what comes between
+            if (beyond) { // Retention has deleted the records in between.
                 follower.readFailed(askedNanos);
             }
         }
@@ -376,7 +376,7 @@ final class Pusher {
             if (damaged) {
                 epoch.damaged(detail); // P34
             }
-            if (mine) { // also of the only copy that there is, which goes on without what is damaged
+            if (mine) { // This includes a damaged replica that keeps running because it is the only copy.
                 follower.readFailed(askedNanos);
             }
         }

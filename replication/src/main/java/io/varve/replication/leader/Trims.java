@@ -8,7 +8,7 @@ import java.util.List;
 
 /**
  * The trims of one leader epoch that are on the leader's disk and wait for the other replicas (P45). A trim succeeds when every member of the maximal ISR
- * and of the ELR has reported a durable log start offset at or above it. *Confined to the partition loop.*
+ * and of the ELR has reported a durable log start offset at or above it. <i>Confined to the partition loop.</i>
  */
 final class Trims {
     /** Longer than a silent follower stays in the ISR (P23), and shorter than the request timeout of Kafka's clients. */

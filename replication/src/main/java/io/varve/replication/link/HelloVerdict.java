@@ -1,17 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.replication.link;
 
-/** What a node says to another one's greeting. */
+/** A node's response to the Hello of a peer. */
 public enum HelloVerdict {
     ACCEPTED,
     /** The caller belongs to another cluster. */
     OTHER_CLUSTER,
-    /** The caller wanted another node: its address of that node is wrong. */
+    /** The caller expected another node id, so its address for that node is wrong. */
     OTHER_NODE,
-    /** No version of the protocol that both speak. */
+    /** The two nodes have no protocol version in common. */
     OTHER_VERSION,
-    /** This node has no broker epoch yet, or the caller means another incarnation of it. The metadata will tell one of the two. */
+    /** This node has no node epoch yet, or the caller expects another incarnation of it. Newer metadata resolves both cases. */
     OTHER_INCARNATION,
-    /** A newer incarnation of the caller is known here, or a newer attempt of the same one. */
+    /** This node knows a newer incarnation of the caller, or a newer connection attempt of the same incarnation. */
     STALE_CALLER
 }

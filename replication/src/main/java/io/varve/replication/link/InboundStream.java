@@ -12,19 +12,20 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One stream that somebody dialled, and the answers that wait for the end of the turn to go back on it. *Confined* to the loop of its {@link PeerInbox}: a
- * replica on another loop must not be handed it, but something that posts to it.
+ * One stream that a peer has opened, with the responses that are written to it at the end of the turn. <i>Confined</i> to the loop of its
+ * {@link PeerInbox}: a replica on another loop must get a wrapper that posts to that loop.
  */
 final class InboundStream implements PeerReplies {
     private static final int ANSWERS_PER_FRAME = 1024;
 
     final long inboundId;
     final long openedNanos;
-    PeerFrame.@Nullable Hello hello; // null: not greeted yet
+    PeerFrame.@Nullable Hello hello; // null until the handshake is complete
     boolean isTalking;
     private final int answersMax;
     private final Consumer<InboundStream> talks;
-    private final Map<LogId, Integer> acks = new LinkedHashMap<>(); // where the newest Ack of a partition waits
+    // The index of each partition's newest queued Ack.
+    private final Map<LogId, Integer> acks = new LinkedHashMap<>();
     private List<ReplicaMessage.ToLeader> answers = new ArrayList<>();
     private PeerFrame.@Nullable PulseAnswer pulse;
     private boolean open = true;
@@ -37,7 +38,7 @@ final class InboundStream implements PeerReplies {
         this.talks = talks;
     }
 
-    /** An Ack takes the place of an earlier one of its session: it is cumulative. Everything else keeps its order. */
+    /** Queues a response. An Ack is cumulative, so it replaces an earlier one of its session. All other responses keep their order. */
     @Override
     public void reply(ReplicaMessage.ToLeader message) {
         if (!open) {
@@ -61,7 +62,7 @@ final class InboundStream implements PeerReplies {
         answers.add(message);
     }
 
-    /** One answer is enough for all pulses of a turn. */
+    /** Queues the response to a heartbeat. One response covers all heartbeats of a turn. */
     void pulse(long sentNanos) {
         pulse = new PeerFrame.PulseAnswer(sentNanos);
         talks.accept(this);
@@ -86,7 +87,7 @@ final class InboundStream implements PeerReplies {
         return open;
     }
 
-    /** Whether an answer had to be dropped: then the stream must end, for a leader that waits for ever is worse. */
+    /** Returns whether a response was dropped. The stream must then be closed, or its leader could wait forever. */
     boolean overflowed() {
         return overflowed;
     }

@@ -2,14 +2,14 @@
 package io.varve.replication.link;
 
 /**
- * Bounds of an inbox. *Immutable.*
+ * The limits and timeouts of an inbox. <i>Immutable.</i>
  *
- * @param parkNanos how long an Open may wait for the metadata that it speaks of
- * @param parkedMax Opens that wait; what exceeds it is refused as BUSY
- * @param greetingTimeoutNanos for a new stream to say who it is
- * @param ungreetedMax streams that have not said so yet
- * @param streamsPerPeerMax streams of one kind from one node: late ones of broken links among them; beyond it the oldest is closed
- * @param answersMax that wait for the end of a turn, per stream; a stream that exceeds it is closed
+ * @param parkNanos how long an Open may wait for the metadata index that it names
+ * @param parkedMax how many Opens may wait; further ones are rejected as BUSY
+ * @param greetingTimeoutNanos the time within which a new stream must send its Hello
+ * @param ungreetedMax how many streams may be waiting for their Hello
+ * @param streamsPerPeerMax how many streams of one kind a peer may have, including those of broken links; beyond it, the oldest is closed
+ * @param answersMax how many responses one stream may queue in a turn; a stream that exceeds it is closed
  */
 public record InboxSettings(
         long parkNanos,

@@ -6,17 +6,17 @@ import java.util.ArrayDeque;
 import java.util.Iterator;
 import org.jspecify.annotations.Nullable;
 
-/** What one partition has on one stream: messages that wait, in order, and appends that are not answered yet. *Confined* to its {@link LaneQueue}. */
+/** One partition's queued messages and unacknowledged appends on one stream. <i>Confined</i> to its {@link LaneQueue}. */
 final class Lane {
-    /** Where a lane waits for its turn. */
+    /** The scheduling state of a lane. */
     enum Place {
-        /** Nothing waits. */
+        /** No message is queued. */
         IDLE,
-        /** The first message has no bytes: it needs neither turn nor credit. */
+        /** The first message has no payload, so it needs neither a turn nor credit. */
         AT_ONCE,
-        /** In the round. */
+        /** The lane takes part in the round robin. */
         ROUND,
-        /** Out of the round until something is answered. */
+        /** The lane is suspended until a response returns credit. */
         NO_CREDIT
     }
 
@@ -64,7 +64,7 @@ final class Lane {
         inFlightBytes += bytes;
     }
 
-    /** Frees what belongs to a session below this one: it is void (P7), and nothing needs to answer it any more. */
+    /** Frees the appends of older sessions, which are invalid and need no response (P7). Returns their bytes. */
     long freeSessionsBelow(long session) {
         long before = inFlightBytes;
         while (!inFlight.isEmpty() && inFlight.getFirst().session() < session) {
@@ -73,7 +73,7 @@ final class Lane {
         return before - inFlightBytes;
     }
 
-    /** Frees what of this session ends at or below {@code endOffset}. */
+    /** Frees the appends of this session that end at or below {@code endOffset}. Returns their bytes. */
     long freeUpTo(long session, long endOffset) {
         long before = inFlightBytes;
         while (!inFlight.isEmpty()

@@ -15,14 +15,14 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What waits for one bulk stream, of all partitions: in order within a partition, in rounds by bytes between them (deficit round robin), so that a busy
- * partition delays a quiet one by at most one quantum and one message of its own. Messages without bytes wait for nobody.
+ * The send queue of one bulk stream. It keeps the order within a partition and schedules partitions by deficit round robin, so a busy
+ * partition delays a quiet one by at most one quantum and one message. Messages without a payload bypass the round robin.
  *
- * <p>Bytes handed to the transport and not answered are bounded per partition and in total (I26). A partition without credit leaves the round; a stream
- * without credit waits for whose turn it is, so that a large message is not overtaken for ever. *Confined* to its {@link PeerLink}.
+ * <p>The bytes in flight are bounded per partition and in total (I26). A partition without credit leaves the round. A stream without credit
+ * waits for the partition whose turn it is, so that a large message cannot starve. <i>Confined</i> to its {@link PeerLink}.
  */
 final class LaneQueue {
-    /** What a message without bytes counts for, in frames and rounds. */
+    /** The size that every message counts for, in frames and rounds, in addition to its payload. */
     static final int OVERHEAD_BYTES = 64;
 
     private final LinkSettings.Limits limits;
@@ -38,7 +38,7 @@ final class LaneQueue {
         this.limits = limits;
     }
 
-    /** With the overhead of each message. */
+    /** Returns the queued bytes, including the overhead of each message. */
     long queuedBytes() {
         return queuedBytes;
     }
@@ -47,7 +47,7 @@ final class LaneQueue {
         return queuedMessages;
     }
 
-    /** Payload only. */
+    /** Returns the payload bytes that are in flight. */
     long inFlightBytes() {
         return inFlightBytes;
     }
@@ -61,7 +61,7 @@ final class LaneQueue {
         return message instanceof Append append ? append.sizeBytes() : 0;
     }
 
-    /** Takes over the message's chunks. */
+    /** Queues a message, and takes ownership of its chunks. */
     void add(ReplicaMessage.ToFollower message) {
         Lane lane = lanes.computeIfAbsent(message.partition(), any -> new Lane());
         lane.add(message);
@@ -70,7 +70,7 @@ final class LaneQueue {
         place(lane);
     }
 
-    /** Drops what waits in sessions of a partition below this one: they are void (P7). */
+    /** Drops the partition's queued messages of older sessions, which are invalid (P7). */
     void dropSessionsBelow(LogId partition, long session) {
         Lane lane = lanes.get(partition);
         if (lane == null) {
@@ -89,7 +89,7 @@ final class LaneQueue {
         removeIfEmpty(partition, lane);
     }
 
-    /** The messages of the next frame, for the caller to own; empty if nothing may go now. */
+    /** Returns the messages of the next frame, which the caller then owns. The list is empty if nothing may be sent now. */
     List<ReplicaMessage.ToFollower> take() {
         List<ReplicaMessage.ToFollower> frame = new ArrayList<>();
         long roomBytes = limits.frameBytes();
@@ -129,12 +129,12 @@ final class LaneQueue {
             }
             boolean fits =
                     costBytes(head) <= roomBytes && hasCredit(inFlightBytes, payload, limits.streamInFlightBytes());
-            return fits ? lane : null; // keeps its turn
+            return fits ? lane : null; // A lane that does not fit keeps its turn.
         }
         return null;
     }
 
-    /** A message larger than the whole bound goes alone. */
+    /** A message that exceeds the whole limit is sent when nothing else is in flight. */
     private static boolean hasCredit(long inFlightBytes, long bytes, long capBytes) {
         return inFlightBytes == 0 || inFlightBytes + bytes <= capBytes;
     }
@@ -160,9 +160,10 @@ final class LaneQueue {
     }
 
     /**
-     * An answer frees what it answers: an Ack what it covers, a Nack all of its session. Sessions below that of any answer are void.
+     * Returns the credit that a response frees. An Ack frees the appends that it covers, a Nack those of its whole session, and any
+     * response those of older sessions.
      *
-     * @param here whether it came back on this stream
+     * @param here whether the response arrived on this stream
      */
     void answered(ReplicaMessage.ToLeader answer, boolean here) {
         Lane lane = lanes.get(answer.partition());
@@ -185,7 +186,7 @@ final class LaneQueue {
         removeIfEmpty(answer.partition(), lane);
     }
 
-    /** Drops everything. */
+    /** Drops and releases all messages. */
     void clear() {
         for (Lane lane : lanes.values()) {
             lane.queued().forEachRemaining(LaneQueue::release);
@@ -218,7 +219,7 @@ final class LaneQueue {
         }
         lane.place = Lane.Place.IDLE;
         lane.inTurn = false;
-        lane.deficitBytes = 0; // who has nothing to send saves up nothing
+        lane.deficitBytes = 0; // A lane outside the round accumulates no deficit.
     }
 
     private static void removeFrom(ArrayDeque<Lane> line, Lane lane) {
@@ -229,7 +230,7 @@ final class LaneQueue {
         }
     }
 
-    /** Puts a lane where its first message belongs, unless it waits somewhere already. */
+    /** Schedules a lane according to its first message, unless it is already scheduled. */
     private void place(Lane lane) {
         ReplicaMessage.ToFollower head = lane.head();
         if (head == null || lane.place == Lane.Place.AT_ONCE || lane.place == Lane.Place.ROUND) {
@@ -252,7 +253,7 @@ final class LaneQueue {
         }
     }
 
-    /** I26, in code. */
+    /** Checks I26. */
     private void check(Lane lane) {
         boolean partitionHolds = lane.inFlightBytes() <= limits.partitionInFlightBytes() || lane.inFlightCount() == 1;
         boolean streamHolds = inFlightBytes <= limits.streamInFlightBytes() || inFlightCount == 1;

@@ -12,13 +12,13 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What goes on the control stream: a pulse every so often, and the newest high watermark of each partition where it moved, as soon as the turn is over.
- * *Confined* to its {@link PeerLink}.
+ * Schedules the frames of the control stream: a periodic heartbeat, and at the end of a turn the newest high watermark of each partition in
+ * which it has moved. <i>Confined</i> to its {@link PeerLink}.
  */
 final class LinkHeartbeats {
     private static final int COMMITS_PER_PULSE = 1024;
 
-    /** Pulses ahead of time stop here: then the commits wait, and the newest wins, until something is answered. */
+    /** With this many heartbeats unanswered, only periodic ones are sent. Meanwhile, each partition keeps its newest commit. */
     private static final int UNANSWERED_MAX = 16;
 
     private final LinkSettings.Times times;
@@ -35,7 +35,7 @@ final class LinkHeartbeats {
         nextNanos = nowNanos;
     }
 
-    /** Takes the place of an earlier one of its partition. */
+    /** Queues a commit, which replaces an earlier one of its partition. */
     void add(Commit commit) {
         commits.put(commit.partition(), commit);
     }
@@ -51,7 +51,7 @@ final class LinkHeartbeats {
         return commits.size();
     }
 
-    /** The next pulse to write; null if there is none now. */
+    /** Returns the next heartbeat to write, or null if none is due. */
     PeerFrame.@Nullable Pulse take(long nowNanos) {
         boolean due = nowNanos - nextNanos >= 0;
         if (!due && (commits.isEmpty() || unansweredNanos.size() >= UNANSWERED_MAX)) {
@@ -67,14 +67,14 @@ final class LinkHeartbeats {
         return new PeerFrame.Pulse(nowNanos, some);
     }
 
-    /** Answers this pulse and all before it. */
+    /** Records the response to this heartbeat and to all earlier ones. */
     void answered(long sentNanos) {
         while (!unansweredNanos.isEmpty() && unansweredNanos.getFirst() - sentNanos <= 0) {
             unansweredNanos.removeFirst();
         }
     }
 
-    /** Whether the other end has been silent for too long. */
+    /** Returns whether a heartbeat has timed out. */
     boolean isOverdue(long nowNanos) {
         return !unansweredNanos.isEmpty() && nowNanos - unansweredNanos.getFirst() >= times.pulseTimeoutNanos();
     }

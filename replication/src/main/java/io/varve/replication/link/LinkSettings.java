@@ -1,17 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.replication.link;
 
-/** Times and bounds of a link. *Immutable.* */
+/** The timeouts and limits of a link. <i>Immutable.</i> */
 public record LinkSettings(Times times, Limits limits) {
     public static final LinkSettings DEFAULT = new LinkSettings(Times.DEFAULT, Limits.DEFAULT);
 
     /**
-     * @param pulseNanos between two signs of life
-     * @param pulseTimeoutNanos an older unanswered one means that the link is broken
-     * @param bulkTimeoutNanos the same on the bulk streams, where a pulse waits behind data
-     * @param greetingTimeoutNanos for all three streams to connect and greet
-     * @param backoffMinNanos before the second attempt; doubles
-     * @param jitterNanos added to every backoff, so that the nodes of a cluster do not dial in step: drawn by whoever makes the link
+     * The intervals and timeouts of a link.
+     *
+     * @param pulseNanos the interval between heartbeats
+     * @param pulseTimeoutNanos the time after which an unanswered heartbeat means that the link is broken
+     * @param bulkTimeoutNanos the same for the bulk streams, on which a heartbeat queues behind data
+     * @param greetingTimeoutNanos the time within which all three streams must connect and complete their handshake
+     * @param backoffMinNanos the backoff before the second attempt, which doubles with each failure
+     * @param jitterNanos added to every backoff, so that nodes do not reconnect in step; the creator of the link chooses it at random
      */
     public record Times(
             long pulseNanos,
@@ -38,12 +40,15 @@ public record LinkSettings(Times times, Limits limits) {
     }
 
     /**
-     * @param partitionInFlightBytes handed to one stream and not yet answered, of one partition; a single larger message goes alone
-     * @param streamInFlightBytes the same, of all partitions
-     * @param frameBytes of one frame, unless it holds a single larger message; also what may be written ahead of the transport
-     * @param quantumBytes that a partition may send before it is another one's turn
-     * @param queueMaxBytes what exceeds it is refused as BUSY; an empty queue takes a single larger message
-     * @param queueMaxMessages the same, in messages
+     * The size limits of a link.
+     *
+     * @param partitionInFlightBytes the unacknowledged bytes of one partition on one stream; a single larger message is sent alone
+     * @param streamInFlightBytes the same for all partitions together
+     * @param frameBytes the size of a frame, unless it has a single larger message; also how much may be written ahead of the transport
+     * @param quantumBytes the bytes that a partition may send in one turn of the round robin
+     * @param queueMaxBytes the size of the queue, beyond which messages are rejected as BUSY; an empty queue accepts a single larger
+     *     message
+     * @param queueMaxMessages the size of the queue in messages
      */
     public record Limits(
             long partitionInFlightBytes,

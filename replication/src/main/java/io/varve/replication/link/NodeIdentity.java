@@ -4,8 +4,8 @@ package io.varve.replication.link;
 import java.util.UUID;
 
 /**
- * Who this node is, for as long as its process runs. *Immutable.*
+ * The identity of this node's process. <i>Immutable.</i>
  *
- * @param incarnation drawn when the process starts
+ * @param incarnation chosen at random when the process starts
  */
 public record NodeIdentity(UUID clusterId, int nodeId, UUID incarnation, ProtocolRange versions) {}

@@ -3,14 +3,14 @@ package io.varve.replication.link;
 
 import io.varve.replication.protocol.PeerStream;
 
-/** One stream of a {@link PeerLink}: which attempt it is at, and how far that has got. *Confined* to the link. */
+/** The current connection attempt of one stream of a {@link PeerLink}, and its state. <i>Confined</i> to the link. */
 final class OutboundStream {
     final PeerStream kind;
     StreamState state = StreamState.DOWN;
     long streamId;
-    long aheadBytes; // written since the transport last said that it takes more
-    boolean isProbed; // a pulse is unanswered on it: bulk streams only
-    long probeNanos; // when the last one was written
+    long aheadBytes; // written since the transport was last writable
+    boolean isProbed; // whether a heartbeat is unanswered; only for bulk streams
+    long probeNanos; // when the last heartbeat was written
 
     OutboundStream(PeerStream kind) {
         this.kind = kind;

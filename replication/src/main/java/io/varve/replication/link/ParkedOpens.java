@@ -11,11 +11,10 @@ import java.util.Map;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** Opens that wait for metadata, oldest first, one of each leader's node and partition. *Confined* to its {@link PeerInbox}. */
+/** The Opens that wait for metadata, oldest first, at most one per leader node and partition. <i>Confined</i> to its {@link PeerInbox}. */
 final class ParkedOpens {
-    /** One that waits. */
     record Parked(InboundStream stream, int fromNode, Open open, long sinceNanos) {
-        /** Sessions grow within an incarnation of the leader's node. */
+        /** Compares the leaders' node epochs first, because session numbers increase only within one incarnation. */
         boolean isOlderThan(Open other) {
             int byIncarnation = Long.compare(open.leaderBrokerEpoch(), other.leaderBrokerEpoch());
             return byIncarnation != 0 ? byIncarnation < 0 : open.session() < other.session();
@@ -37,11 +36,11 @@ final class ParkedOpens {
 
     void add(Parked one) {
         Key key = new Key(one.fromNode(), one.open().partition());
-        parked.remove(key); // so that the order stays by age
+        parked.remove(key); // This keeps the entries in order of age.
         parked.put(key, one);
     }
 
-    /** Takes out those that a test picks, oldest first. */
+    /** Removes and returns the entries that match, oldest first. */
     List<Parked> takeIf(Predicate<Parked> test) {
         List<Parked> taken = new ArrayList<>();
         for (Iterator<Parked> each = parked.values().iterator(); each.hasNext(); ) {

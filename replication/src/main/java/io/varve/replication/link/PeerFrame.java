@@ -6,17 +6,20 @@ import io.varve.replication.protocol.ReplicaMessage;
 import java.util.List;
 import java.util.UUID;
 
-/** What travels on a stream between two nodes. *Immutable*, but for the chunks of messages: whoever takes a frame takes over one reference of each. */
+/**
+ * A frame on a stream between two nodes. <i>Immutable</i>, except for the chunks of its messages: the receiver of a frame takes ownership
+ * of one reference of each.
+ */
 public sealed interface PeerFrame {
-    /** Gives back what the frame holds. */
+    /** Releases the frame's chunks. */
     default void release() {}
 
     /**
-     * First on every stream, from the node that dials.
+     * The first frame of every stream, sent by the node that connects.
      *
-     * @param brokerEpoch of the sender, which belongs to {@code incarnation}, one run of its process
-     * @param streamId grows with every attempt of that incarnation
-     * @param target whom the sender believes to have dialled
+     * @param brokerEpoch the sender's node epoch, which belongs to {@code incarnation}
+     * @param streamId increases with every connection attempt of that incarnation
+     * @param target the node that the sender expects at the other end
      */
     record Hello(
             UUID clusterId,
@@ -29,15 +32,15 @@ public sealed interface PeerFrame {
             Target target)
             implements PeerFrame {}
 
-    /** One incarnation of a node, by what the metadata says of it. */
+    /** One incarnation of a node, according to the metadata. */
     record Target(int nodeId, long brokerEpoch) {}
 
     /**
-     * Answers {@link Hello}; a refused stream ends after it.
+     * The response to {@link Hello}. A rejected stream is closed after it.
      *
-     * @param detail for people, empty if accepted
-     * @param brokerEpoch of the node that answers, -1 if it has none yet
-     * @param version that both ends speak from now on, 0 if refused
+     * @param detail a readable reason for a rejection, or empty
+     * @param brokerEpoch the node epoch of the responding node, or -1 if it has none yet
+     * @param version the protocol version that both ends use from now on, or 0 for a rejection
      */
     record HelloAnswer(HelloVerdict verdict, String detail, long brokerEpoch, UUID incarnation, int version)
             implements PeerFrame {
@@ -46,7 +49,7 @@ public sealed interface PeerFrame {
         }
     }
 
-    /** Messages of several partitions, in the order in which they are to be taken. Those of a direction only. */
+    /** Messages of several partitions, in the order in which they must be handled. They are all for followers or all for leaders. */
     record Messages(List<? extends ReplicaMessage> messages) implements PeerFrame {
         public Messages {
             messages = List.copyOf(messages);
@@ -63,9 +66,9 @@ public sealed interface PeerFrame {
     }
 
     /**
-     * A sign of life, and on the control stream the high watermarks that moved since the last one.
+     * A heartbeat. On the control stream, it also carries the high watermarks that have moved since the last one.
      *
-     * @param sentNanos the sender's clock; means nothing to anybody else
+     * @param sentNanos the sender's clock, which the receiver only echoes
      */
     record Pulse(long sentNanos, List<ReplicaMessage.Commit> commits) implements PeerFrame {
         public Pulse {
@@ -73,6 +76,6 @@ public sealed interface PeerFrame {
         }
     }
 
-    /** Answers the {@link Pulse} with this time, and all before it. */
+    /** The response to the {@link Pulse} with this time, and to all earlier ones. */
     record PulseAnswer(long sentNanos) implements PeerFrame {}
 }

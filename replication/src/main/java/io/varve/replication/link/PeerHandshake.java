@@ -9,12 +9,13 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Whom a node lets in: its own cluster's members, by their newest incarnation that it has heard of, from metadata or from themselves. *Confined* to its
- * {@link PeerInbox}.
+ * Decides which streams a node accepts: those from the nodes of its own cluster, and only from the newest incarnation that it knows of,
+ * through the metadata or an earlier Hello. <i>Confined</i> to its {@link PeerInbox}.
  */
 final class PeerHandshake {
     private final NodeIdentity self;
-    private final Map<Integer, List<InboundStream>> peers = new LinkedHashMap<>(); // greeted and open, oldest first
+    // The open, accepted streams of each node, oldest first.
+    private final Map<Integer, List<InboundStream>> peers = new LinkedHashMap<>();
     private @Nullable NodeRegistry members;
     private long ownBrokerEpoch = -1;
 
@@ -34,7 +35,7 @@ final class PeerHandshake {
         members = now;
     }
 
-    /** Decides, changes nothing. */
+    /** Returns the response to a Hello, without changing any state. */
     PeerFrame.HelloAnswer judge(PeerFrame.Hello hello) {
         int version = self.versions().common(hello.versions());
         if (!hello.clusterId().equals(self.clusterId())) {
@@ -91,8 +92,8 @@ final class PeerHandshake {
     }
 
     /**
-     * Takes in a stream whose Hello was accepted; returns those that must go for it: of older incarnations, and the oldest of too many of its kind. Others
-     * of its own incarnation stay: what they still bring is for the sessions to judge.
+     * Adds a stream whose Hello was accepted, and returns the streams that must be closed: those of older incarnations, and the oldest ones
+     * if there are too many of its kind. Other streams of the same incarnation stay open, because sessions filter their late messages.
      */
     List<InboundStream> add(InboundStream stream, int perKindMax) {
         PeerFrame.Hello hello = hello(stream);

@@ -15,12 +15,13 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The receiving end of the links of all other nodes. Lets in the newest incarnation of each, hands messages to this node's replicas and brings their
- * answers back on the stream that carried the message. An Open that speaks of metadata which has not arrived waits for it, a while; nothing that a peer
- * says makes a replica (P2). What is for nobody is refused aloud (P11).
+ * The receiving end of the links from all other nodes. It accepts the newest incarnation of each node, passes messages to the local
+ * replicas, and returns their responses on the stream that carried the message. An Open that names a newer metadata index waits for it for
+ * a limited time; a peer's message never creates a replica (P2). A message for an unknown replica is rejected explicitly (P11).
  *
- * <p>A stream that its caller has given up on may still bring something, long after there is a newer one: the inbox takes it until the stream is closed,
- * sessions protect the replicas (P7). A pure core: events in, {@link InboxPort} out. Everything is bounded (I26). *Confined* to one loop.
+ * <p>A stream that its sender has abandoned may deliver messages long after a newer one was opened. The inbox accepts them until the stream
+ * is closed, because sessions protect the replicas (P7). It is a pure core that takes events and acts through {@link InboxPort}. Every
+ * queue is bounded (I26). <i>Confined</i> to one loop.
  */
 public final class PeerInbox {
     private final InboxSettings settings;
@@ -28,7 +29,8 @@ public final class PeerInbox {
     private final PeerHandshake greetings;
     private final Map<Long, InboundStream> streams = new LinkedHashMap<>(); // oldest first
     private final ParkedOpens parked = new ParkedOpens();
-    private final List<InboundStream> talking = new ArrayList<>(); // that have something to say at the end of the turn
+    // The streams with responses to write at the end of the turn.
+    private final List<InboundStream> talking = new ArrayList<>();
     private int ungreeted;
 
     public PeerInbox(NodeIdentity self, InboxSettings settings, InboxPort port) {
@@ -37,7 +39,7 @@ public final class PeerInbox {
         this.greetings = new PeerHandshake(self);
     }
 
-    /** This node got a broker epoch. Streams that were greeted under another one are closed. */
+    /** Sets this node's node epoch, and closes the streams that were accepted under another one. */
     public void registered(long brokerEpoch) {
         if (brokerEpoch != greetings.ownBrokerEpoch()) {
             greetings.registered(brokerEpoch);
@@ -45,12 +47,12 @@ public final class PeerInbox {
         }
     }
 
-    /** The nodes as the metadata has them now. */
+    /** Updates the node registry. */
     public void membersChanged(NodeRegistry members) {
         greetings.membersChanged(members);
     }
 
-    /** Somebody dialled; the first frame must be a Hello. {@code inboundId} is given by the shell and never used again. */
+    /** Registers a new stream, whose first frame must be a Hello. The caller chooses {@code inboundId} and never reuses it. */
     public void opened(long inboundId, long nowNanos) {
         if (ungreeted >= settings.ungreetedMax()) {
             port.close(inboundId, ungreeted + " other streams have not completed their handshake yet");
@@ -70,7 +72,7 @@ public final class PeerInbox {
         }
     }
 
-    /** The stream is gone: what is still said to it is dropped, and so are its Opens that wait. */
+    /** Called when a stream has closed. Its parked Opens and all later responses to it are dropped. */
     public void closed(long inboundId) {
         InboundStream stream = streams.get(inboundId);
         if (stream != null) {
@@ -103,7 +105,7 @@ public final class PeerInbox {
         }
     }
 
-    /** Takes over the frame. */
+    /** Handles a frame, and takes ownership of it. */
     public void onFrame(long inboundId, PeerFrame frame, long nowNanos) {
         InboundStream stream = streams.get(inboundId);
         if (stream == null) {
@@ -134,7 +136,7 @@ public final class PeerInbox {
         }
     }
 
-    /** High watermarks never wait behind bulk; a bare sign of life belongs on every stream. */
+    /** High watermarks use only the control stream, so that they never queue behind bulk data. Every stream has plain heartbeats. */
     private static boolean mayCarry(PeerStream kind, PeerFrame.Pulse pulse) {
         return kind == PeerStream.CONTROL || pulse.commits().isEmpty();
     }
@@ -211,7 +213,7 @@ public final class PeerInbox {
                 detail));
     }
 
-    /** All replicas of this node have taken over the metadata up to here: Opens that waited for it are delivered. */
+    /** Called when all local replicas have applied the metadata up to this index. Delivers the Opens that waited for it. */
     public void metadataApplied(long index, long nowNanos) {
         if (parked.size() == 0) {
             return;
@@ -221,12 +223,12 @@ public final class PeerInbox {
         }
     }
 
-    /** Whether time matters to it. */
+    /** Returns whether a timeout is running, so that the inbox needs ticks. */
     public boolean isWaiting() {
         return ungreeted > 0 || parked.size() > 0;
     }
 
-    /** Gives up on what waited for too long; then as {@link #endOfTurn}. */
+    /** Handles the timeouts of parked Opens and of handshakes, and then calls {@link #endOfTurn}. */
     public void tick(long nowNanos) {
         for (ParkedOpens.Parked one : parked.takeIf(each -> nowNanos - each.sinceNanos() >= settings.parkNanos())) {
             long applied = port.appliedMetadataIndex();
@@ -248,7 +250,7 @@ public final class PeerInbox {
         endOfTurn(nowNanos);
     }
 
-    /** After the events of a turn, and after the replicas' own: writes the answers. */
+    /** Writes the queued responses. It is called after the events of a turn, and after the replicas have ended their turn. */
     public void endOfTurn(long nowNanos) {
         for (InboundStream stream : talking) {
             stream.isTalking = false;
@@ -266,12 +268,12 @@ public final class PeerInbox {
         closeAll(false, why);
     }
 
-    /** Streams that are open, greeted or not. */
+    /** Returns the number of open streams, including those in their handshake. */
     public int streamCount() {
         return streams.size();
     }
 
-    /** Opens that wait for metadata. */
+    /** Returns the number of Opens that wait for metadata. */
     public int parkedCount() {
         return parked.size();
     }

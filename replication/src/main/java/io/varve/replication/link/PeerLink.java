@@ -11,12 +11,13 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The sending end of a link to one other node: three streams, which are up together or not at all. It is dialled while both nodes have a broker epoch, and
- * is up when all three streams have been greeted by the incarnation that the metadata knows (P7). The end of any stream ends the link: what waits is
- * released, the leaders hear of it once, and after a backoff, which doubles until the link has shown life, it is dialled again.
+ * The sending end of a link to one other node. Its three streams are up together or not at all. The link connects while both nodes have a
+ * node epoch, and is up when the incarnation that the metadata names has accepted all three streams (P7). When any stream ends, the link
+ * releases its queued messages, notifies the leaders once, and reconnects after a backoff, which doubles until a heartbeat is answered.
  *
- * <p>A pure core: events in, {@link PeerLinkPort} out. Frames of bulk are written in {@link #endOfTurn} only, so that a turn's messages share frames.
- * Everything is bounded (I26): what exceeds the queue is answered BUSY on behalf of the other node. *Confined* to one loop.
+ * <p>It is a pure core that takes events and acts through {@link PeerLinkPort}. Bulk frames are written only in {@link #endOfTurn}, so that
+ * the messages of a turn share frames. Every queue is bounded (I26): the link rejects excess messages as BUSY on behalf of the other node.
+ * <i>Confined</i> to one loop.
  */
 public final class PeerLink {
     private static final PeerStream[] KINDS = PeerStream.values();
@@ -31,7 +32,7 @@ public final class PeerLink {
     private final LinkHeartbeats pulses;
     private long ownBrokerEpoch = -1;
     private long targetBrokerEpoch = -1;
-    private @Nullable UUID peerIncarnation; // of the attempt that is under way, or up
+    private @Nullable UUID peerIncarnation; // as reported in the current connection attempt
     private long lastStreamId;
     private long nextAttemptNanos;
     private long attemptNanos;
@@ -54,7 +55,7 @@ public final class PeerLink {
         pulses = new LinkHeartbeats(settings.times());
     }
 
-    /** This node got a broker epoch, by which it greets from now on. */
+    /** Sets this node's node epoch, and reconnects if it has changed. */
     public void registered(long brokerEpoch, long nowNanos) {
         if (brokerEpoch != ownBrokerEpoch) {
             ownBrokerEpoch = brokerEpoch;
@@ -62,7 +63,7 @@ public final class PeerLink {
         }
     }
 
-    /** Under which broker epoch the metadata has the other node; empty if it has not. */
+    /** Sets the other node's node epoch, which is empty if it is not registered, and reconnects if it has changed. */
     public void targetChanged(OptionalLong brokerEpoch, long nowNanos) {
         long target = brokerEpoch.orElse(-1);
         if (target != targetBrokerEpoch) { // P7
@@ -95,7 +96,7 @@ public final class PeerLink {
         }
     }
 
-    /** The stream is connected; nothing has been said on it. */
+    /** Called when a stream is connected. Sends its Hello. */
     public void streamUp(PeerStream kind, long streamId, long nowNanos) {
         OutboundStream stream = streams[kind.ordinal()];
         if (!stream.isAt(streamId, StreamState.CONNECTING)) {
@@ -116,7 +117,7 @@ public final class PeerLink {
                 0);
     }
 
-    /** The stream, or the attempt, failed or was closed by the other end. */
+    /** Called when a stream or a connection attempt has failed, or was closed by the other end. */
     public void streamDown(PeerStream kind, long streamId, String why, long nowNanos) {
         if (streams[kind.ordinal()].isCurrent(streamId)) {
             end("the " + kind + " stream to node " + peerNodeId + " ended: " + why, nowNanos);
@@ -124,7 +125,7 @@ public final class PeerLink {
         }
     }
 
-    /** The transport has written what it was given, or nearly: it takes more. */
+    /** Called when the transport can accept more frames. */
     public void writable(PeerStream kind, long streamId) {
         OutboundStream stream = streams[kind.ordinal()];
         if (stream.isCurrent(streamId)) {
@@ -133,8 +134,8 @@ public final class PeerLink {
     }
 
     /**
-     * A leader's message; takes over its chunks. Dropped if the link is not up. An Open voids what waits of earlier sessions of its partition (P7): that is
-     * not sent any more.
+     * Queues a leader's message, and takes ownership of its chunks. The message is dropped if the link is down. An Open discards the queued
+     * messages of its partition's earlier sessions (P7).
      */
     public void send(PeerStream kind, ReplicaMessage.ToFollower message, long nowNanos) {
         boolean isCommit = message instanceof ReplicaMessage.Commit;
@@ -164,7 +165,7 @@ public final class PeerLink {
         }
     }
 
-    /** The leader must not wait for what will not be sent. */
+    /** Responds with a Nack, so that the leader does not wait for a message that is never sent. */
     private void refuse(ReplicaMessage.ToFollower message) {
         LaneQueue.release(message);
         port.deliver(new ReplicaMessage.Nack(
@@ -178,7 +179,7 @@ public final class PeerLink {
                         + peerNodeId));
     }
 
-    /** Takes over the frame. One of an earlier attempt is dropped. */
+    /** Handles a frame, and takes ownership of it. A frame from an earlier connection attempt is dropped. */
     public void onFrame(PeerStream kind, long streamId, PeerFrame frame, long nowNanos) {
         OutboundStream stream = streams[kind.ordinal()];
         if (!stream.isCurrent(streamId)) {
@@ -252,7 +253,7 @@ public final class PeerLink {
         }
     }
 
-    /** Dials, and ends what has been silent for too long; then as {@link #endOfTurn}. */
+    /** Closes the link after a timeout, reconnects if that is due, and then calls {@link #endOfTurn}. */
     public void tick(long nowNanos) {
         LinkSettings.Times times = settings.times();
         boolean greeting = !up && streams[0].state != StreamState.DOWN;
@@ -279,7 +280,7 @@ public final class PeerLink {
         endOfTurn(nowNanos);
     }
 
-    /** After the events of a turn, and after the replicas' own: writes what may be written. */
+    /** Writes as much as the limits allow. It is called after the events of a turn, and after the replicas have ended their turn. */
     public void endOfTurn(long nowNanos) {
         if (!up) {
             return;
@@ -294,7 +295,7 @@ public final class PeerLink {
         }
     }
 
-    /** Each stream is a connection of its own, which may be half open while the others are well. */
+    /** Sends a heartbeat on a bulk stream. Each stream is a separate connection, which may be half open while the others work. */
     private void probe(OutboundStream stream, long nowNanos) {
         if (!stream.isProbed && nowNanos - stream.probeNanos >= settings.times().pulseNanos()) {
             stream.isProbed = true;
@@ -360,7 +361,7 @@ public final class PeerLink {
         return Math.min(backoff, times.backoffMaxNanos()) + times.jitterNanos();
     }
 
-    /** Ends everything; the link does not come up again. */
+    /** Closes the link permanently. */
     public void stop(String why, long nowNanos) {
         stopped = true;
         end(why, nowNanos);
@@ -375,12 +376,11 @@ public final class PeerLink {
         return lastFailure;
     }
 
-    /** Of one stream. */
     public StreamState state(PeerStream kind) {
         return streams[kind.ordinal()].state;
     }
 
-    /** That wait here, with an overhead for each message. */
+    /** Returns the queued bytes, including the overhead of each message. */
     public long queuedBytes() {
         return queues[0].queuedBytes() + queues[1].queuedBytes();
     }
@@ -389,7 +389,7 @@ public final class PeerLink {
         return queues[0].queuedMessages() + queues[1].queuedMessages() + pulses.waiting();
     }
 
-    /** Handed to the transport of a bulk stream and not answered yet. */
+    /** Returns the bytes that were written to a bulk stream and have no response yet. */
     public long inFlightBytes(PeerStream kind) {
         return kind == PeerStream.CONTROL ? 0 : queues[kind.ordinal()].inFlightBytes();
     }

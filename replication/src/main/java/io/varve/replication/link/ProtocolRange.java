@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.replication.link;
 
-/** The versions of the protocol between nodes that somebody speaks, both inclusive. */
+/** The versions of the peer protocol that a node supports. Both bounds are inclusive. */
 public record ProtocolRange(int minVersion, int maxVersion) {
-    /** What this build speaks. */
+    /** The versions that this build supports. */
     public static final ProtocolRange CURRENT = new ProtocolRange(1, 1);
 
     public ProtocolRange {
@@ -13,7 +13,7 @@ public record ProtocolRange(int minVersion, int maxVersion) {
         }
     }
 
-    /** The highest version in both, 0 if there is none. */
+    /** Returns the highest version in both ranges, or 0 if there is none. */
     public int common(ProtocolRange other) {
         int highest = Math.min(maxVersion, other.maxVersion);
         return highest >= Math.max(minVersion, other.minVersion) ? highest : 0;

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.replication.link;
 
-/** How far an attempt at a stream has got. */
+/** The state of a stream's connection attempt. */
 public enum StreamState {
     DOWN,
     CONNECTING,
-    /** Hello is said, and not answered. */
+    /** The Hello was sent, and has no response yet. */
     GREETING,
     UP
 }

@@ -5,33 +5,33 @@ import io.varve.replication.protocol.CatchUpPace;
 import org.jspecify.annotations.Nullable;
 
 /**
- * For whom the leaders of a node read from the disk: only for so many followers at once, so that a node which returns with
- * thousands of replicas gets one after the other, and not a little of each; and for those that a move adds no faster than it
- * says (P43). Whoever reads asks before.
+ * Limits the disk reads of a node's leaders for followers that are catching up. A leader asks before each read. Only a fixed number of
+ * followers have a slot at a time, so that a node that returns with thousands of replicas completes some of them early instead of advancing
+ * all of them slowly. Replicas that a reassignment adds are also throttled (P43).
  *
- * <p>Those in sync never wait, for all wait for them. Those that a move adds have places of their own: they may need hours,
- * and nobody who was in sync waits for them.
+ * <p>ISR members need no slot, because commits wait for them. Added replicas have separate slots, because they may take hours and must not
+ * delay the replicas that return to the ISR.
  *
- * <p>*Thread-safe*: the replicas of all loops share it.
+ * <p><i>Thread-safe</i>: the replicas of all loops share it.
  */
 public final class CatchUps {
-    /** Of either kind, on a node. */
+    /** The number of slots that a node has for returning replicas, and again for added replicas. */
     public static final int PLACES = 16;
 
-    /** Whoever does not ask for so long loses its place: its follower does not take what it was sent. */
+    /** A follower that does not ask for this long is not accepting data, and loses its slot. */
     private static final long IDLE_NANOS = 1_000_000_000L;
 
-    /** So much of a second may be sent ahead: nobody asks at the very moment. */
+    /** The burst that the throttle allows, because leaders do not ask at the exact moment when it permits a read. */
     private static final double AHEAD_SECONDS = 0.1;
 
     private static final double SECOND_NANOS = 1e9;
 
-    private final Place[] returning; // guarded by this, as everything here
+    private final Place[] returning; // guarded by this, like all state
     private final Place[] added;
-    private long owedBytes; // sent of what has a limit, when that was last
+    private long owedBytes; // charged bytes that the rate had not covered at the last charge
     private long owedNanos;
 
-    /** @param places of either kind */
+    /** @param places the number of slots for returning replicas, and again for added replicas */
     public CatchUps(int places) {
         this.returning = places(places);
         this.added = places(places);
@@ -53,9 +53,10 @@ public final class CatchUps {
     }
 
     /**
-     * Whether a follower may be read for now; it keeps its place until {@link #leave}, or until it asks no more.
+     * Returns whether the leader may read for this follower now. The follower keeps its slot until {@link #leave}, or until it stops
+     * asking.
      *
-     * @param follower the same object each time
+     * @param follower identifies the follower, and must be the same object in every call
      */
     public synchronized boolean mayRead(Object follower, CatchUpPace pace, long nowNanos) {
         if (pace.kind() == CatchUpPace.Kind.IN_SYNC) {
@@ -71,7 +72,7 @@ public final class CatchUps {
                 || owed(pace.bytesPerSecond(), nowNanos) <= AHEAD_SECONDS * pace.bytesPerSecond();
     }
 
-    /** Its own place, or one that is free. */
+    /** Returns the follower's own slot, or else a free one, or null. */
     private static @Nullable Place place(Object follower, Place[] places, long nowNanos) {
         Place free = null;
         for (Place place : places) {
@@ -93,12 +94,12 @@ public final class CatchUps {
         }
     }
 
-    /** What is left of it, at this pace. In bytes, so that a higher limit counts at once. */
+    /** Returns the charged bytes that this rate has not covered yet. The debt is kept in bytes, so that a higher limit applies at once. */
     private double owed(long bytesPerSecond, long nowNanos) {
         return owedBytes == 0 ? 0 : Math.max(0, owedBytes - (nowNanos - owedNanos) / SECOND_NANOS * bytesPerSecond);
     }
 
-    /** A follower needs nothing from the disk any more. */
+    /** Frees the slot of a follower that needs no more reads from disk. */
     public synchronized void leave(Object follower) {
         leave(follower, returning);
         leave(follower, added);

@@ -4,14 +4,14 @@ package io.varve.replication.port;
 import io.varve.replication.Role;
 
 /**
- * Where a replica stands. *Immutable.*
+ * A snapshot of a replica's role, epochs and offsets. <i>Immutable.</i>
  *
- * @param detail why it is not healthy, empty if it is
- * @param leaderEpoch the newest one known, 0 before any
- * @param partitionEpoch the newest one known, -1 before any
+ * @param detail why the replica is not healthy, or empty
+ * @param leaderEpoch the newest known leader epoch, or 0
+ * @param partitionEpoch the newest known partition epoch, or -1
  */
 public record ReplicaStatus(
         Role role, String detail, int leaderEpoch, int partitionEpoch, long highWatermark, Ends ends) {
-    /** The positions of its log, all exclusive but the first. */
+    /** The offsets of the replica's log. The end offsets are exclusive. */
     public record Ends(long logStartOffset, long stagedEndOffset, long writtenEndOffset, long flushedEndOffset) {}
 }

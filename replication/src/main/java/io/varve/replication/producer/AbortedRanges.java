@@ -168,7 +168,7 @@ public final class AbortedRanges {
         dropFromMemory(view().memoryStart());
     }
 
-    /** Forgets the ranges whose marker is below {@code offset}. Their records must be gone for good (T18). */
+    /** Drops the ranges whose marker is below {@code offset}. Their records must have been deleted permanently (T18). */
     public void dropBelow(long offset) {
         if (offset > startOffset) {
             startOffset = offset;

@@ -5,19 +5,19 @@ import io.varve.storage.Chunk;
 import java.nio.ByteBuffer;
 
 /**
- * The producers of a replica's log, while anybody knows them. Invariant: while they are valid they equal a replay of the log as staged (I18). *Confined to the
- * loop.*
+ * A replica's producer state, which is unknown between a truncation or a log failure and the next replay. Invariant: while the state is
+ * valid, it equals a replay of the staged log (I18). <i>Confined to the partition loop.</i>
  */
 public final class KnownProducers {
     private ProducerStates states = new ProducerStates();
     private boolean valid;
 
-    /** @param noRecords whether the log has none, and so no producers */
+    /** @param noRecords whether the log has never had a record, so that the empty state is valid */
     public KnownProducers(boolean noRecords) {
         this.valid = noRecords;
     }
 
-    /** Changed by whoever leads. */
+    /** Returns the live state, which the leader changes when it appends. */
     public ProducerStates states() {
         return states;
     }
@@ -26,7 +26,7 @@ public final class KnownProducers {
         return valid;
     }
 
-    /** A batch that this replica copies. */
+    /** Applies a batch that the follower has received from its leader. */
     public void copied(Chunk chunk, long nowMillis) {
         if (valid) {
             states.replay(chunk.nioBuffer(), 0, nowMillis);
@@ -38,12 +38,12 @@ public final class KnownProducers {
         valid = true;
     }
 
-    /** The log has no record, and its leader said what there was before. */
+    /** Installs the state that the leader has sent for an empty log. */
     public void shipped(ByteBuffer encoded) {
         replayed(ProducerStates.decode(encoded));
     }
 
-    /** Nobody knows what the log has from now on. */
+    /** Marks the state as unknown until it is replayed or received. */
     public void lost() {
         states = new ProducerStates(); // The old state must not stay on the heap beside the replayed one.
         valid = false;

@@ -6,17 +6,17 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One producer's recent past in one partition: its epoch and its last batches under it, oldest first.
+ * One producer's entry in one partition: its epoch and its last batches of that epoch, oldest first.
  *
- * <p>Invariants: count ≤ {@link #REMEMBERED}, and it is 0 only for a producer with transactions; each sequence range begins one after its predecessor's end (mod 2^31). <i>Guarded by its
- * {@link ProducerStates}.</i>
+ * <p>Invariants: count ≤ {@link #REMEMBERED}, and it is 0 only for a producer with transactions; each sequence range directly follows its
+ * predecessor (mod 2^31). <i>Guarded by its {@link ProducerStates}.</i>
  */
 final class ProducerState {
-    /** How many batches a producer may have in flight, hence how many may come twice (P38). */
+    /** The number of batches that a producer may have in flight, and therefore may retry (P38). */
     static final int REMEMBERED = 5;
 
     private static final long[] NO_BATCHES = {};
-    private static final int SEQUENCE_MASK = Integer.MAX_VALUE; // sequences run 0 .. 2^31-1 and then 0 again
+    private static final int SEQUENCE_MASK = Integer.MAX_VALUE; // Sequences wrap to 0 after 2^31-1.
 
     static final int ENCODED_BYTES = Long.BYTES + Short.BYTES + Long.BYTES + Byte.BYTES;
     static final int ENCODED_BATCH_BYTES = Integer.BYTES + Integer.BYTES + Long.BYTES;
@@ -57,7 +57,7 @@ final class ProducerState {
     @Nullable
     Transactional transactional;
 
-    /** What only a producer with transactions has (T17). */
+    /** The additional state of a transactional producer (T17). */
     static final class Transactional {
         int coordinatorEpoch = -1;
         long lastMarkerOffset = -1;
@@ -73,7 +73,7 @@ final class ProducerState {
         this.epoch = epoch;
     }
 
-    /** Remembers a batch; one under a newer epoch makes those under the older forgotten. */
+    /** Records a batch. A new epoch discards the batches of the previous one. */
     void append(short batchEpoch, int batchSequence, int records, long offset, long seenMillis) {
         if (batchEpoch != epoch) {
             epoch = batchEpoch;
@@ -156,7 +156,7 @@ final class ProducerState {
         return plus(baseSequence(count - 1), recordCount(count - 1));
     }
 
-    /** Position (0 is the oldest) of the batch with exactly these sequences, or a negative number. */
+    /** Returns the index (0 is the oldest) of the batch with exactly these sequences, or -1. */
     int indexOf(int batchSequence, int records) {
         for (int i = 0; i < count; i++) {
             if (baseSequence(i) == batchSequence && recordCount(i) == records) {
@@ -166,7 +166,7 @@ final class ProducerState {
         return -1;
     }
 
-    /** Whether the whole range lies before the next sequence, in the half of the circle behind it. */
+    /** Returns whether the whole range precedes the next sequence, by at most half of the sequence space. */
     boolean isBehind(int batchSequence, int records) {
         int back = (nextSequence() - batchSequence) & SEQUENCE_MASK;
         return count > 0 && back >= records && back <= SEQUENCE_MASK / 2;
@@ -256,7 +256,7 @@ final class ProducerState {
         return (sequence + records) & SEQUENCE_MASK;
     }
 
-    /** Same function of the log (I18): what it was last seen at is not part of it. */
+    /** Compares the fields that are derived from the log (I18), which excludes the time of the last write. */
     boolean sameAs(ProducerState other) {
         if (epoch != other.epoch
                 || count != other.count

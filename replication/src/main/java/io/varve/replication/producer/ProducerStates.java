@@ -13,16 +13,17 @@ import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the producers of one partition sent last: finds duplicates and gaps, and tracks transactions (T17). A function of the log (P41, I18): {@link #replay} of every batch in order,
- * or a snapshot and what comes after it, gives the same state as the appends did.
+ * The producer state of one partition, which detects duplicates and gaps and tracks transactions (T17). It is a function of the log (P41,
+ * I18): a {@link #replay} of all batches, or of a snapshot and the batches after it, gives the same state as the original appends.
  *
  * <p>{@link ProducerCodec} has the format of the snapshot.
  *
- * <p><i>Confined to the partition loop</i> (while it is rebuilt: to the rebuilding thread), except that {@link ProducerMemory} evicts entries from any
- * thread (P57). The entries are therefore guarded by this object. The transactions are not, because eviction never touches them.
+ * <p><i>Confined to the partition loop</i> (while it is rebuilt: to the rebuilding thread), except that {@link ProducerMemory} evicts
+ * entries from any thread (P57). The entries are therefore guarded by this object. The transactions are not, because eviction never touches
+ * them.
  */
 public final class ProducerStates {
-    /** How many producers are kept however long they are silent. Several clients cannot recover from being forgotten. */
+    /** The number of idle producers that never expire. Several clients cannot recover when their producer has expired. */
     static final int SILENT_KEPT = 16;
 
     /** {@link #view()} lists no more, so that describing a partition cannot exhaust the heap. */
@@ -39,7 +40,7 @@ public final class ProducerStates {
     private StateMemory.@Nullable Account account; // It is opened with the first entry.
     private long transactionBytes;
 
-    /** Looks at the batch of an idempotent producer before it is appended; changes nothing. */
+    /** Checks the epoch and the sequence of a batch before it is appended, without changing any state. */
     public synchronized SequenceVerdict check(long producerId, short epoch, int baseSequence, int recordCount) {
         if (producerId == BatchHeader.NO_PRODUCER_ID) {
             return SequenceVerdict.NEXT;
@@ -74,7 +75,7 @@ public final class ProducerStates {
                 : outOfOrder(producerId, epoch, baseSequence, state.nextSequence());
     }
 
-    /** Whether the log says anything against a batch of this epoch that begins at an arbitrary sequence (P40). */
+    /** Returns whether the log has state that forbids a batch of this epoch to begin at an arbitrary sequence (P40). */
     public synchronized boolean knows(long producerId, short epoch) {
         ProducerState state = byProducer.get(producerId);
         return state != null && (state.knowsSequence() || state.epoch() != epoch);
@@ -97,7 +98,7 @@ public final class ProducerStates {
         return state == null ? -1 : state.coordinatorEpoch();
     }
 
-    /** Remembers a batch that got its place in the log. */
+    /** Records a batch that has been assigned its offset. */
     public synchronized void append(
             long producerId, short epoch, int baseSequence, int recordCount, long baseOffset, long nowMillis) {
         if (producerId == BatchHeader.NO_PRODUCER_ID) {
@@ -109,8 +110,8 @@ public final class ProducerStates {
     }
 
     /**
-     * Takes a stored batch whose header begins at {@code at}, in offset order. A compacted batch keeps its lastOffsetDelta, so that counts as its number
-     * of records. A control batch must be whole.
+     * Applies the stored batch whose header begins at {@code at}. Batches must come in offset order. A compacted batch keeps its
+     * lastOffsetDelta, which therefore gives its number of sequences. A control batch must be complete.
      */
     public void replay(ByteBuffer headers, int at, long nowMillis) {
         if (BatchHeader.isTransactional(headers, at) && BatchHeader.producerId(headers, at) >= 0) {
@@ -173,8 +174,8 @@ public final class ProducerStates {
     }
 
     /**
-     * Forgets producers that were silent since before {@code seenBeforeMillis}, which is far longer ago than any delivery timeout, except for the
-     * {@link #SILENT_KEPT} of them that wrote last (P41) and those with an open transaction (T17).
+     * Expires the producers that have been idle since before {@code seenBeforeMillis}, which is far longer ago than any delivery timeout.
+     * It keeps the {@link #SILENT_KEPT} of them that wrote last (P41), and those with an open transaction (T17).
      */
     public synchronized void expire(long seenBeforeMillis) {
         if (byProducer.size() <= SILENT_KEPT) {
@@ -354,17 +355,24 @@ public final class ProducerStates {
 
     // ---- snapshots
 
-    /** As {@link #encode}, in at most {@code bytesMax}: without those that were silent longest, if it has to be, but with all open transactions (T17). */
+    /**
+     * As {@link #encode}, but omits the least recently active producers to fit into {@code bytesMax}. Open transactions are always kept
+     * (T17).
+     */
     public synchronized ByteBuffer encode(int bytesMax) {
         return ProducerCodec.encode(byProducer, transactions, highestEvictedId, bytesMax);
     }
 
-    /** The whole state, to be kept with the end offset up to which it holds. */
+    /** Encodes the whole state. The caller stores it with the end offset to which it applies. */
     public ByteBuffer encode() {
         return encode(Integer.MAX_VALUE);
     }
 
-    /** @throws IllegalArgumentException if these are not the bytes of {@link #encode()}: the caller replays the whole log instead */
+    /**
+     * Decodes a snapshot.
+     *
+     * @throws IllegalArgumentException if the bytes are not from {@link #encode()}; the caller then replays the whole log
+     */
     public static ProducerStates decode(ByteBuffer from) {
         ProducerStates states = new ProducerStates();
         states.decode(from, 0, 0);
@@ -394,7 +402,7 @@ public final class ProducerStates {
         }
     }
 
-    /** Whether both would judge every batch alike (I18). Neither may be evicted from meanwhile. */
+    /** Returns whether both states would decide every batch alike (I18). No entry may be evicted meanwhile. */
     public boolean sameAs(ProducerStates other) {
         return size() == other.size() && sameAs(other, id -> false);
     }

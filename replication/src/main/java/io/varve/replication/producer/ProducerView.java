@@ -2,11 +2,11 @@
 package io.varve.replication.producer;
 
 /**
- * What is known of one idempotent producer of a partition. *Immutable.*
+ * A snapshot of one idempotent producer's state in a partition. <i>Immutable.</i>
  *
- * @param lastSequence of the newest record that it sent in its epoch, or -1
- * @param lastSeenMillis when its newest batch came
- * @param coordinatorEpoch that of its last marker, or -1
+ * @param lastSequence the sequence of its newest record in its epoch, or -1
+ * @param lastSeenMillis when its newest batch arrived
+ * @param coordinatorEpoch the coordinator epoch of its last marker, or -1
  * @param transactionFirstOffset the first offset of its open transaction, or -1
  */
 public record ProducerView(

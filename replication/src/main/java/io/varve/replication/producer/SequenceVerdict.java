@@ -3,17 +3,17 @@ package io.varve.replication.producer;
 
 import io.varve.replication.RejectReason;
 
-/** What the producer's history says about a batch (P38-P40). *Immutable.* */
+/** The result of checking a batch against its producer's state (P38-P40). <i>Immutable.</i> */
 public sealed interface SequenceVerdict {
-    /** The next one in order, or a batch without a producer. */
+    /** The batch is the next in sequence, or has no producer id. */
     Next NEXT = new Next();
 
     record Next() implements SequenceVerdict {}
 
-    /** One of the last five, whole: to be acknowledged with its original place once that is committed (P39). */
+    /** The batch repeats one of the last five. It is acknowledged with the original offset once that is committed (P39). */
     record Duplicate(long baseOffset, long endOffset) implements SequenceVerdict {}
 
-    /** Appended before, so long ago that its offset is forgotten. Nobody can say here whether it is committed. */
+    /** The batch was appended too long ago for its offset to be known, so the leader cannot tell whether it is committed. */
     record Forgotten(String message) implements SequenceVerdict {}
 
     record Refused(RejectReason reason, String message) implements SequenceVerdict {}

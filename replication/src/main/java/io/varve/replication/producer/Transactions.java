@@ -26,9 +26,9 @@ public final class Transactions {
     private static final int TRANSACTION_BYTES = 4 * Long.BYTES + Short.BYTES;
     private static final int TRANSACTION_HEAP_BYTES = 128;
 
-    /** Those that are open or whose marker is not known to be committed, by first offset. */
+    /** The transactions that are open or whose marker is not known to be committed, by first offset. */
     private final Set<Transaction> undecided = new LinkedHashSet<>();
-    /** Those of them that have a marker, by marker offset. */
+    /** The undecided transactions that have a marker, by marker offset. */
     private final ArrayDeque<Transaction> ended = new ArrayDeque<>();
 
     private final AbortedRanges aborted;
@@ -56,7 +56,7 @@ public final class Transactions {
         }
     }
 
-    /** T15, without regard to the log start offset. */
+    /** Returns the last stable offset (T15), without regard to the log start offset. */
     public long lastStableOffset(long highWatermark) {
         Transaction oldest = oldest(highWatermark);
         return oldest == null ? highWatermark : Math.min(highWatermark, oldest.firstOffset);

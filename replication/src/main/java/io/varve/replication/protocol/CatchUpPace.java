@@ -2,21 +2,21 @@
 package io.varve.replication.protocol;
 
 /**
- * How a follower may get what it lacks. *Immutable.*
+ * The priority and the rate limit with which a follower catches up. <i>Immutable.</i>
  *
- * @param bytesPerSecond over all followers of this node's leaders that have a limit; 0 for none
+ * @param bytesPerSecond the limit, which all throttled followers of this node's leaders share; 0 for no limit
  */
 public record CatchUpPace(Kind kind, long bytesPerSecond) {
     public static final CatchUpPace IN_SYNC = new CatchUpPace(Kind.IN_SYNC, 0);
     public static final CatchUpPace RETURNING = new CatchUpPace(Kind.RETURNING, 0);
 
-    /** Who it is. */
+    /** The follower's relation to the ISR. */
     public enum Kind {
-        /** All wait for it. */
+        /** It is in the ISR, so commits wait for it. */
         IN_SYNC,
-        /** It was in sync, or could be. */
+        /** It is outside the ISR, and no reassignment adds it. */
         RETURNING,
-        /** A move adds it, and it has not got there yet (P43). */
+        /** A reassignment adds it, and it has not joined the ISR yet (P43). */
         ADDED
     }
 }

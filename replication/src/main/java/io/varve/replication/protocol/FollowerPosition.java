@@ -2,14 +2,14 @@
 package io.varve.replication.protocol;
 
 /**
- * What a node that refuses a message has of the partition. *Immutable.*
+ * The state of the partition on a node that rejects a message. <i>Immutable.</i>
  *
- * @param leaderEpoch known there, 0 for none
- * @param logEndOffset of the log there, or -1 if there is no log
- * @param lastEpoch of the last record there, 0 for none
+ * @param leaderEpoch the newest leader epoch that the node knows, or 0
+ * @param logEndOffset the end of the node's log, or -1 if it is not reported
+ * @param lastEpoch the epoch of the last record in that log, or 0
  */
 public record FollowerPosition(int leaderEpoch, long logEndOffset, int lastEpoch) {
-    /** There is no log, or nobody looked. */
+    /** Returns a position for a node that has no log, or that did not inspect it. */
     public static FollowerPosition withoutLog(int leaderEpoch) {
         return new FollowerPosition(leaderEpoch, -1, 0);
     }

@@ -2,22 +2,23 @@
 package io.varve.replication.protocol;
 
 /**
- * What the controller said to an {@link InSyncProposal}. *Immutable.*
+ * The controller's response to an {@link InSyncProposal}. <i>Immutable.</i>
  *
- * @param leaderEpoch and {@code partitionEpoch} of the proposal
+ * @param leaderEpoch the leader epoch of the proposal
+ * @param partitionEpoch the partition epoch of the proposal
  */
 public record InSyncAnswer(int leaderEpoch, int partitionEpoch, Verdict verdict) {
-    /** The verdicts. In none of them does the leader take over the new set by itself: that comes with the metadata. */
+    /** The outcome of a proposal. No outcome changes the leader's ISR; only new metadata does. */
     public enum Verdict {
-        /** Committed; the metadata with a higher partition epoch is on its way. */
+        /** The change is committed, and metadata with a higher partition epoch will follow. */
         ACCEPTED,
-        /** Refused by an entry that raised the partition epoch: a member may not be in sync at the moment (P20, P21). */
+        /** A member is not eligible for the ISR at the moment. The rejection has increased the partition epoch (P20, P21). */
         INELIGIBLE,
-        /** Refused by an entry that raised the partition epoch, for another reason. */
+        /** The proposal was rejected for another reason. The rejection has increased the partition epoch. */
         INVALID,
-        /** The proposal's epochs are not the current ones: newer metadata is on its way. The proposal stays pending (P22). */
+        /** The proposal's epochs are stale, and newer metadata will follow. The proposal stays pending until then (P22). */
         OUTDATED,
-        /** No answer, or none that says what happened: the same proposal is sent again (P22). */
+        /** The outcome is unknown, for example after a timeout. The leader sends the same proposal again (P22). */
         UNKNOWN
     }
 }

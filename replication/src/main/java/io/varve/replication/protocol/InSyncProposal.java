@@ -5,10 +5,11 @@ import io.varve.storage.LogId;
 import java.util.List;
 
 /**
- * A leader asks the controller for another in-sync set (P20). It is asked again, unchanged, until it is answered or the metadata moves on (P22).
+ * A leader's request to the controller to change the ISR (P20), like Kafka's AlterPartition. The leader repeats it unchanged until it gets
+ * a response or the partition epoch increases (P22).
  *
- * @param leaderBrokerEpoch of the node that asks
- * @param newIsr each member with the broker epoch under which the leader knows it
+ * @param leaderBrokerEpoch the node epoch of the leader
+ * @param newIsr the proposed members, each with the node epoch that the leader knows for it
  */
 public record InSyncProposal(
         LogId partition, long leaderBrokerEpoch, int leaderEpoch, int partitionEpoch, List<Member> newIsr) {
@@ -16,6 +17,6 @@ public record InSyncProposal(
         newIsr = List.copyOf(newIsr);
     }
 
-    /** One node under one registration. */
+    /** A node and the node epoch of its registration. */
     public record Member(int nodeId, long brokerEpoch) {}
 }

@@ -2,8 +2,8 @@
 package io.varve.replication.protocol;
 
 /**
- * Where the leader stood when it sent a message. *Immutable.*
+ * The leader's offsets at the time when it sent a message. <i>Immutable.</i>
  *
- * @param logEndOffset with what is not written yet
+ * @param logEndOffset includes the batches that are staged but not written yet
  */
 public record LeaderPosition(long highWatermark, long logStartOffset, long logEndOffset) {}

@@ -1,26 +1,26 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.replication.protocol;
 
-/** Why a follower did not do what a leader sent (P11: it always says so). */
+/** Why a follower rejected a leader's message. A rejection is always explicit (P11). */
 public enum NackCode {
-    /** The append does not begin where the follower's log ends. */
+    /** The append begins above the follower's log end offset. */
     GAP,
-    /** The epoch of the record before the append is another one here. */
+    /** The follower's log has another epoch, or another batch boundary, than the append expects. */
     EPOCH_MISMATCH,
-    /** No such session is open here: the leader opens a new one. */
+    /** The follower has no such open session. The leader opens a new one. */
     UNKNOWN_SESSION,
-    /** The leader epoch is over; {@code currentLeaderEpoch} says which one is known here. The leader stops and looks at the metadata (P2). */
+    /** The message's leader epoch is stale. The Nack has the follower's epoch, and the leader steps down and waits for the metadata (P2). */
     FENCED,
-    /** The metadata of that epoch has not arrived here yet; nothing is adopted from a peer (P2). Try again. */
+    /** The follower does not have the metadata of that epoch yet, and never adopts an epoch from a peer (P2). The leader retries. */
     UNKNOWN_EPOCH,
-    /** This node holds no such replica, also after it waited for its metadata. */
+    /** The node has no such replica, even after it has waited for its metadata. */
     UNKNOWN_REPLICA,
-    /** The message was for another incarnation of this node (P7). */
+    /** The message was addressed to another incarnation of this node (P7). */
     STALE_INCARNATION,
-    /** Too much waits here. Try again later. */
+    /** A queue is full. The leader retries later. */
     BUSY,
-    /** The bytes are damaged, or their headers contradict each other (P12): the leader checks its own copy (P34). */
+    /** A batch is corrupt, or the batch headers are inconsistent (P12). The leader verifies its own copy (P34). */
     CORRUPT,
-    /** The follower's disk takes no more for now. */
+    /** The follower's disk is full, or its log or replica has failed. */
     STORAGE_ERROR
 }

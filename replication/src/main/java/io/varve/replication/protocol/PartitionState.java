@@ -4,14 +4,14 @@ package io.varve.replication.protocol;
 import java.util.List;
 
 /**
- * What the metadata says about a partition. *Immutable.*
+ * A partition's entry in the metadata. <i>Immutable.</i>
  *
- * @param leader node id, 0 for none
+ * @param leader the leader's node id, or 0 if there is no leader
  * @param leaderEpoch at least 1
- * @param partitionEpoch grows with every change of any field; an older one than a replica has seen is ignored (P3)
- * @param assignment who holds a replica
+ * @param partitionEpoch increases with every change of any field; a replica ignores a state that is not newer than its own (P3)
+ * @param assignment the nodes that have a replica
  * @param minIsr the effective {@code min.insync.replicas}, at least 1 (P25)
- * @param lastUncleanEpoch the leader epoch that began by an unclean election, 0 for never (P13)
+ * @param lastUncleanEpoch the latest leader epoch that began with an unclean election, or 0 (P13)
  */
 public record PartitionState(
         int leader,
@@ -23,12 +23,12 @@ public record PartitionState(
         int minIsr,
         int lastUncleanEpoch) {
     /**
-     * Who holds a replica. *Immutable.*
+     * The nodes that have a replica. <i>Immutable.</i>
      *
-     * @param replicas node ids, the preferred leader first
-     * @param added those among them that a move adds (P43)
-     * @param bytesPerSecond how fast these get what they lack, over all partitions that the leader leads; 0 for no limit
-     * @param neededByMove those that a reassignment needs in the ISR, even if they are slow (P53)
+     * @param replicas the node ids, with the preferred leader first
+     * @param added the replicas that a reassignment adds (P43)
+     * @param bytesPerSecond the throttle for added replicas, across all partitions of the leader's node; 0 for no limit
+     * @param neededByMove the replicas that a reassignment needs in the ISR, even if they are slow (P53)
      */
     public record Assignment(
             List<Integer> replicas, List<Integer> added, long bytesPerSecond, List<Integer> neededByMove) {
@@ -55,7 +55,7 @@ public record PartitionState(
         }
     }
 
-    /** While nothing moves. */
+    /** Creates the state of a partition that is not being reassigned. */
     public PartitionState(
             int leader,
             int leaderEpoch,
@@ -80,7 +80,7 @@ public record PartitionState(
         return assignment.replicas();
     }
 
-    /** How a follower may get what it lacks. */
+    /** Returns the priority and the rate limit with which the follower on this node catches up. */
     public CatchUpPace pace(int node) {
         if (isr.contains(node)) {
             return CatchUpPace.IN_SYNC;

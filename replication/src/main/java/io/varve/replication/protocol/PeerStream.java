@@ -1,12 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.replication.protocol;
 
-/** The streams of an ordered pair of nodes, dialled by the one that leads. A session lives on exactly one of the first two; its answers return on that. */
+/**
+ * The streams of a link, which the leader's node opens to the follower's node. A session uses either {@link #DATA} or {@link #CATCH_UP},
+ * and its responses return on the same stream.
+ */
 public enum PeerStream {
-    /** Followers that keep up: fed from the tail. */
+    /** Carries the appends for ISR members and for other followers that the tail cache can serve. */
     DATA,
-    /** Followers that are behind: fed from files, never in front of the tail. */
+    /** Carries the appends for followers outside the ISR that need reads from disk, so that these do not delay the data stream. */
     CATCH_UP,
-    /** Small and never behind bulk data: high watermarks and signs of life. */
+    /** Carries high watermarks and heartbeats, which must not queue behind bulk data. */
     CONTROL
 }

@@ -7,16 +7,16 @@ import java.util.List;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
-/** Producers' state cut into parts of bounded size for {@link ReplicaMessage.Producers}, with a CRC-32C behind it, and put together again. */
+/** Splits encoded producer state, followed by its CRC-32C, into {@link ReplicaMessage.Producers} messages, and reassembles it. */
 public final class ProducerParts {
-    /** Of one message. */
+    /** The maximum size of one part. */
     public static final int PART_BYTES = 64 << 10;
 
     private static final int CRC_BYTES = Integer.BYTES;
 
     private ProducerParts() {}
 
-    /** At least one. */
+    /** Returns at least one part. */
     public static List<ByteBuffer> split(ByteBuffer encoded) {
         ByteBuffer whole = ByteBuffer.allocate(encoded.remaining() + CRC_BYTES);
         whole.put(encoded.duplicate()).putInt(crc(encoded)).flip();
@@ -27,7 +27,7 @@ public final class ProducerParts {
         return parts;
     }
 
-    /** Null if they are not what was split. */
+    /** Returns the encoded state, or null if the parts do not match their checksum. */
     public static @Nullable ByteBuffer join(List<ByteBuffer> parts) {
         int bytes = parts.stream().mapToInt(ByteBuffer::remaining).sum();
         if (bytes < CRC_BYTES) {

@@ -7,33 +7,33 @@ import java.nio.ByteBuffer;
 import java.util.List;
 
 /**
- * A message between the leader and a follower of one partition. *Immutable*, but for the chunks of an {@link Append}.
+ * A message between the leader and a follower of one partition. <i>Immutable</i>, except for the chunks of an {@link Append}.
  *
- * <p>Every message names the topic by id and carries the leader epoch and the session that it belongs to (P2, P7).
+ * <p>Every message names the topic by id, and carries its leader epoch and its session number (P2, P7).
  */
 public sealed interface ReplicaMessage {
     LogId partition();
 
     int leaderEpoch();
 
-    /** Grows strictly per leader process; sessions begin at 1. */
+    /** Returns the session number. Numbers start at 1 and increase strictly within one process of the leader's node. */
     long session();
 
-    /** From the leader to a follower. */
+    /** A message from the leader to a follower. */
     sealed interface ToFollower extends ReplicaMessage {}
 
-    /** From a follower to the leader. */
+    /** A response from a follower to the leader. */
     sealed interface ToLeader extends ReplicaMessage {
-        /** The broker epoch of the follower. */
+        /** Returns the follower's node epoch. */
         long brokerEpoch();
     }
 
     /**
-     * Begins a session (P7); voids those of this partition with a lower number.
+     * Opens a session, and invalidates the partition's sessions with lower numbers (P7).
      *
-     * @param metadataIndex that the leader acts on: a follower behind it first catches up (P2)
-     * @param targetBrokerEpoch the incarnation of the follower that is meant
-     * @param epochsBelow asks for the part of the epoch chain below this leader epoch; {@link Integer#MAX_VALUE} for its end
+     * @param metadataIndex the leader's metadata index, which the follower must reach before it responds (P2)
+     * @param targetBrokerEpoch the node epoch of the follower's incarnation that the session is for
+     * @param epochsBelow requests the epoch chain below this leader epoch; {@link Integer#MAX_VALUE} requests its newest part
      */
     record Open(
             LogId partition,
@@ -47,9 +47,9 @@ public sealed interface ReplicaMessage {
             implements ToFollower {}
 
     /**
-     * Answers {@link Open}: where this log stands. Says nothing about what is flushed: that is an {@link Ack}'s.
+     * The response to {@link Open}, which describes the follower's log. Only an {@link Ack} reports what is flushed.
      *
-     * @param epochs the newest ones below {@code epochsBelow}
+     * @param epochs the newest epochs below {@code epochsBelow}
      */
     record State(
             LogId partition,
@@ -63,35 +63,37 @@ public sealed interface ReplicaMessage {
             implements ToLeader {}
 
     /**
-     * Cuts the follower's log to a prefix of the leader's; once per session, before any append of it (P9). Sent always, also when nothing is to be cut;
-     * answered by an {@link Ack}, which completes the session's handshake.
+     * Truncates the follower's log to a prefix of the leader's. It is sent once per session, before the first append, even if there is
+     * nothing to remove (P9). The follower responds with an {@link Ack}, which completes the handshake.
      *
-     * @param reset the follower drops everything and begins anew at {@code toOffset}, where the leader's first batch begins (P8)
-     * @param producerParts how many {@link Producers} came before it: what they say as of {@code toOffset} is the follower's state from now on. Their number
-     *     is positive if the follower's log has no record then, and would otherwise know nothing of what its leader's log says no more (P41)
+     * @param reset whether the follower deletes its whole log and restarts it at {@code toOffset}, where the leader's first batch begins
+     *     (P8)
+     * @param producerParts the number of {@link Producers} messages that preceded this one. They replace the follower's producer state as
+     *     of {@code toOffset}. The leader sends them if the follower's log will be empty, because the follower could not rebuild the state
+     *     of deleted records (P41)
      */
     record Truncate(LogId partition, int leaderEpoch, long session, long toOffset, boolean reset, int producerParts)
             implements ToFollower {
-        /** Leaves the producers to what the log says. */
+        /** Creates a truncation without producer state. The follower rebuilds the state from its log. */
         public Truncate(LogId partition, int leaderEpoch, long session, long toOffset, boolean reset) {
             this(partition, leaderEpoch, session, toOffset, reset, 0);
         }
     }
 
     /**
-     * A part of the producers' state that the next {@link Truncate} of this session goes with; see {@link ProducerParts}.
+     * One part of the producer state for the next {@link Truncate} of this session; see {@link ProducerParts}.
      *
-     * @param part from 0, without a gap
-     * @param bytes read-only
+     * @param part the index of the part, counted from 0 without gaps
+     * @param bytes a read-only buffer
      */
     record Producers(LogId partition, int leaderEpoch, long session, int part, ByteBuffer bytes)
             implements ToFollower {}
 
     /**
-     * Appends batches; none is a probe. Whoever takes the message takes over one reference of each chunk.
+     * Appends batches; an append without batches is a probe. The receiver takes ownership of one reference of each chunk.
      *
-     * @param baseOffset of the first batch, or where it would begin
-     * @param prevEpoch epoch of the record before {@code baseOffset}, 0 if there is none
+     * @param baseOffset the offset of the first batch, or where it would begin
+     * @param prevEpoch the epoch of the record before {@code baseOffset}, or 0 if there is none
      */
     record Append(
             LogId partition,
@@ -114,14 +116,15 @@ public sealed interface ReplicaMessage {
             return bytes;
         }
 
-        /** Gives back what the message holds. */
+        /** Releases the message's chunks. */
         public void release() {
             chunks.forEach(Chunk::release);
         }
     }
 
     /**
-     * The high watermark of an open session moved (P16); on the control stream, may come before or after the appends it covers.
+     * Sends the high watermark of an open session (P16). It uses the control stream, so it may arrive before or after the appends that it
+     * covers.
      *
      * @param trimOffset the follower must store a log start offset of at least this on disk, and acknowledge it (P45)
      */
@@ -133,14 +136,15 @@ public sealed interface ReplicaMessage {
             long leaderLogStartOffset,
             long trimOffset)
             implements ToFollower {
-        /** Asks for no trim. */
+        /** Creates a commit that requests no trim. */
         public Commit(LogId partition, int leaderEpoch, long session, long highWatermark, long leaderLogStartOffset) {
             this(partition, leaderEpoch, session, highWatermark, leaderLogStartOffset, 0);
         }
     }
 
     /**
-     * Cumulative: everything below is written, or flushed, here, and is a prefix of the leader's log (P14).
+     * A cumulative acknowledgement. The follower has written or flushed all records below these offsets, and they are a prefix of the
+     * leader's log (P14).
      *
      * @param durableStartOffset the log start offset that survives a power loss (P45)
      */
@@ -156,7 +160,7 @@ public sealed interface ReplicaMessage {
         /** The durable start of a follower whose release does not confirm trims. It satisfies every trim, so the leader does not wait. */
         public static final long START_NOT_REPORTED = Long.MAX_VALUE;
 
-        /** Of a log that was never trimmed. */
+        /** Creates the acknowledgement of a log that was never trimmed. */
         public Ack(
                 LogId partition,
                 int leaderEpoch,
@@ -169,9 +173,10 @@ public sealed interface ReplicaMessage {
     }
 
     /**
-     * Something was not done.
+     * The follower's rejection of a message, or its notice that a session has ended.
      *
-     * @param leaderEpoch and {@code session} of the message that is refused
+     * @param leaderEpoch the leader epoch of the rejected message
+     * @param session the session of the rejected message
      */
     record Nack(
             LogId partition,

@@ -8,8 +8,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a read or the scrub found wrong of a copy that is in use (P34). It gives way when another one has everything; whoever has no other copy has more use
- * of one that lacks a batch than of none, and every read of that batch is refused. *Confined to the loop.*
+ * The damage that a read or the scrub has found in a running replica (P34). The replica stops if another one has all committed records.
+ * Otherwise it keeps running, because a log that lacks one batch is more useful than none, and every read of that batch is refused.
+ * <i>Confined to the partition loop.</i>
  */
 final class FoundDamage {
     private final String partition;
@@ -25,14 +26,14 @@ final class FoundDamage {
         detail = what;
     }
 
-    /** Throws what stops the replica, if there is damage and another copy. */
+    /** Throws the exception that stops the replica, if it is damaged and another complete copy is available. */
     void giveWay(@Nullable PartitionState state, @Nullable NodeRegistry members) {
         if (detail != null && isElsewhere(state, members)) {
             throw new DamageException("partition " + partition + ": this replica is damaged: " + detail);
         }
     }
 
-    /** Whether another node that lives is known to have everything. */
+    /** Returns whether another member of the ISR or the ELR is on an eligible node. */
     boolean isElsewhere(@Nullable PartitionState state, @Nullable NodeRegistry members) {
         return state != null
                 && members != null
@@ -40,7 +41,7 @@ final class FoundDamage {
                         .anyMatch(node -> node != nodeId && members.isEligible(node));
     }
 
-    /** What is wrong with the replica, which is something else if this is not. */
+    /** Returns the description of the damage, or the given text if there is none. */
     String orElse(String otherTrouble) {
         return detail == null
                 ? otherTrouble

@@ -27,7 +27,7 @@ final class LogFailures {
     private final PendingResignation resignation;
     private final Runnable dropTruncation;
     private boolean logFailed;
-    private boolean offline; // reopening was refused for good
+    private boolean offline; // The log cannot be reopened until the node restarts.
     private long reopenAtNanos;
 
     LogFailures(
@@ -63,7 +63,10 @@ final class LogFailures {
         }
     }
 
-    /** What may pass, and a log that has failed meanwhile, is waited for; damage no replica survives. */
+    /**
+     * Handles a failed truncation or replay. A full disk, an I/O error and a failed log lead to a reopening; anything else stops the
+     * replica.
+     */
     void unreadable(String doing, LogException.Kind kind, String detail) {
         if (log.failed() || kind == LogException.Kind.DISK_FULL || kind == LogException.Kind.IO) {
             onLogFailed(kind, detail);
@@ -74,7 +77,7 @@ final class LogFailures {
     }
 
     void onLogFailed(LogException.Kind kind, String detail, long writtenEndOffset, long flushedEndOffset) {
-        logFailed = true; // before the controller is told of the resignation
+        logFailed = true; // This must be set before the resignation is sent.
         if (current.leader != null || current.role == Role.DEPOSED) {
             reopenAtNanos = current.nowNanos;
         }
@@ -101,7 +104,7 @@ final class LogFailures {
         }
     }
 
-    /** Gives up the epoch. The sole replica comes back by itself, and says so only when it can or cannot. */
+    /** Gives up the epoch. A sole replica has no successor, so it reports to the controller only after it has tried to reopen its log. */
     void resigned(RejectReason reason, String detail) {
         PartitionState now = current.metadata;
         gaveUp(reason, detail);
@@ -120,7 +123,7 @@ final class LogFailures {
                 detail,
                 reason == RejectReason.KAFKA_STORAGE_ERROR
                         && current.settings.durability() == Durability.WRITTEN
-                        && log.failed()); // a read that failed takes nothing away
+                        && log.failed()); // A failed read loses no records.
     }
 
     private void reopened() {

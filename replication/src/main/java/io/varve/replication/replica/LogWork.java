@@ -9,17 +9,17 @@ import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 
 /**
- * The one change of the log that is under way, if any. A completion that comes after {@link #abandon}, or a second time, does nothing. *Confined to the
- * loop.*
+ * Runs one change of the log at a time. A completion that arrives after {@link #abandon}, or a second time, is ignored.
+ * <i>Confined to the partition loop.</i>
  */
 final class LogWork {
-    /** Hears why a change failed. */
+    /** Receives the failure of a change. */
     interface Failure {
         void failed(String doing, LogException.Kind kind, String detail);
     }
 
     private final ReplicaLog log;
-    private final Consumer<Runnable> events; // runs what a completion brings as an event of the replica
+    private final Consumer<Runnable> events; // runs a completion as an event of the replica
     private long generation;
     private boolean busy;
 
@@ -32,7 +32,7 @@ final class LogWork {
         return busy;
     }
 
-    /** What is under way goes on, but nobody hears of it. */
+    /** Ignores the result of the running change, which is not cancelled. */
     void abandon() {
         generation++;
         busy = false;

@@ -8,7 +8,8 @@ import io.varve.replication.protocol.PartitionState;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells the controller that a replica cannot lead, and again when it can, until the metadata says that it was heard. *Confined to the loop.*
+ * Reports to the controller that a replica cannot lead, or can lead again, until the metadata reflects the report.
+ * <i>Confined to the partition loop.</i>
  */
 final class PendingResignation {
     private static final long TELL_AGAIN_NANOS = 1_000_000_000L;
@@ -16,7 +17,7 @@ final class PendingResignation {
     private final ReplicaPort port;
     private @Nullable Resignation unheard;
     private long tellAgainNanos;
-    // of the failure that it would come back from; null: there is nothing to come back from
+    // The failure that the replica has resigned for. The reason is null if there is none.
     private @Nullable RejectReason reason;
     private int epochGivenUp;
     private String detail = "";
@@ -26,7 +27,7 @@ final class PendingResignation {
         this.port = port;
     }
 
-    /** The replica gave up leading, or cannot begin to. */
+    /** Records that the replica has given up its leadership, or cannot start to lead. */
     void gaveUp(int leaderEpoch, RejectReason why, String sentence, boolean lost) {
         epochGivenUp = leaderEpoch;
         reason = why;
@@ -34,7 +35,7 @@ final class PendingResignation {
         recordsLost = lost;
     }
 
-    /** Says so, once a second until it is answered. */
+    /** Sends the resignation if it has changed. {@link #tick} repeats it every second. */
     void tell(int leaderEpoch, boolean reopened, long nowNanos) {
         RejectReason why = reason;
         if (why == null) {
@@ -47,7 +48,7 @@ final class PendingResignation {
         }
     }
 
-    /** Newer metadata: whoever was told under an older epoch was heard. A leader under a newer epoch ends it. */
+    /** A higher leader epoch confirms the report. If that epoch has a leader, the resignation is over. */
     void onMetadata(PartitionState now) {
         if (unheard != null && now.leaderEpoch() > unheard.leaderEpoch()) {
             unheard = null;

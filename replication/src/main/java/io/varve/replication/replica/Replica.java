@@ -33,14 +33,16 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One replica of one partition: its log, its high watermark, its producers, and the role that the metadata gives it. Its methods are its events; each may
- * come at any time, in any role, and what the role has no use for is refused aloud.
+ * One replica of one partition: its log, its high watermark, its producer state, and the role that the metadata assigns to it. Its methods
+ * are its events. Any event may arrive in any role, and a request that the role cannot serve is rejected explicitly.
  *
- * <p>An invariant that breaks stops this replica and only this one: {@link ReplicaPort#failed}, and from then on every append and message is refused.
+ * <p>A violated invariant stops only this replica. It calls {@link ReplicaPort#failed}, and then rejects every append and message.
  *
- * <p>Whoever makes one while links are up tells it of each of them with {@link #linkUp}: it hears of changes only, and opens sessions over nothing else.
+ * <p>The creator must call {@link #linkUp} for each link that is already up, because the replica opens sessions only on links that it
+ * knows.
  *
- * <p>What the log does later comes back as an event of its own; one that comes after the replica stopped does nothing. *Confined to the loop.*
+ * <p>A completion of the log arrives as a separate event, and is ignored once the replica has stopped.
+ * <i>Confined to the partition loop.</i>
  */
 public final class Replica {
     private final String name;
@@ -56,17 +58,19 @@ public final class Replica {
     private long checkpointed;
 
     /**
-     * @param name as people know it, {@code orders-3}
-     * @param highWatermark the one that was checkpointed. More than a {@code flushed} log has is damage, and stops the replica at its first event (P35);
-     *     a {@code written} one has lost its tail, and begins where its log ends: without the proof of a clean stop its registration has told the controller
-     *     so (P28)
+     * Creates a replica with the default leader settings.
+     *
+     * @param name the partition's name for messages, such as {@code orders-3}
+     * @param highWatermark the checkpointed high watermark. A {@code flushed} log that ends below it is damaged, which stops the replica at
+     *     its first event (P35). A {@code written} log has only lost its tail, and continues from its end; the controller knows of that
+     *     risk, because the node registered without proof of a graceful shutdown (P28)
      */
     public Replica(
             String name, LogId id, ReplicaSettings settings, long highWatermark, ReplicaLog log, ReplicaPort port) {
         this(name, id, settings, highWatermark, log, port, LeaderSettings.DEFAULT);
     }
 
-    /** With other bounds, while it leads, than a node's. */
+    /** Creates a replica with the given leader settings. */
     public Replica(
             String name,
             LogId id,
@@ -83,7 +87,7 @@ public final class Replica {
         this.lossAtStart = highWatermark > end && settings.durability() == Durability.FLUSHED
                 ? "the log ends at offset " + end + ", but records up to offset " + highWatermark + " were committed"
                 : "";
-        // Retention never went above the true one (P37), so the start may be ahead of an old checkpoint.
+        // The log start offset never passes the true high watermark (P37), but it may be ahead of an old checkpoint.
         this.checkpointed = Math.min(Math.max(highWatermark, log.logStartOffset()), end);
         this.current = new RoleState(settings);
         this.roles = new Roles(name, id, current, checkpointed, log, port, leaderSettings, this::event);
@@ -91,18 +95,18 @@ public final class Replica {
 
     // ---- metadata
 
-    /** What the metadata says about this partition; older news than it has is ignored (P3). {@code members} is of the same index. */
+    /** Applies the partition's state, unless the replica has a newer one (P3). {@code members} has the same metadata index. */
     public void onMetadata(PartitionState state, NodeRegistry members, long nowNanos) {
         current.timeIs(nowNanos);
         event(() -> roles.onMetadata(state, members));
-        if (roles.role() == Role.FAILED) { // before, or by this
+        if (roles.role() == Role.FAILED) { // It failed earlier, or in this event.
             roles.note(state);
             roles.refuseToLead();
             announce();
         }
     }
 
-    /** The metadata moved on without a change of this partition. */
+    /** Applies newer metadata in which this partition has not changed. */
     public void onMembers(NodeRegistry members, long nowNanos) {
         current.timeIs(nowNanos);
         event(() -> roles.onMembers(members));
@@ -110,7 +114,7 @@ public final class Replica {
 
     // ---- peers
 
-    /** A message of a peer that leads, or thinks so; takes over the chunks of an append. */
+    /** Handles a message from a node that considers itself the leader, and takes ownership of the chunks of an append. */
     public void onMessage(
             int fromNode, ReplicaMessage.ToFollower message, PeerReplies replies, long nowNanos, long nowMillis) {
         current.timeIs(nowNanos);
@@ -131,13 +135,12 @@ public final class Replica {
                 roles.trouble()));
     }
 
-    /** An answer of a peer that follows. */
+    /** Handles a follower's response. */
     public void onAnswer(int fromNode, ReplicaMessage.ToLeader message, long nowNanos) {
         current.timeIs(nowNanos);
         event(() -> roles.onAnswer(fromNode, message));
     }
 
-    /** The link to a node is up. */
     public void linkUp(int node, long nowNanos) {
         current.timeIs(nowNanos);
         event(() -> {
@@ -146,7 +149,7 @@ public final class Replica {
         });
     }
 
-    /** The link to a node is down, and every session on it void. */
+    /** Called when the link to a node is down, which ends all sessions on it. */
     public void linkDown(int node, long nowNanos) {
         current.timeIs(nowNanos);
         event(() -> {
@@ -155,7 +158,7 @@ public final class Replica {
         });
     }
 
-    /** A sign of life from a node (P23). */
+    /** Notes a heartbeat from a node (P23). */
     public void linkHeard(int node, long nowNanos) {
         current.timeIs(nowNanos);
         event(() -> asLeader(leader -> leader.linkHeard(node, nowNanos)));
@@ -163,7 +166,7 @@ public final class Replica {
 
     // ---- clients and controller
 
-    /** Takes over the append's reference of its chunk; its completion is called exactly once. */
+    /** Appends a batch, and takes ownership of the append's chunk reference. The completion is called exactly once. */
     public void append(Append append, long nowNanos, long nowMillis) {
         current.timeIs(nowNanos);
         Leader leader = current.leader;
@@ -173,7 +176,7 @@ public final class Replica {
         }
         try {
             leader.append(append, nowNanos, nowMillis);
-        } catch (RuntimeException broken) { // thrown before the completion was answered or parked
+        } catch (RuntimeException broken) { // It was thrown before the completion was called or queued.
             fail(broken);
             append.completion().onResult(new AppendResult.Indeterminate(RejectReason.UNKNOWN_SERVER_ERROR, sentence()));
         }
@@ -192,7 +195,7 @@ public final class Replica {
             leader.appendAll(appends, nowNanos, nowMillis);
         } catch (RuntimeException broken) {
             long end = log.stagedEndOffset();
-            fail(broken); // It answers those that were staged.
+            fail(broken); // This completes the appends that were staged.
             for (Append append : appends) {
                 if (endBefore >= end) {
                     append.completion()
@@ -224,7 +227,7 @@ public final class Replica {
         event(() -> asLeader(leader -> leader.onProposalAnswered(answer, nowNanos)));
     }
 
-    /** Whether this node has not heard a controller for 0.8 of a session. */
+    /** Sets whether the node has not heard from a controller for 0.8 of its session timeout. */
     public void isolated(boolean isolated) {
         event(() -> {
             roles.links().isolated(isolated);
@@ -232,25 +235,28 @@ public final class Replica {
         });
     }
 
-    /** Why the node's disk takes no more, in one sentence; null: it does. A follower refuses appends meanwhile; a leader's are refused before they come here. */
+    /**
+     * Sets why the node's disk is too full for appends, or null if it has room. A follower rejects appends meanwhile. The appends for a
+     * leader are rejected before they reach the replica.
+     */
     public void diskFull(@Nullable String why) {
         event(() -> roles.follower().diskFull(why));
     }
 
-    /** The topic's settings changed; durability and node never do. */
+    /** Applies changed topic settings. The durability and the node id never change. */
     public void configure(ReplicaSettings changed) {
         event(() -> roles.configure(changed));
     }
 
     /**
-     * Forgets producers that were silent for {@code silentMillis}, far longer than any delivery timeout (P41). A follower waits twice as long, or it would
-     * know less than the leader that it may have to replace.
+     * Expires the producers that have been idle for {@code silentMillis}, which is far longer than any delivery timeout (P41). A follower
+     * waits twice as long, so that it never knows less than the leader that it may replace.
      */
     public void expireProducers(long nowMillis, long silentMillis) {
         event(() -> roles.expireProducers(nowMillis, silentMillis));
     }
 
-    /** As leader, drops what retention says below the high watermark. */
+    /** Deletes the records below the high watermark that are past the topic's retention. Only a leader does this. */
     public void retain(long nowMillis, StartMoved moved) {
         if (current.leader != null) {
             event(() -> roles.startMoves().retain(nowMillis, roles.highWatermark(), moved));
@@ -260,8 +266,8 @@ public final class Replica {
     }
 
     /**
-     * As leader, drops what lies below {@code offset}; everything committed if that is negative, and never more (P37). Succeeds when every replica that may
-     * be elected has the new start on disk (P45).
+     * Deletes the records below {@code offset}, but never uncommitted ones (P37). A negative offset stands for the high watermark. Only a
+     * leader trims, and it reports success when every electable replica has the new log start offset on disk (P45).
      */
     public void trim(long offset, StartMoved moved) {
         Leader leader = current.leader;
@@ -276,36 +282,33 @@ public final class Replica {
         }
     }
 
-    // ---- the log
+    // ---- log events
 
-    /** Both ends are cumulative. */
+    /** Called when the log has written or flushed more records. Both offsets are cumulative. */
     public void logProgressed(long writtenEndOffset, long flushedEndOffset) {
         event(() -> asLeader(leader -> leader.logProgressed(writtenEndOffset, flushedEndOffset)));
     }
 
-    /** A write or flush failed; both ends are certain. */
+    /** Called when a write or flush has failed. The records below both offsets were written or flushed. */
     public void logFailed(
             LogException.Kind kind, String detail, long writtenEndOffset, long flushedEndOffset, long nowNanos) {
         current.timeIs(nowNanos);
         event(() -> roles.failures().onLogFailed(kind, detail, writtenEndOffset, flushedEndOffset));
     }
 
-    /**
-     * Bytes of the log were found wrong that were once durable (P34). Stops the replica, unless it has the only copy: then it goes on, and stops when the
-     * metadata has another one.
-     */
+    /** Reports corruption in data that was durable (P34). The replica stops as soon as the metadata shows another complete copy. */
     public void damageFound(String detail) {
         event(() -> roles.damageFound(detail));
     }
 
-    /** Whether another replica takes over when this one is found to be damaged. */
+    /** Returns whether another replica would take over if this one were found damaged. */
     public boolean givesWayWhenDamaged() {
         return roles.anotherHasEverything();
     }
 
     // ---- time
 
-    /** Time passed: an event like others, which {@link #endOfTurn} follows. Due every 10 ms or so while {@link #wantsTicks}, harmless otherwise. */
+    /** Handles timeouts. The caller sends a tick about every 10 ms while {@link #wantsTicks}, and then calls {@link #endOfTurn}. */
     public void tick(long nowNanos) {
         current.timeIs(nowNanos);
         if (roles.role() != Role.CLOSED) {
@@ -318,7 +321,7 @@ public final class Replica {
         return roles.wantsTicks();
     }
 
-    /** After the events of a turn: pushes, acknowledges, and tells followers the high watermark, once for all of them. */
+    /** Sends the appends, acknowledgements and high watermarks that the events of a turn have made due. */
     public void endOfTurn(long nowNanos) {
         current.timeIs(nowNanos);
         event(() -> {
@@ -334,9 +337,9 @@ public final class Replica {
         });
     }
 
-    // ---- the end
+    // ---- shutdown and failure
 
-    /** Takes and gives nothing more: the node shuts down or the topic is deleted. What waits is INDETERMINATE. Idempotent. */
+    /** Closes the replica, for a shutdown or a deletion. Pending appends are completed as indeterminate. Idempotent. */
     public void stop(String why) {
         if (roles.role() != Role.CLOSED) {
             roles.end(Role.CLOSED, RejectReason.NETWORK_EXCEPTION, why);
@@ -344,14 +347,15 @@ public final class Replica {
         }
     }
 
-    /** Stopped for good by what is broken, here or in whoever carries it: others go on. */
+    /** Stops the replica permanently after a failure in it or in its shell. Other replicas keep running. */
     public void fail(Throwable cause) {
         if (!current.isRunning()) {
             return;
         }
         roles.producers().lost();
+        // After damage, another replica takes over and determines the outcome of the pending appends.
         RejectReason reason = cause instanceof DamageException
-                ? RejectReason.KAFKA_STORAGE_ERROR // another copy takes over, and knows what became of what waits
+                ? RejectReason.KAFKA_STORAGE_ERROR
                 : RejectReason.UNKNOWN_SERVER_ERROR;
         roles.end(Role.FAILED, reason, "the replica is stopped: " + cause.getMessage());
         port.failed(
@@ -397,7 +401,7 @@ public final class Replica {
         }
     }
 
-    // ---- what it knows
+    // ---- state
 
     public Role role() {
         return roles.role();
@@ -414,7 +418,7 @@ public final class Replica {
                         log.logStartOffset(), log.stagedEndOffset(), log.writtenEndOffset(), log.flushedEndOffset()));
     }
 
-    /** What an append or a reader is told while it does not lead. */
+    /** Returns the error for an append or a read while this replica is not the leader. */
     public RejectReason refusal() {
         return switch (role()) {
             case STARTING -> RejectReason.LEADER_NOT_AVAILABLE;
@@ -424,12 +428,12 @@ public final class Replica {
         };
     }
 
-    /** The words to {@link #refusal}. */
+    /** Returns the message for {@link #refusal}. */
     public String sentence() {
         return "partition " + name + ": " + current.whyNotLeading();
     }
 
-    /** Why it is not healthy, empty if it is. */
+    /** Returns why the replica is not healthy, or an empty string. */
     public String detail() {
         return roles.trouble();
     }
@@ -446,7 +450,7 @@ public final class Replica {
         return roles.highWatermark();
     }
 
-    /** Null unless the role is LEADING. */
+    /** Returns null unless the role is LEADING. */
     public @Nullable Leader leader() {
         return current.leader;
     }
@@ -460,12 +464,12 @@ public final class Replica {
         return roles.producers().areValid() ? highWatermark() : log.logStartOffset();
     }
 
-    /** Null if the log has never had a transaction, and while the producer state is unknown. Borrowed: events change it. */
+    /** Returns the live transaction state, or null if the log has never had a transaction or the producer state is unknown. */
     public @Nullable Transactions transactions() {
         return roles.producers().areValid() ? roles.producers().states().transactions() : null;
     }
 
-    /** The producers as of the log's staged end; empty while nobody knows, before a replay. Borrowed: events change it. */
+    /** Returns the live producer state as of the staged end offset. It is empty until a pending replay has completed. */
     public Optional<ProducerStates> producers() {
         return roles.producers().areValid() ? Optional.of(roles.producers().states()) : Optional.empty();
     }

@@ -18,7 +18,7 @@ final class RoleState {
     Role role = Role.IDLE;
 
     @Nullable
-    Leader leader; // while LEADING
+    Leader leader; // null unless the role is LEADING
 
     @Nullable
     PartitionState metadata;
@@ -30,7 +30,7 @@ final class RoleState {
         this.settings = settings;
     }
 
-    /** Completions of the log carry no time: they happen at that of the last event. */
+    /** Advances the time. The log's completions carry no time, so they use that of the last event. */
     void timeIs(long now) {
         if (now - nowNanos > 0) {
             nowNanos = now;
@@ -50,7 +50,7 @@ final class RoleState {
         return role != Role.FAILED && role != Role.CLOSED;
     }
 
-    /** Why it does not lead, for whom it does not serve. */
+    /** Returns why the replica is not the leader, for the message of a rejection. */
     String whyNotLeading() {
         if (role == Role.STARTING) {
             return "its leader is starting";

@@ -24,8 +24,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which role a replica has, and what its log must go through before it may have it: at most one change of the log at a time, in the order reopening,
- * truncation, replay, leading. Each epoch that it leads has a {@link Leader} of its own. *Confined to the loop.*
+ * Changes a replica's role as the metadata requires, and prepares its log for the role. It runs one step at a time, in the order: reopen,
+ * truncate, replay the producers, lead. Each epoch in which the replica leads has its own {@link Leader}.
+ * <i>Confined to the partition loop.</i>
  */
 final class Roles {
     private static final String OFFLINE = "its log is offline until the node restarts";
@@ -35,7 +36,7 @@ final class Roles {
     private final ReplicaPort port;
     private final KnownProducers producers;
     private final LeaderParts leaderParts;
-    private final Follower follower; // answers the messages of leaders in every role
+    private final Follower follower; // responds to the messages of leaders in every role
     private final LogWork work;
     private final Truncation truncation;
     private final StartMoves startMoves;
@@ -45,7 +46,7 @@ final class Roles {
     private final RoleState current;
     private @Nullable NodeRegistry members;
 
-    /** @param events runs what a completion of the log brings */
+    /** @param events runs a completion of the log as an event of the replica */
     Roles(
             String name,
             LogId id,
@@ -122,7 +123,7 @@ final class Roles {
     private void changeRole(PartitionState next) {
         stepDown(current.why(next)); // P5, before anything else
         follower.onMetadata(next);
-        truncation.drop(); // of a session that is over
+        truncation.drop(); // Its session has ended.
         current.trouble = failures.isLogFailed() ? "its log has failed" : "";
         if (next.leader() == current.settings.nodeId()) {
             current.role = Role.STARTING;
@@ -153,13 +154,13 @@ final class Roles {
         }
     }
 
-    /** What an old image says about this node is about another process of it: that one's leadership is not ours (P28). */
+    /** Returns whether the metadata has this process's node epoch. Older metadata assigns leadership to a previous incarnation (P28). */
     private boolean isRegistered() {
         NodeRegistry of = members;
         return of != null && of.brokerEpoch(current.settings.nodeId()).orElse(-1) == port.brokerEpoch();
     }
 
-    /** A follower answered. */
+    /** Passes a follower's response to the leader, or deposes the leader if the response reports a higher epoch. */
     void onAnswer(int node, ReplicaMessage.ToLeader answer) {
         Leader leading = current.leader;
         if (leading == null) {
@@ -168,8 +169,8 @@ final class Roles {
         int known = answer instanceof ReplicaMessage.Nack nack
                 ? Math.max(nack.here().leaderEpoch(), nack.leaderEpoch())
                 : answer.leaderEpoch();
-        if (known
-                > leading.leaderEpoch()) { // P2: neither acknowledges nor serves, and its role changes by metadata only
+        if (known > leading.leaderEpoch()) {
+            // P2: the replica stops acknowledging and serving, and gets its next role from the metadata.
             current.endLeader(follower, 
                     RejectReason.NOT_LEADER_OR_FOLLOWER,
                     "leader epoch " + leading.leaderEpoch() + " is stale; a follower already knows epoch " + known);
@@ -180,9 +181,9 @@ final class Roles {
         }
     }
 
-    // ---- the way to a role
+    // ---- preparing the log for a role
 
-    /** Does the next thing that is due, if nothing is under way. */
+    /** Starts the next step that is due, unless one is in progress. */
     void advance() {
         damage.giveWay(current.metadata, members);
         if (work.isBusy()) {
@@ -225,7 +226,6 @@ final class Roles {
         return log.stagedBytes() == 0 && log.writtenEndOffset() == log.stagedEndOffset();
     }
 
-    /** After the events of a turn. */
     void endOfTurn() {
         if (current.leader != null) {
             current.leader.endOfTurn(current.nowNanos);
@@ -236,7 +236,7 @@ final class Roles {
         }
     }
 
-    /** A read or the scrub found bytes wrong that were once durable (P34). */
+    /** Called when a read or the scrub has found corruption in data that was durable (P34). */
     void damageFound(String detail) {
         damage.found(detail);
         damage.giveWay(current.metadata, members);
@@ -246,10 +246,10 @@ final class Roles {
         return damage.isElsewhere(current.metadata, members);
     }
 
-    // ---- the end
+    // ---- shutdown and failure
 
     /**
-     * The replica is stopped for good: no completion reaches it any more.
+     * Stops the replica permanently. Later completions of the log are ignored.
      *
      * @param how FAILED or CLOSED
      */
@@ -261,7 +261,7 @@ final class Roles {
         current.trouble = why;
     }
 
-    /** As a stopped replica: leads nothing, and says so when the metadata thinks otherwise. */
+    /** Resigns if the metadata names this stopped replica as the leader. */
     void refuseToLead() {
         PartitionState now = current.metadata;
         if (now != null && now.leader() == current.settings.nodeId()) {
@@ -274,7 +274,7 @@ final class Roles {
         }
     }
 
-    /** What a stopped replica still takes up. */
+    /** Records newer metadata in a stopped replica, which still needs it to resign. */
     void note(PartitionState next) {
         if (current.metadata == null || next.partitionEpoch() > current.metadata.partitionEpoch()) {
             current.metadata = next;
@@ -286,7 +286,7 @@ final class Roles {
         resignation.tick(current.nowNanos);
     }
 
-    // ---- what it knows
+    // ---- state
 
     Follower follower() {
         return follower;
@@ -312,7 +312,7 @@ final class Roles {
         return current.role == Role.FOLLOWING && truncation.isDue() ? Role.TRUNCATING : current.role;
     }
 
-    /** Whether something is due at a time, or waits for what may come without an event. */
+    /** Returns whether a timeout is running, or the replica waits for a condition that may change without an event. */
     boolean wantsTicks() {
         if (!current.isRunning()) {
             return current.role == Role.FAILED && resignation.isUnheard();
@@ -331,7 +331,7 @@ final class Roles {
         }
     }
 
-    /** Why it is not healthy, empty if it is. */
+    /** Returns why the replica is not healthy, or an empty string. */
     String trouble() {
         return current.isRunning() ? damage.orElse(current.trouble) : current.trouble;
     }

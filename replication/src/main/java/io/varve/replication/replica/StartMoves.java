@@ -9,8 +9,8 @@ import io.varve.storage.LogException;
 import java.util.function.Consumer;
 
 /**
- * What moves the log's start (P37): a leader's retention, somebody who trims it, or the leader's start, which a follower follows. Beside everything else,
- * as appends go on meanwhile; only where the log begins nobody is told before it is done. *Confined to the loop.*
+ * Advances the log start offset (P37): on a leader for retention or a trim, and on a follower to match the leader. Appends continue
+ * meanwhile, but the follower does not report its log start offset until the change is complete. <i>Confined to the partition loop.</i>
  */
 final class StartMoves {
     private static final long FOLLOW_AGAIN_NANOS = 1_000_000_000L;
@@ -32,7 +32,7 @@ final class StartMoves {
     private boolean failed;
     private long followAgainNanos;
 
-    /** @param moves hears when it begins to move, and when it no longer does */
+    /** @param moves gets true when the first change starts, and false when the last one has ended */
     StartMoves(
             String name, ReplicaLog log, Consumer<Runnable> events, Consumer<Boolean> moves, Consumer<String> damaged) {
         this.damaged = damaged;
@@ -63,7 +63,7 @@ final class StartMoves {
         }
     }
 
-    /** To the high watermark if {@code offset} is negative. */
+    /** Trims to {@code offset}, or to the high watermark if that is lower or the offset is negative. */
     void trim(long offset, long highWatermark, StartMoved moved) {
         log.moveStart(
                 offset < 0 ? highWatermark : Math.min(offset, highWatermark),
@@ -102,7 +102,8 @@ final class StartMoves {
             events.accept(() -> {
                 ended(true);
                 if (kind == LogException.Kind.DAMAGED) {
-                    damaged.accept("could not advance the log start offset: " + detail); // P34: the only copy goes on
+                    // P34: the only copy keeps running.
+                    damaged.accept("could not advance the log start offset: " + detail);
                 }
             });
         }

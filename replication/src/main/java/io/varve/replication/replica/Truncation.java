@@ -13,8 +13,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Does the truncation or reset that the follower asks for (P10), step by step: the log, the producers that came with it or a replay of what is left, and then
- * the follower hears of it. *Confined to the loop.*
+ * Performs the truncation or reset that the follower requests (P10). It changes the log, then stores the producer state from the leader or
+ * replays the remaining log, and finally notifies the follower. <i>Confined to the partition loop.</i>
  */
 final class Truncation {
     private final String name;
@@ -24,10 +24,10 @@ final class Truncation {
     private final LogWork work;
     private final LogWork.Failure unreadable;
     private final Runnable goOn;
-    private @Nullable Cut begun; // what the log was asked for; the producers are left
+    private @Nullable Cut begun; // set once the log is truncated and only the producer state remains
     private boolean producersTaken;
 
-    /** @param goOn looks for the next thing that is due */
+    /** @param goOn starts the replica's next step */
     Truncation(
             String name,
             ReplicaLog log,
@@ -49,14 +49,14 @@ final class Truncation {
         return follower.cut() != null;
     }
 
-    /** If nothing of it is done or under way. */
+    /** Cancels the truncation, unless it has started. */
     void drop() {
         if (isDue() && begun == null && !work.isBusy()) {
             follower.cutDropped();
         }
     }
 
-    /** The next step. Nothing is staged, and nothing else is under way. */
+    /** Runs the next step. The caller ensures that nothing is staged and that no other change is in progress. */
     void advance() {
         Cut asked = follower.cut();
         if (asked == null) {
@@ -68,7 +68,7 @@ final class Truncation {
         } else if (shipped != null && follower.isCutting()) {
             take(shipped);
         } else if (!producers.areValid() && follower.isCutting()) {
-            work.replayProducers(producers::replayed, unreadable); // now, so that a failover need not
+            work.replayProducers(producers::replayed, unreadable); // Replaying now saves the time at a failover.
         } else {
             begun = null;
             producersTaken = false;
@@ -82,7 +82,7 @@ final class Truncation {
             if (asked.producers() == null) {
                 producers.replayed(new ProducerStates());
             } else {
-                producers.lost(); // until those that came are taken
+                producers.lost(); // The state is unknown until the leader's is installed.
             }
             work.resetTo(asked.toOffset(), end -> applied(asked), unreadable);
         } else if (asked.toOffset() < log.stagedEndOffset() || hasEpochFrom(asked.toOffset())) {
@@ -106,7 +106,7 @@ final class Truncation {
         follower.logCut();
     }
 
-    /** P41: on disk before the first append, or a restart would know less than the leader. */
+    /** P41: the state must be on disk before the first append, or the replica would know less than the leader after a restart. */
     private void take(ByteBuffer encoded) {
         if (log.logStartOffset() != log.stagedEndOffset()) {
             throw new InvariantException(
