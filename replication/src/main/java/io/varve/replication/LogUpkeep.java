@@ -23,8 +23,8 @@ final class LogUpkeep {
     }
 
     /** Expires idle producers and takes a producer snapshot, which shortens the next replay. Then it tidies the log and applies retention. */
-    void maintain(long nowMillis, long silentMillis, CompletableFuture<Long> start) {
-        replica.expireProducers(nowMillis, silentMillis);
+    void maintain(long nowMillis, long idleMillis, CompletableFuture<Long> start) {
+        replica.expireProducers(nowMillis, idleMillis);
         touch.run(); // This lets a follower retry what its disk has refused.
         CompletableFuture<Void> kept = new CompletableFuture<>();
         if (snapshots.isWorthwhile() && (replica.role() == Role.LEADING || replica.role() == Role.FOLLOWING)) {
@@ -54,13 +54,13 @@ final class LogUpkeep {
             }
 
             @Override
-            public void refused(RejectReason reason, String sentence) {
+            public void refused(RejectReason reason, String message) {
                 if (replica.role() != Role.LEADING) { // It was deleted or deposed meanwhile, which is no failure.
                     start.complete(log.logStartOffset());
                 } else if (reason == RejectReason.DISK_FULL) {
-                    start.completeExceptionally(new LogException(LogException.Kind.DISK_FULL, sentence));
+                    start.completeExceptionally(new LogException(LogException.Kind.DISK_FULL, message));
                 } else {
-                    start.completeExceptionally(new IllegalStateException(sentence));
+                    start.completeExceptionally(new IllegalStateException(message));
                 }
             }
         });
@@ -77,8 +77,8 @@ final class LogUpkeep {
             }
 
             @Override
-            public void refused(RejectReason reason, String sentence) {
-                answer.complete(new OffsetAnswer.Refused(reason, sentence));
+            public void refused(RejectReason reason, String message) {
+                answer.complete(new OffsetAnswer.Refused(reason, message));
             }
         });
         touch.run();

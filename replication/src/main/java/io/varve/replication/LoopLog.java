@@ -138,7 +138,7 @@ final class LoopLog implements ReplicaLog {
         tail.truncateTo(offset);
         runtime.probe().cutting(log.id(), offset);
         complete(snapshots.settled().thenCompose(none -> log.truncateTo(offset)), done, end -> {
-            snapshots.cut(end);
+            snapshots.truncated(end);
             runtime.probe().cut(log.id(), end);
         });
     }
@@ -159,7 +159,7 @@ final class LoopLog implements ReplicaLog {
                 log.failure().isPresent() ? log.reopen() : CompletableFuture.completedFuture(log.stagedEndOffset()),
                 done,
                 end -> {
-                    snapshots.cut(end);
+                    snapshots.truncated(end);
                     runtime.probe().reopened(log.id());
                 });
     }
@@ -172,7 +172,7 @@ final class LoopLog implements ReplicaLog {
             runtime.probe().startDecided(log.id(), Math.min(offset, highWatermark));
         }
         complete(
-                snapshots.moving(
+                snapshots.moveLogStart(
                         () -> {
                             LogStarts.keepProducers(
                                     log, producers, Math.min(offset, highWatermark), nowMillis, checked);
@@ -186,7 +186,7 @@ final class LoopLog implements ReplicaLog {
     public void retain(long nowMillis, long highWatermark, Done done) {
         boolean checked = hasOtherCopy.getAsBoolean();
         complete(
-                snapshots.moving(
+                snapshots.moveLogStart(
                         () -> {
                             long to = log.retentionStart(nowMillis, highWatermark);
                             runtime.probe().startDecided(log.id(), to);
@@ -201,14 +201,14 @@ final class LoopLog implements ReplicaLog {
 
     @Override
     public void checkpointStart(Done done) {
-        complete(snapshots.moving(log::logStartOffset, start -> log.advanceLogStart(start, start)), done);
+        complete(snapshots.moveLogStart(log::logStartOffset, start -> log.advanceLogStart(start, start)), done);
     }
 
     @Override
     public void keepProducers(ByteBuffer encoded, Done done) {
         long start = log.logStartOffset();
         complete(
-                snapshots.moving(
+                snapshots.moveLogStart(
                         () -> {
                             log.writeProducerSnapshot(start, encoded);
                             return start;

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 final class LoopReplicas {
     private final Set<ReplicaShell> replicas = new LinkedHashSet<>();
     private final Set<Integer> up = new TreeSet<>();
-    private final Map<Integer, Long> heard = new TreeMap<>();
+    private final Map<Integer, Long> lastHeartbeats = new TreeMap<>();
     private boolean isolated;
     private @Nullable String diskFull;
 
@@ -42,17 +42,17 @@ final class LoopReplicas {
 
     void linkDown(int node) {
         up.remove(node);
-        heard.remove(node);
+        lastHeartbeats.remove(node);
         each(replica -> replica.linkDown(node));
     }
 
     void linkHeard(int node, long nowNanos) {
-        heard.put(node, nowNanos);
+        lastHeartbeats.put(node, nowNanos);
     }
 
     /** Returns the time of each node's last heartbeat. */
-    Map<Integer, Long> heard() {
-        return heard;
+    Map<Integer, Long> lastHeartbeats() {
+        return lastHeartbeats;
     }
 
     void isolated(boolean now) {

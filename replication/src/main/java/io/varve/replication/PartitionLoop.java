@@ -27,20 +27,20 @@ public final class PartitionLoop implements AutoCloseable {
     /** A tick visits every waiting member. The interval grows with each this many members, so that ticks do not starve the other events. */
     private static final int MEMBERS_PER_TICK = 20;
 
-    private static final long LONGEST_TICK_NANOS = 10 * TICK_NANOS;
+    private static final long MAX_TICK_NANOS = 10 * TICK_NANOS;
 
     private static final Logger LOG = LoggerFactory.getLogger(PartitionLoop.class);
 
     private final String name;
     private final ArrayList<LoopMember> touched = new ArrayList<>();
     private final Set<LoopMember> ticking = new LinkedHashSet<>();
-    private final Map<Integer, Long> heardSinceTick = new TreeMap<>();
+    private final Map<Integer, Long> heartbeatsSinceTick = new TreeMap<>();
     private final LoopReplicas replicas = new LoopReplicas();
     private final LoopOutbox outbox = new LoopOutbox();
     private final TailCache tailCache;
     private final NodePush push;
     private final Loop loop;
-    private boolean ticks; // whether the next tick is scheduled
+    private boolean isTickScheduled; // whether the next tick is scheduled
     private boolean closed;
 
     PartitionLoop(String name, Loop.Factory loops, TailBudget tail, NodePush push) {
@@ -79,7 +79,7 @@ public final class PartitionLoop implements AutoCloseable {
     /** Confined to the partition loop. */
     void wantsTicks(LoopMember member) {
         ticking.add(member);
-        tickLater();
+        scheduleTick();
     }
 
     /**
@@ -89,7 +89,7 @@ public final class PartitionLoop implements AutoCloseable {
     void linkHeard(int node) {
         replicas.linkHeard(node, loop.nowNanos());
         if (!ticking.isEmpty()) {
-            heardSinceTick.put(node, loop.nowNanos());
+            heartbeatsSinceTick.put(node, loop.nowNanos());
         }
     }
 
@@ -123,16 +123,16 @@ public final class PartitionLoop implements AutoCloseable {
         return outbox;
     }
 
-    private void tickLater() {
-        if (!ticks) {
-            ticks = true;
-            long nanos = Math.min(TICK_NANOS * (1 + ticking.size() / MEMBERS_PER_TICK), LONGEST_TICK_NANOS);
+    private void scheduleTick() {
+        if (!isTickScheduled) {
+            isTickScheduled = true;
+            long nanos = Math.min(TICK_NANOS * (1 + ticking.size() / MEMBERS_PER_TICK), MAX_TICK_NANOS);
             loop.schedule(nanos, () -> {
-                ticks = false;
+                isTickScheduled = false;
                 ticking.removeIf(member -> !tick(member));
-                heardSinceTick.clear();
+                heartbeatsSinceTick.clear();
                 if (!ticking.isEmpty()) {
-                    tickLater();
+                    scheduleTick();
                 }
             });
         }
@@ -140,7 +140,7 @@ public final class PartitionLoop implements AutoCloseable {
 
     private boolean tick(LoopMember member) {
         try {
-            heardSinceTick.forEach(member::linkHeard);
+            heartbeatsSinceTick.forEach(member::linkHeard);
             return member.tick(loop.nowNanos());
         } catch (Throwable t) {
             member.failed(t);

@@ -50,11 +50,11 @@ public final class PartitionReader {
     private long position;
     private long deliveredBytes;
     private boolean announced;
-    private boolean compared; // whether the consumer's last read epoch was checked against the log
+    private boolean epochChecked; // whether the consumer's last read epoch was checked against the log
     private boolean ended;
     private boolean reading; // whether a cold read is in flight
     private boolean paused; // The last read was not permitted, or its permit is still pending.
-    private long readBegan;
+    private long readStartNanos;
 
     PartitionReader(ReadSource source, ReadRequest request, ReadListener listener) {
         this.source = source;
@@ -187,10 +187,10 @@ public final class PartitionReader {
      */
     private boolean isTruncated() {
         int epoch = request.lastReadEpoch();
-        if (compared || epoch == 0) {
+        if (epochChecked || epoch == 0) {
             return false;
         }
-        compared = true;
+        epochChecked = true;
         PartitionLog log = source.log();
         long start = log.logStartOffset();
         boolean same = position <= start || (position <= log.stagedEndOffset() && log.epochAt(position - 1) == epoch);
@@ -324,7 +324,7 @@ public final class PartitionReader {
     private void readCold(int wantedBytes, long visibleEnd, AbortedRanges.@Nullable View ranges) {
         reading = true;
         paused = true; // Set in advance, so that a resume that overtakes the refusal is not lost.
-        readBegan = System.nanoTime();
+        readStartNanos = System.nanoTime();
         long from = position;
         BacklogReads backlog = source.runtime().backlog();
         Executor threads = listener.isUrgent() ? source.runtime().coldReads() : backlog.threads();
@@ -408,7 +408,7 @@ public final class PartitionReader {
         }
         position = end;
         paused = false;
-        deliver(batches, aborted, System.nanoTime() - readBegan);
+        deliver(batches, aborted, System.nanoTime() - readStartNanos);
         pump();
     }
 

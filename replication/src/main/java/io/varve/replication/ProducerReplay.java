@@ -111,10 +111,10 @@ public final class ProducerReplay {
     }
 
     private void replay(long from, long endOffset, boolean checked) throws LogException {
-        SuspectHeaders doubtful = new SuspectHeaders(log, from);
+        SuspectHeaders suspects = new SuspectHeaders(log, from);
         log.replayBatches(from, endOffset, (headers, at) -> {
             if (checked) {
-                doubtful.see(headers, at);
+                suspects.visit(headers, at);
             }
             states.replay(headers, at, nowMillis);
             Transactions transactions = states.transactions();
@@ -124,7 +124,7 @@ public final class ProducerReplay {
             states.settle(highWatermark, nowMillis); // P57
         });
         if (checked) {
-            doubtful.check(Math.min(endOffset, log.writtenEndOffset()));
+            suspects.check(Math.min(endOffset, log.writtenEndOffset()));
         }
     }
 }

@@ -19,23 +19,23 @@ import org.slf4j.LoggerFactory;
 final class ProducerSnapshotter {
     private static final Logger LOG = LoggerFactory.getLogger(ProducerSnapshotter.class);
 
-    private static final CompletableFuture<Void> NOTHING = CompletableFuture.completedFuture(null);
+    private static final CompletableFuture<Void> COMPLETED = CompletableFuture.completedFuture(null);
 
     /** A snapshot is worth its file and its flushes once a replay would have to read this many bytes. */
-    private static final long REPLAYED_BYTES = 256 << 10;
+    private static final long REPLAY_BYTES_MIN = 256 << 10;
 
     /** A replay reads only the headers, which costs at most one block per batch. */
     private static final int BLOCK_BYTES = 8 << 10;
 
     /** A replay may also read whole batches for their checksums, so 1/16 of a batch's size counts at least: 4 MiB justify a snapshot. */
-    private static final int WHOLE_ONE_IN = 16;
+    private static final int FULL_READ_DIVISOR = 16;
 
     private final String partition;
     private final PartitionLog log;
     private final Executor io;
     private long newestEndOffset;
     private long replayBytes; // the estimated cost of a replay from the newest snapshot
-    private CompletableFuture<Void> newest = NOTHING;
+    private CompletableFuture<Void> newest = COMPLETED;
 
     ProducerSnapshotter(String partition, PartitionLog log, Executor io) {
         this.partition = partition;
@@ -45,11 +45,11 @@ final class ProducerSnapshotter {
     }
 
     void staged(int sizeBytes) {
-        replayBytes += Math.max(Math.min(sizeBytes, BLOCK_BYTES), sizeBytes / WHOLE_ONE_IN);
+        replayBytes += Math.max(Math.min(sizeBytes, BLOCK_BYTES), sizeBytes / FULL_READ_DIVISOR);
     }
 
     /** Notes that the log was truncated, which has deleted the snapshots beyond its end. */
-    void cut(long endOffset) {
+    void truncated(long endOffset) {
         if (endOffset < newestEndOffset) {
             newestEndOffset = 0;
             replayBytes = log.sizeBytes();
@@ -57,7 +57,7 @@ final class ProducerSnapshotter {
     }
 
     boolean isWorthwhile() {
-        return replayBytes >= REPLAYED_BYTES;
+        return replayBytes >= REPLAY_BYTES_MIN;
     }
 
     /**
@@ -111,7 +111,7 @@ final class ProducerSnapshotter {
     }
 
     /** Prepares and performs a change of the log start offset, after the pending writes and before any later truncation. */
-    CompletableFuture<Long> moving(Preparation preparation, Function<Long, CompletableFuture<Long>> move) {
+    CompletableFuture<Long> moveLogStart(Preparation preparation, Function<Long, CompletableFuture<Long>> move) {
         CompletableFuture<Long> moved = newest.thenApplyAsync(
                         none -> {
                             try {

@@ -97,7 +97,7 @@ final class Readers implements ReadSource {
         boolean serves = leads || now.role() == Role.FOLLOWING;
         if (servedEpoch > 0 && (!serves || now.leaderEpoch() != servedEpoch)) {
             RejectReason reason = now.role() == Role.STARTING ? RejectReason.NOT_LEADER_OR_FOLLOWER : replica.refusal();
-            String message = leads ? "partition " + name() + ": a new leader epoch has started" : replica.sentence();
+            String message = leads ? "partition " + name() + ": a new leader epoch has started" : replica.refusalMessage();
             List.copyOf(readers).forEach(reader -> reader.end(reason, message));
             readers.clear();
             forgetIfEmpty();
@@ -171,7 +171,7 @@ final class Readers implements ReadSource {
     @Override
     public OffsetAnswer.@Nullable Refused whyNotReadable(int leaderEpochOfReader, boolean allowsFollower) {
         if (!isLeader() && !(allowsFollower && isServingFollower())) {
-            return new OffsetAnswer.Refused(replica.refusal(), replica.sentence());
+            return new OffsetAnswer.Refused(replica.refusal(), replica.refusalMessage());
         }
         int epoch = replica.leaderEpoch();
         if (leaderEpochOfReader != Append.ANY_EPOCH && leaderEpochOfReader < epoch) {
@@ -252,7 +252,7 @@ final class Readers implements ReadSource {
 
     @Override
     public RejectReason damagedReason() {
-        return replica.givesWayWhenDamaged() ? RejectReason.NOT_LEADER_OR_FOLLOWER : RejectReason.CORRUPT_MESSAGE;
+        return replica.hasOtherCopy() ? RejectReason.NOT_LEADER_OR_FOLLOWER : RejectReason.CORRUPT_MESSAGE;
     }
 
     @Override

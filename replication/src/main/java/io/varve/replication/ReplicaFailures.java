@@ -58,7 +58,7 @@ final class ReplicaFailures {
     }
 
     /** Logs the damage of a replica that keeps running because it is the only copy. */
-    void goesOn(Damage damage) {
+    void damagedOnlyCopy(Damage damage) {
         LOG.error(
                 "partition {}: damaged at offset {}, and no other in-sync replica is available; the replica"
                         + " stays online, and reads of the damaged records are refused",

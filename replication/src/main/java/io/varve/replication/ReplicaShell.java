@@ -114,7 +114,7 @@ final class ReplicaShell extends LoopMember {
         loop.assertInLoop();
         replica.damageFound(damage.detail());
         if (replica.role() != Role.FAILED) {
-            failures.goesOn(damage);
+            failures.damagedOnlyCopy(damage);
         }
         touched();
     }
@@ -241,7 +241,7 @@ final class ReplicaShell extends LoopMember {
         loop.assertInLoop();
         Leader leader = replica.leader();
         if (leader != null) {
-            loop.replicas().heard().forEach(leader::linkHeard);
+            loop.replicas().lastHeartbeats().forEach(leader::linkHeard);
         }
         return new PartitionView(
                 status,
@@ -253,7 +253,7 @@ final class ReplicaShell extends LoopMember {
     }
 
     private boolean hasOtherCopy() {
-        return replica.givesWayWhenDamaged();
+        return replica.hasOtherCopy();
     }
 
     // ---- loop member
@@ -338,7 +338,7 @@ final class ReplicaShell extends LoopMember {
         }
     }
 
-    private void tellLeading(int epoch) {
+    private void reportLeadership(int epoch) {
         int before = ledEpoch;
         ledEpoch = epoch;
         if (epoch > 0 && epoch != before) {
@@ -422,7 +422,7 @@ final class ReplicaShell extends LoopMember {
         public void roleChanged(ReplicaStatus now) {
             readers.roleChanged(now);
             publish();
-            tellLeading(now.role() == Role.LEADING ? now.leaderEpoch() : 0);
+            reportLeadership(now.role() == Role.LEADING ? now.leaderEpoch() : 0);
         }
     }
 

@@ -13,5 +13,5 @@ public interface StartMoved {
      */
     void moved(long logStartOffset);
 
-    void refused(RejectReason reason, String sentence);
+    void refused(RejectReason reason, String message);
 }

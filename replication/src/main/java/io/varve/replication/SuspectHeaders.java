@@ -25,7 +25,7 @@ final class SuspectHeaders {
 
     private final PartitionLog log;
     private final Map<Long, Last> producers = new HashMap<>();
-    private final SortedSet<Long> doubted = new TreeSet<>();
+    private final SortedSet<Long> suspects = new TreeSet<>();
     private @Nullable LogException failure;
     private long lastOffset;
     private long nextOffset;
@@ -36,8 +36,8 @@ final class SuspectHeaders {
         nextOffset = fromOffset;
     }
 
-    void see(ByteBuffer headers, int at) {
-        if (producers.size() >= HELD_MAX || doubted.size() >= HELD_MAX) {
+    void visit(ByteBuffer headers, int at) {
+        if (producers.size() >= HELD_MAX || suspects.size() >= HELD_MAX) {
             readSuspects();
         }
         lastOffset = BatchHeader.baseOffset(headers, at);
@@ -48,7 +48,7 @@ final class SuspectHeaders {
         }
         short epoch = BatchHeader.producerEpoch(headers, at);
         if (BatchHeader.isControl(headers, at)) {
-            seeMarker(producer, epoch);
+            visitMarker(producer, epoch);
             return;
         }
         int sequence = BatchHeader.baseSequence(headers, at);
@@ -57,26 +57,26 @@ final class SuspectHeaders {
                 transactional && sequence == BatchHeader.NO_SEQUENCE ? sequence : sequence + nextOffset - lastOffset;
         Last before = producers.put(producer, new Last(lastOffset, epoch, nextSequence, transactional));
         if (transactional && BatchHeader.recordCount(headers, at) <= 0) { // It would open no transaction.
-            doubted.add(lastOffset);
+            suspects.add(lastOffset);
         }
         if (before == null) {
-            doubted.add(lastOffset);
+            suspects.add(lastOffset);
         } else if (before.epoch() != epoch
                 || before.nextSequence() != sequence
                 || before.transactional() != transactional) {
-            doubted.add(before.offset());
-            doubted.add(lastOffset);
+            suspects.add(before.offset());
+            suspects.add(lastOffset);
         }
     }
 
     /** A marker was read whole and checked. It confirms the batch before it if it has that batch's epoch or the next one. */
-    private void seeMarker(long producer, short epoch) {
+    private void visitMarker(long producer, short epoch) {
         Last before = producers.get(producer);
         if (before != null && before.transactional() && before.epoch() == epoch) {
             return; // The sequences go on.
         }
         if (before != null && (!before.transactional() || before.epoch() + 1 != epoch)) {
-            doubted.add(before.offset());
+            suspects.add(before.offset());
         }
         long nextSequence =
                 before != null && before.nextSequence() == BatchHeader.NO_SEQUENCE ? BatchHeader.NO_SEQUENCE : 0;
@@ -85,9 +85,9 @@ final class SuspectHeaders {
 
     /** Verifies the remaining suspects, once, after a replay up to this offset. Throws a DAMAGED exception if any batch was corrupt. */
     void check(long endOffset) throws LogException {
-        doubted.add(lastOffset); // No later batch confirms its number of records.
+        suspects.add(lastOffset); // No later batch confirms its number of records.
         if (nextOffset < endOffset) {
-            doubted.add(nextOffset); // The next header claims to reach beyond the end offset.
+            suspects.add(nextOffset); // The next header claims to reach beyond the end offset.
         }
         readSuspects();
         if (failure != null) {
@@ -96,11 +96,11 @@ final class SuspectHeaders {
     }
 
     private void readSuspects() {
-        producers.values().forEach(last -> doubted.add(last.offset()));
+        producers.values().forEach(last -> suspects.add(last.offset()));
         producers.clear();
-        while (failure == null && !doubted.isEmpty()) {
-            long offset = doubted.first();
-            doubted.remove(offset);
+        while (failure == null && !suspects.isEmpty()) {
+            long offset = suspects.first();
+            suspects.remove(offset);
             try {
                 log.read(Math.max(offset, log.logStartOffset()), 1, Long.MAX_VALUE, UnpooledByteBufAllocator.DEFAULT)
                         .release();
@@ -110,6 +110,6 @@ final class SuspectHeaders {
                 }
             }
         }
-        doubted.clear();
+        suspects.clear();
     }
 }

@@ -143,9 +143,9 @@ class ProducerReplayTest {
         ProducerSnapshotter keeper = new ProducerSnapshotter("t-0", log, Runnable::run);
         keeper.take(ProducerReplay.of(log, "t-0", 0, true), 20).join();
 
-        keeper.cut(log.truncateTo(20).join());
+        keeper.truncated(log.truncateTo(20).join());
         assertThat(keeper.isWorthwhile()).isFalse();
-        keeper.cut(log.truncateTo(19).join());
+        keeper.truncated(log.truncateTo(19).join());
         assertThat(keeper.isWorthwhile()).isTrue();
     }
 

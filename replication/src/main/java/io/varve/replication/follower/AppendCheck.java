@@ -22,7 +22,7 @@ final class AppendCheck {
     private AppendCheck() {}
 
     /** @param lastEpoch the epoch of the last record in the log, or 0 */
-    static Verdict judge(ReplicaMessage.Append append, int lastEpoch, ReplicaLog log, long stagedBytesMax) {
+    static Verdict validate(ReplicaMessage.Append append, int lastEpoch, ReplicaLog log, long stagedBytesMax) {
         long end = log.stagedEndOffset();
         String damage = damage(append); // P12
         if (damage != null) {
@@ -34,7 +34,7 @@ final class AppendCheck {
                     "the append begins at offset " + append.baseOffset() + ", but the log ends at " + end);
         }
         if (append.baseOffset() < end) {
-            return endOffset(append) <= end ? hasAll(append) : firstBehindOverlap(append, EpochView.of(log));
+            return endOffset(append) <= end ? duplicate(append) : firstAfterOverlap(append, EpochView.of(log));
         }
         if (!isPrevEpoch(lastEpoch, append, log)) {
             return refused(
@@ -56,8 +56,8 @@ final class AppendCheck {
                         && append.baseOffset() <= append.leader().logStartOffset());
     }
 
-    private static Verdict firstBehindOverlap(ReplicaMessage.Append append, EpochView here) {
-        long end = here.logEndOffset();
+    private static Verdict firstAfterOverlap(ReplicaMessage.Append append, EpochView epochs) {
+        long end = epochs.logEndOffset();
         List<Chunk> chunks = append.chunks();
         for (int i = 0; i < chunks.size(); i++) {
             Chunk chunk = chunks.get(i);
@@ -70,18 +70,18 @@ final class AppendCheck {
                         "the log ends at offset " + end + ", inside the leader's batch " + chunk.baseOffset() + " to "
                                 + chunk.endOffset());
             }
-            int epoch = here.epochAt(chunk.baseOffset());
-            if (epoch != chunk.leaderEpoch() || here.epochAt(chunk.lastOffset()) != epoch) {
+            int epoch = epochs.epochAt(chunk.baseOffset());
+            if (epoch != chunk.leaderEpoch() || epochs.epochAt(chunk.lastOffset()) != epoch) {
                 return refused(
                         NackCode.EPOCH_MISMATCH,
                         "batch " + chunk.baseOffset() + " has epoch " + epoch + " on the follower and "
                                 + chunk.leaderEpoch() + " on the leader");
             }
         }
-        return hasAll(append);
+        return duplicate(append);
     }
 
-    private static Verdict hasAll(ReplicaMessage.Append append) {
+    private static Verdict duplicate(ReplicaMessage.Append append) {
         return new Verdict(append.chunks().size(), null, "");
     }
 

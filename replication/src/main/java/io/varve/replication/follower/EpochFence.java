@@ -53,7 +53,7 @@ final class EpochFence {
     }
 
     /** Returns whether the message is from the leader of the current epoch, and otherwise rejects it (P2). */
-    boolean isOfThisEpoch(int fromNode, ReplicaMessage.ToFollower message, PeerReplies replies) {
+    boolean checkLeader(int fromNode, ReplicaMessage.ToFollower message, PeerReplies replies) {
         int epoch = message.leaderEpoch();
         if (epoch < leaderEpoch) {
             nack(message, replies, NackCode.FENCED, "epoch " + epoch + " is stale; current is " + leaderEpoch);
@@ -80,7 +80,7 @@ final class EpochFence {
     }
 
     void nack(ReplicaMessage.ToFollower message, PeerReplies replies, NackCode code, String detail) {
-        replies.reply(nacks.saying(leaderEpoch, message.leaderEpoch(), message.session(), code, detail));
+        replies.reply(nacks.withLogPosition(leaderEpoch, message.leaderEpoch(), message.session(), code, detail));
     }
 
     long knownIndex() {

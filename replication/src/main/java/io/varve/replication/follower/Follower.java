@@ -42,10 +42,10 @@ public final class Follower {
     private ReplicaSettings settings;
     private @Nullable Session session;
     private long newestSession; // the highest session number of this epoch, open or not
-    private @Nullable Cut cut; // due or in progress, even if its session has ended
-    private boolean startMoves; // The log start offset is being advanced, so it cannot be reported.
+    private @Nullable TruncationRequest truncation; // due or in progress, even if its session has ended
+    private boolean logStartMoving; // The log start offset is being advanced, so it cannot be reported.
     private @Nullable ParkedOpen parked; // answered when the log's offsets are stable again
-    private @Nullable String storageTrouble; // why the log has failed
+    private @Nullable String logFailure; // why the log has failed
     private @Nullable String diskFull; // why the healthy log must not grow
 
     private record ParkedOpen(ReplicaMessage.Open message, PeerReplies replies) {}
@@ -100,7 +100,7 @@ public final class Follower {
     public void onMessage(int fromNode, ReplicaMessage.ToFollower message, PeerReplies replies, long nowMillis) {
         if (message instanceof ReplicaMessage.Append append) {
             onAppend(fromNode, append, replies, nowMillis);
-        } else if (!fence.isOfThisEpoch(fromNode, message, replies)) {
+        } else if (!fence.checkLeader(fromNode, message, replies)) {
             return;
         } else if (message instanceof ReplicaMessage.Open open) {
             onOpen(open, replies);
@@ -129,11 +129,11 @@ public final class Follower {
                     replies,
                     "metadata index " + open.metadataIndex() + " has not arrived yet; this node is at index "
                             + fence.knownIndex());
-        } else if (isOld(open)) {
+        } else if (isStale(open)) {
             fence.nack(open, replies, NackCode.UNKNOWN_SESSION, "session " + newestSession + " is newer");
-        } else if (whyNothingIsTaken() != null) {
-            fence.nack(open, replies, NackCode.STORAGE_ERROR, whyNothingIsTaken());
-        } else if (cut != null || startMoves) {
+        } else if (storageError() != null) {
+            fence.nack(open, replies, NackCode.STORAGE_ERROR, storageError());
+        } else if (truncation != null || logStartMoving) {
             session = null; // The log's offsets must not be reported until the change is complete.
             newestSession = open.session();
             parked = new ParkedOpen(open, replies);
@@ -143,7 +143,7 @@ public final class Follower {
     }
 
     /** A higher session number invalidates the lower ones. A repeated Open is answered again until its Truncate has arrived. */
-    private boolean isOld(ReplicaMessage.Open open) {
+    private boolean isStale(ReplicaMessage.Open open) {
         if (session != null && session.leaderEpoch != open.leaderEpoch()) {
             return false; // The session numbers of different leaders are not comparable.
         }
@@ -169,7 +169,7 @@ public final class Follower {
 
     /** P41: the producer state arrives before the Truncate that it belongs to. */
     private void onProducers(ReplicaMessage.Producers part, PeerReplies replies) {
-        if (session == null || !session.carries(part) || !session.take(part)) {
+        if (session == null || !session.matches(part) || !session.addPart(part)) {
             unknownSession(part, replies);
         }
     }
@@ -177,11 +177,11 @@ public final class Follower {
     /** P9: a session truncates once, before its first append. */
     private void onTruncate(ReplicaMessage.Truncate truncate, PeerReplies replies) {
         Session current = session;
-        if (current == null || !current.carries(truncate)) {
+        if (current == null || !current.matches(truncate)) {
             unknownSession(truncate, replies);
             return;
         }
-        if (cut != null || current.phase != Session.Phase.OPENED) {
+        if (truncation != null || current.phase != Session.Phase.OPENED) {
             return;
         }
         ByteBuffer shipped = current.producers(truncate.producerParts());
@@ -194,31 +194,31 @@ public final class Follower {
         long to = truncate.toOffset();
         highWatermark.checkTruncation(to, truncate.reset());
         current.phase = Session.Phase.CUTTING;
-        cut = new Cut(to, truncate.reset(), shipped);
+        truncation = new TruncationRequest(to, truncate.reset(), shipped);
     }
 
     /**
      * Returns the truncation that is due, or null. It makes the log a prefix of the leader's and the producer state match the log (P10),
-     * and is due even if there is nothing to remove. The caller ends it with {@link #cutDone}, or with {@link #cutDropped} if it has not
+     * and is due even if there is nothing to remove. The caller ends it with {@link #truncationDone}, or with {@link #truncationCancelled} if it has not
      * changed the log.
      */
-    public @Nullable Cut cut() {
-        return cut;
+    public @Nullable TruncationRequest truncation() {
+        return truncation;
     }
 
     /** Called when the log is truncated, possibly before the producer state is rebuilt. The high watermark must stay within the log (I10). */
-    public void logCut() {
-        Cut done = cut;
+    public void logTruncated() {
+        TruncationRequest done = truncation;
         if (done == null) {
             throw new InvariantException("a truncation completed that was never requested");
         }
-        highWatermark.logCut(done);
+        highWatermark.logTruncated(done);
     }
 
     /** Called when the log is truncated and the producer state matches it. Only now may the high watermark rise (P10). */
-    public void cutDone() {
-        logCut();
-        cut = null;
+    public void truncationDone() {
+        logTruncated();
+        truncation = null;
         Session current = session;
         if (current != null && current.phase == Session.Phase.CUTTING) {
             current.phase = Session.Phase.OPEN;
@@ -230,8 +230,8 @@ public final class Follower {
     }
 
     /** Cancels a truncation that has not changed the log, and ends the session that requested it. */
-    public void cutDropped() {
-        cut = null;
+    public void truncationCancelled() {
+        truncation = null;
         if (session != null && session.phase == Session.Phase.CUTTING) {
             session = null;
         }
@@ -239,21 +239,21 @@ public final class Follower {
     }
 
     /** Sets whether the log start offset is being advanced. An Open waits meanwhile, because its response reports that offset. */
-    public void startMoves(boolean now) {
-        startMoves = now;
-        if (cut == null) {
+    public void logStartMoving(boolean now) {
+        logStartMoving = now;
+        if (truncation == null) {
             openParked();
         }
     }
 
     private void openParked() {
         ParkedOpen waiting = parked;
-        if (waiting == null || startMoves) {
+        if (waiting == null || logStartMoving) {
             return;
         }
         parked = null;
-        if (whyNothingIsTaken() != null) {
-            fence.nack(waiting.message(), waiting.replies(), NackCode.STORAGE_ERROR, whyNothingIsTaken());
+        if (storageError() != null) {
+            fence.nack(waiting.message(), waiting.replies(), NackCode.STORAGE_ERROR, storageError());
         } else {
             begin(waiting.message(), waiting.replies());
         }
@@ -265,11 +265,11 @@ public final class Follower {
         List<Chunk> chunks = append.chunks();
         int next = 0; // This method still owns the chunks from this index on.
         try {
-            Session current = fence.isOfThisEpoch(fromNode, append, replies) ? sessionOf(append, replies) : null;
+            Session current = fence.checkLeader(fromNode, append, replies) ? sessionOf(append, replies) : null;
             if (current == null) {
                 return;
             }
-            AppendCheck.Verdict verdict = AppendCheck.judge(append, current.lastEpoch, log, settings.stagedBytesMax());
+            AppendCheck.Verdict verdict = AppendCheck.validate(append, current.lastEpoch, log, settings.stagedBytesMax());
             if (verdict.refusal() != null) { // P11: a rejection is explicit.
                 fence.nack(append, replies, verdict.refusal(), verdict.why());
                 return;
@@ -295,7 +295,7 @@ public final class Follower {
                 current.lastEpoch = epoch;
             }
             current.ackDue |= first == chunks.size(); // No write will trigger an Ack for a duplicate.
-            current.leaderSays(append.leader().highWatermark(), append.leader().logStartOffset());
+            current.updateLeaderOffsets(append.leader().highWatermark(), append.leader().logStartOffset());
         } finally {
             while (next < chunks.size()) {
                 chunks.get(next++).release();
@@ -305,11 +305,11 @@ public final class Follower {
 
     private @Nullable Session sessionOf(ReplicaMessage.Append append, PeerReplies replies) {
         Session current = session;
-        if (current != null && current.phase == Session.Phase.OPEN && current.carries(append)) {
+        if (current != null && current.phase == Session.Phase.OPEN && current.matches(append)) {
             return current;
         }
-        if (whyNothingIsTaken() != null) {
-            fence.nack(append, replies, NackCode.STORAGE_ERROR, whyNothingIsTaken());
+        if (storageError() != null) {
+            fence.nack(append, replies, NackCode.STORAGE_ERROR, storageError());
         } else {
             unknownSession(append, replies);
         }
@@ -321,8 +321,8 @@ public final class Follower {
     /** A Commit uses the control stream, so it may arrive after its session has ended. It is then ignored. */
     private void onCommit(ReplicaMessage.Commit commit, PeerReplies replies) {
         Session current = session;
-        if (current != null && current.carries(commit)) {
-            current.leaderSays(commit.highWatermark(), commit.leaderLogStartOffset());
+        if (current != null && current.matches(commit)) {
+            current.updateLeaderOffsets(commit.highWatermark(), commit.leaderLogStartOffset());
             current.trimOffset = Math.max(current.trimOffset, commit.trimOffset());
             if (current.phase == Session.Phase.OPEN) { // P10
                 highWatermark.raise(current, settings.durability());
@@ -346,14 +346,14 @@ public final class Follower {
 
     /** Ends the session and notifies the leader at once. The follower accepts nothing until {@link #logReopened}. */
     public void logFailed(String detail) {
-        storageTrouble = detail;
+        logFailure = detail;
         Session current = session;
         if (current != null) {
             session = null;
             current.replies.reply(
-                    nacks.saying(fence.leaderEpoch(), current.leaderEpoch, current.number, NackCode.STORAGE_ERROR, detail));
+                    nacks.withLogPosition(fence.leaderEpoch(), current.leaderEpoch, current.number, NackCode.STORAGE_ERROR, detail));
         }
-        if (cut == null) {
+        if (truncation == null) {
             openParked();
         }
     }
@@ -367,13 +367,13 @@ public final class Follower {
         diskFull = why;
     }
 
-    private @Nullable String whyNothingIsTaken() {
-        return storageTrouble != null ? storageTrouble : diskFull;
+    private @Nullable String storageError() {
+        return logFailure != null ? logFailure : diskFull;
     }
 
     /** Accepts sessions again. Reopening completes an interrupted reset, so the log may now start above the high watermark. */
     public void logReopened() {
-        storageTrouble = null;
+        logFailure = null;
         highWatermark.logReopened();
     }
 
@@ -390,11 +390,11 @@ public final class Follower {
         session = null;
         parked = null;
         if (current != null) {
-            current.replies.reply(nacks.lastWord(fence.leaderEpoch(), current.leaderEpoch, current.number, code, detail));
+            current.replies.reply(nacks.withoutLogPosition(fence.leaderEpoch(), current.leaderEpoch, current.number, code, detail));
         }
         if (waiting != null) {
             ReplicaMessage.Open open = waiting.message();
-            waiting.replies().reply(nacks.lastWord(fence.leaderEpoch(), open.leaderEpoch(), open.session(), code, detail));
+            waiting.replies().reply(nacks.withoutLogPosition(fence.leaderEpoch(), open.leaderEpoch(), open.session(), code, detail));
         }
     }
 
@@ -404,7 +404,7 @@ public final class Follower {
     }
 
     /** Returns the log start offset to advance to: the leader's, but at most this replica's high watermark (P37). */
-    public long startWanted() {
+    public long targetLogStart() {
         Session current = session;
         return current == null || current.phase != Session.Phase.OPEN
                 ? log.logStartOffset()
@@ -421,7 +421,7 @@ public final class Follower {
     }
 
     /** Returns whether a session waits for its truncation. */
-    public boolean isCutting() {
+    public boolean isTruncating() {
         return session != null && session.phase == Session.Phase.CUTTING;
     }
 }

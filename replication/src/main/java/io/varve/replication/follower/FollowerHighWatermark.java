@@ -16,7 +16,7 @@ final class FollowerHighWatermark {
     private final ReplicaPort port;
     private final EpochFence fence;
     private long offset;
-    private boolean cutIsUnclean;
+    private boolean isUncleanTruncation;
 
     FollowerHighWatermark(long offset, ReplicaLog log, ReplicaPort port, EpochFence fence) {
         this.offset = offset;
@@ -35,10 +35,10 @@ final class FollowerHighWatermark {
 
     /** Throws if the truncation would remove committed records without an unclean election. */
     void checkTruncation(long to, boolean reset) {
-        cutIsUnclean = isUnclean();
+        isUncleanTruncation = isUnclean();
         // P13. A reset is exempt: a replica that missed tombstones is not in the ISR, because the log of every member
         // ends above the compacted records.
-        if (to < offset && !reset && !cutIsUnclean) {
+        if (to < offset && !reset && !isUncleanTruncation) {
             throw new InvariantException(
                     "truncation to offset " + to + " was requested in epoch " + fence.leaderEpoch() + ", but all records below "
                             + offset + " are committed and no unclean leader election is newer than epoch "
@@ -53,13 +53,13 @@ final class FollowerHighWatermark {
     }
 
     /** Moves the high watermark back into the range of the truncated or reset log. */
-    void logCut(Cut done) {
+    void logTruncated(TruncationRequest done) {
         long end = log.stagedEndOffset();
         if (done.reset()) {
             moveTo(log.logStartOffset()); // I10: the log is empty.
         }
         if (offset > end) {
-            if (!cutIsUnclean) { // I6: the log removed more than was requested.
+            if (!isUncleanTruncation) { // I6: the log removed more than was requested.
                 throw new InvariantException("truncation to " + done.toOffset() + " left a log that ends at " + end
                         + ", below the high watermark " + offset);
             }

@@ -49,7 +49,7 @@ final class Session {
         this.leaderLogStart = open.leaderLogStartOffset();
     }
 
-    void leaderSays(long highWatermark, long logStart) {
+    void updateLeaderOffsets(long highWatermark, long logStart) {
         leaderHighWatermark = Math.max(leaderHighWatermark, highWatermark);
         leaderLogStart = Math.max(leaderLogStart, logStart);
     }
@@ -71,7 +71,7 @@ final class Session {
     }
 
     /** Adds a part of the producer state. Returns false if it is out of order or exceeds the limit. */
-    boolean take(ReplicaMessage.Producers part) {
+    boolean addPart(ReplicaMessage.Producers part) {
         int bytes = part.bytes().remaining();
         if (phase != Phase.OPENED || part.part() != parts.size() || partBytes + bytes > PART_BYTES_MAX) {
             return false;
@@ -88,7 +88,7 @@ final class Session {
         return whole;
     }
 
-    boolean carries(ReplicaMessage message) {
+    boolean matches(ReplicaMessage message) {
         return message.leaderEpoch() == leaderEpoch && message.session() == number;
     }
 }

@@ -17,7 +17,7 @@ final class AckTracker {
     private static final class Member {
         final int id;
         boolean counts; // whether it is in the maximal ISR
-        boolean sessionDone; // P15: progress counts only after a handshake in this epoch
+        boolean handshakeDone; // P15: progress counts only after a handshake in this epoch
         long writtenEndOffset;
         long flushedEndOffset;
 
@@ -45,7 +45,7 @@ final class AckTracker {
     /** Starts the epoch without any knowledge of the followers (P4). The leader itself needs no handshake. */
     void begin(List<Integer> isr, int minInSync, long writtenEndOffset, long flushedEndOffset) {
         Member self = member(selfId);
-        self.sessionDone = true;
+        self.handshakeDone = true;
         self.writtenEndOffset = writtenEndOffset;
         self.flushedEndOffset = flushedEndOffset;
         configure(isr, isr, minInSync);
@@ -78,15 +78,15 @@ final class AckTracker {
     void forget(int id) {
         if (id != selfId) {
             Member member = member(id);
-            member.sessionDone = false;
+            member.handshakeDone = false;
             member.writtenEndOffset = 0;
             member.flushedEndOffset = 0;
         }
     }
 
     /** Notes a completed handshake. The follower's log is now a prefix of the leader's, so its acknowledgements count. */
-    void sessionDone(int id) {
-        member(id).sessionDone = true;
+    void handshakeDone(int id) {
+        member(id).handshakeDone = true;
         advance();
     }
 
@@ -162,7 +162,7 @@ final class AckTracker {
         long least = joiningId == 0 ? Long.MAX_VALUE : countedEndOffset(joiningId);
         for (Member member : members) {
             if (member.counts) {
-                if (!member.sessionDone) {
+                if (!member.handshakeDone) {
                     return;
                 }
                 least = Math.min(least, countedEndOffset(member));

@@ -86,7 +86,7 @@ final class AppendChecks {
     }
 
     /** Returns why a batch that is the next of its producer cannot be taken, or null. */
-    AppendResult.@Nullable Rejected refusalOfNext(
+    AppendResult.@Nullable Rejected refusalOfNewBatch(
             Append append, ReplicaSettings settings, ProducerStates producers, long nowMillis) {
         AppendResult.Rejected refusal = badTimestamp(append.chunk(), settings, nowMillis);
         // A coordinator's batch has no sequence (T21). Refusing it would fail the other writes of its shard.
@@ -111,7 +111,7 @@ final class AppendChecks {
         }
         return problem == null
                 ? null
-                : new AppendResult.Rejected(RejectReason.INVALID_TIMESTAMP, epoch.says(problem), timestamp);
+                : new AppendResult.Rejected(RejectReason.INVALID_TIMESTAMP, epoch.withPartition(problem), timestamp);
     }
 
     static SequenceVerdict sequenceOf(Append append, ProducerStates producers) {
@@ -135,7 +135,7 @@ final class AppendChecks {
     }
 
     /** Answers a conditional append whose expected offset is not the log end offset (T25), and releases its chunk. */
-    void refuseConditional(Append append, PendingAppends unanswered, boolean mayBeDeposed) {
+    void refuseConditional(Append append, PendingAppends pendingAppends, boolean mayBeDeposed) {
         long expected = append.expectedEndOffset();
         long end = epoch.log.stagedEndOffset();
         if (expected > end && mayBeDeposed) { // The client may have read from a newer leader.
@@ -145,7 +145,7 @@ final class AppendChecks {
         }
         AppendResult.Rejected refusal = new AppendResult.Rejected(
                 expected > end ? RejectReason.OFFSET_OUT_OF_RANGE : RejectReason.OFFSET_MISMATCH,
-                epoch.says("the append expects the end offset " + expected + ", but the log ends at " + end),
+                epoch.withPartition("the append expects the end offset " + expected + ", but the log ends at " + end),
                 AppendResult.NO_TIME,
                 end);
         if (expected > end || end <= epoch.acks.highWatermark()) {
@@ -155,7 +155,7 @@ final class AppendChecks {
         append.chunk().release();
         AppendCompletion completion = append.completion();
         // T28: the refusal is final only if the conflicting records cannot be truncated.
-        unanswered
+        pendingAppends
                 .until(AckLevel.ALL)
                 .add(
                         expected,

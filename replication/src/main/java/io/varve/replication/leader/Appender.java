@@ -27,7 +27,7 @@ final class Appender {
     private final ReplicaLog log;
     private final ProducerStates producers;
     private final InFlight uncommitted;
-    private final PendingAppends unanswered;
+    private final PendingAppends pendingAppends;
     private final AppendChecks checks;
     private ReplicaSettings settings;
     private @Nullable HeldAppends held; // Most partitions never see a transaction.
@@ -41,13 +41,13 @@ final class Appender {
             ReplicaSettings settings,
             ProducerStates producers,
             InFlight uncommitted,
-            PendingAppends unanswered) {
+            PendingAppends pendingAppends) {
         this.epoch = epoch;
         this.log = epoch.log;
         this.settings = settings;
         this.producers = producers;
         this.uncommitted = uncommitted;
-        this.unanswered = unanswered;
+        this.pendingAppends = pendingAppends;
         this.checks = new AppendChecks(epoch, uncommitted);
     }
 
@@ -58,7 +58,7 @@ final class Appender {
     void append(Append append, long nowNanos, long nowMillis) {
         latestNanos = nowNanos;
         latestMillis = nowMillis;
-        judge(append, null);
+        process(append, null);
     }
 
     void appendAll(List<Append> appends, long nowNanos, long nowMillis) {
@@ -84,7 +84,7 @@ final class Appender {
                 ? MarkerFences.notOpen(producers, marker)
                 : MarkerFences.obsolete(producers, marker, decision);
         if (fenced != null) {
-            append.reject(fenced.reason(), epoch.says(fenced.message()));
+            append.reject(fenced.reason(), epoch.withPartition(fenced.message()));
         } else {
             assignAndStage(append, nowMillis);
             held().markerAppended(marker.producerId(), decision);
@@ -97,7 +97,7 @@ final class Appender {
     }
 
     /** Appends, holds or refuses a batch that has just arrived or was held until now; see {@link HeldAppends.Release}. */
-    private AppendResult.@Nullable Rejected judge(Append append, @Nullable CoordinatorPosition admission) {
+    private AppendResult.@Nullable Rejected process(Append append, @Nullable CoordinatorPosition admission) {
         AppendResult.Rejected refusal = refusal(append, latestNanos);
         if (refusal != null) {
             append.reject(refusal);
@@ -106,12 +106,12 @@ final class Appender {
         Chunk chunk = append.chunk();
         SequenceVerdict verdict = AppendChecks.sequenceOf(append, producers);
         if (verdict instanceof SequenceVerdict.Duplicate duplicate) { // one that was taken before is not judged again
-            acknowledgeAgain(append, duplicate);
+            acknowledgeDuplicate(append, duplicate);
         } else if (verdict instanceof SequenceVerdict.Forgotten forgotten) {
             chunk.release();
             append.completion()
                     .onResult(new AppendResult.Indeterminate(
-                            RejectReason.DUPLICATE_SEQUENCE_NUMBER, epoch.says(forgotten.message())));
+                            RejectReason.DUPLICATE_SEQUENCE_NUMBER, epoch.withPartition(forgotten.message())));
         } else if (admission == null && append.coordinatorCheck() != null && held().takeIfBehind(append)) { // T10
             return null;
         } else if (verdict instanceof SequenceVerdict.Refused refused) {
@@ -119,7 +119,7 @@ final class Appender {
             if (check != null && AppendChecks.mayBeFenced(chunk, refused, producers)) { // T10
                 held().hold(append, check);
             } else {
-                append.reject(refused.reason(), epoch.says(refused.message()));
+                append.reject(refused.reason(), epoch.withPartition(refused.message()));
             }
         } else {
             return appendNext(append, admission);
@@ -134,7 +134,7 @@ final class Appender {
         CoordinatorCheck check = append.coordinatorCheck();
         Transaction open = producerId < 0 ? null : producers.openTransaction(producerId);
         boolean continues = open != null && open.producerEpoch() == chunk.producerEpoch();
-        AppendResult.Rejected refusal = checks.refusalOfNext(append, settings, producers, latestMillis);
+        AppendResult.Rejected refusal = checks.refusalOfNewBatch(append, settings, producers, latestMillis);
         if (refusal == null && open != null && !chunk.isTransactional()) { // T4
             refusal = epoch.rejection(
                     RejectReason.INVALID_TXN_STATE,
@@ -155,7 +155,7 @@ final class Appender {
             held().hold(append, check);
         } else if (append.expectedEndOffset() != Append.ANY_OFFSET
                 && append.expectedEndOffset() != log.stagedEndOffset()) { // T25
-            checks.refuseConditional(append, unanswered, epoch.mayBeDeposed());
+            checks.refuseConditional(append, pendingAppends, epoch.mayBeDeposed());
         } else {
             assignAndStage(append, latestMillis);
             Transaction opened = admission == null ? null : producers.openTransaction(producerId);
@@ -168,7 +168,7 @@ final class Appender {
 
     private HeldAppends held() {
         if (held == null) {
-            held = new HeldAppends(epoch, producers, this::judge);
+            held = new HeldAppends(epoch, producers, this::process);
         }
         return held;
     }
@@ -193,14 +193,14 @@ final class Appender {
         if (!(isTransactional ? stageTransactional(chunk, nowMillis) : log.stage(chunk))) {
             append.completion()
                     .onResult(new AppendResult.Rejected(
-                            RejectReason.KAFKA_STORAGE_ERROR, epoch.says("the log does not accept appends")));
+                            RejectReason.KAFKA_STORAGE_ERROR, epoch.withPartition("the log does not accept appends")));
             return;
         }
         uncommitted.sent(endOffset, sizeBytes);
         if (!isTransactional) {
             producers.append(producerId, producerEpoch, baseSequence, recordCount, baseOffset, nowMillis);
         }
-        unanswered
+        pendingAppends
                 .until(append.acks())
                 .add(baseOffset, endOffset, appendTimeMillis, append.deadlineNanos(), append.completion());
     }
@@ -220,14 +220,14 @@ final class Appender {
     }
 
     /** P39: only once its original is committed in this epoch; until then it waits with it. */
-    private void acknowledgeAgain(Append append, SequenceVerdict.Duplicate duplicate) {
+    private void acknowledgeDuplicate(Append append, SequenceVerdict.Duplicate duplicate) {
         append.chunk().release();
         if (duplicate.endOffset() <= epoch.acks.highWatermark()) {
             append.completion()
                     .onResult(new AppendResult.Appended(
                             duplicate.baseOffset(), AppendResult.NO_TIME, log.logStartOffset()));
         } else {
-            unanswered
+            pendingAppends
                     .until(AckLevel.ALL)
                     .add(
                             duplicate.baseOffset(),

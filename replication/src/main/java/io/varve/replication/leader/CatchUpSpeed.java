@@ -5,20 +5,20 @@ import org.jspecify.annotations.Nullable;
 
 /** Measures a follower's recent catch-up rate, over the current window and the previous one. <i>Confined to the partition loop.</i> */
 final class CatchUpSpeed {
-    private static final long SPAN_NANOS = 10_000_000_000L;
+    private static final long WINDOW_NANOS = 10_000_000_000L;
 
-    private record Span(long fromNanos, long lagThen) {}
+    private record Window(long fromNanos, long initialLag) {}
 
-    private @Nullable Span before;
-    private @Nullable Span now;
-    private long bytesBefore;
+    private @Nullable Window previous;
+    private @Nullable Window current;
+    private long previousBytes;
     private long bytes;
 
     /** Resets the measurement when the follower starts or finishes catching up. */
     void clear() {
-        before = null;
-        now = null;
-        bytesBefore = 0;
+        previous = null;
+        current = null;
+        previousBytes = 0;
         bytes = 0;
     }
 
@@ -27,22 +27,22 @@ final class CatchUpSpeed {
      *
      * @param lag the number of records that it still lacks
      */
-    void got(long gotBytes, long lag, long nowNanos) {
-        if (now == null) {
-            now = new Span(nowNanos, lag); // The time that these bytes took is unknown.
+    void add(long ackedBytes, long lag, long nowNanos) {
+        if (current == null) {
+            current = new Window(nowNanos, lag); // The time that these bytes took is unknown.
             return;
         }
-        bytes += gotBytes;
-        if (nowNanos - now.fromNanos() >= SPAN_NANOS) {
-            before = now;
-            bytesBefore = bytes;
-            now = new Span(nowNanos, lag);
+        bytes += ackedBytes;
+        if (nowNanos - current.fromNanos() >= WINDOW_NANOS) {
+            previous = current;
+            previousBytes = bytes;
+            current = new Window(nowNanos, lag);
             bytes = 0;
         }
     }
 
     FollowerView.@Nullable CatchUp view() {
-        Span first = before == null ? now : before;
-        return first == null ? null : new FollowerView.CatchUp(bytesBefore + bytes, first.fromNanos(), first.lagThen());
+        Window first = previous == null ? current : previous;
+        return first == null ? null : new FollowerView.CatchUp(previousBytes + bytes, first.fromNanos(), first.initialLag());
     }
 }

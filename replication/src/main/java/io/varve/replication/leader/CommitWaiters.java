@@ -99,25 +99,25 @@ final class CommitWaiters {
             return;
         }
         anyDeadline = false;
-        List<Waiter> late = new ArrayList<>();
+        List<Waiter> expired = new ArrayList<>();
         Waiter waiter = first;
         first = null;
         last = null;
         while (waiter != null) {
             Waiter next = waiter.next;
             waiter.next = null;
-            if (!takeIfLate(waiter, nowNanos, late)) {
+            if (!takeIfExpired(waiter, nowNanos, expired)) {
                 addLast(waiter);
             }
             waiter = next;
         }
         if (!duplicates.isEmpty()) {
             duplicates.values().removeIf(same -> {
-                same.removeIf(one -> takeIfLate(one, nowNanos, late));
+                same.removeIf(one -> takeIfExpired(one, nowNanos, expired));
                 return same.isEmpty();
             });
         }
-        for (Waiter one : late) {
+        for (Waiter one : expired) {
             one.completion.onResult(new AppendResult.Indeterminate(
                     RejectReason.REQUEST_TIMED_OUT,
                     "partition " + partition + ": the batch at offset " + one.baseOffset
@@ -125,14 +125,14 @@ final class CommitWaiters {
         }
     }
 
-    private boolean takeIfLate(Waiter waiter, long nowNanos, List<Waiter> late) {
-        boolean isLate = waiter.deadlineNanos - nowNanos <= 0;
-        if (isLate) {
-            late.add(waiter);
+    private boolean takeIfExpired(Waiter waiter, long nowNanos, List<Waiter> expired) {
+        boolean isExpired = waiter.deadlineNanos - nowNanos <= 0;
+        if (isExpired) {
+            expired.add(waiter);
         } else {
             noteDeadline(waiter.deadlineNanos);
         }
-        return isLate;
+        return isExpired;
     }
 
     /** Removes all waiters, and completes them as indeterminate (P5). */

@@ -33,18 +33,18 @@ final class Divergence {
         List<EpochEntry> page = follower.epochs().entries();
         long start = follower.logStartOffset();
         if (page.isEmpty() || leader.isEmpty()) { // There is no record to compare.
-            boolean mayGoOn = start == follower.logEndOffset() && leaderStart <= start && start <= leaderEnd;
-            return mayGoOn ? new Point(start, false, 0) : new Point(leaderStart, true, 0);
+            boolean canContinue = start == follower.logEndOffset() && leaderStart <= start && start <= leaderEnd;
+            return canContinue ? new Point(start, false, 0) : new Point(leaderStart, true, 0);
         }
         long oldestKnown = page.get(0).startOffset();
         long low = Math.max(oldestKnown, leader.get(0).startOffset());
-        long agreed = agreedFrom(low, Math.min(follower.epochs().endOffset(), leaderEnd), leader, page);
+        long agreed = matchingEnd(low, Math.min(follower.epochs().endOffset(), leaderEnd), leader, page);
         if (agreed == low && low == oldestKnown && !follower.epochs().complete()) {
             return new Point(0, false, page.get(0).leaderEpoch());
         }
         // The logs share a record, or the follower keeps none.
-        boolean isShown = agreed > low || (agreed == start && agreed <= leaderEnd);
-        return isShown && agreed >= Math.max(leaderStart, start)
+        boolean isProven = agreed > low || (agreed == start && agreed <= leaderEnd);
+        return isProven && agreed >= Math.max(leaderStart, start)
                 ? new Point(agreed, false, 0)
                 : new Point(leaderStart, true, 0);
     }
@@ -64,7 +64,7 @@ final class Divergence {
      * Returns the first offset at or above {@code low} at which the epochs differ, but at most {@code end}. Returns {@code low} if that is
      * above {@code end}.
      */
-    private static long agreedFrom(long low, long end, List<EpochEntry> one, List<EpochEntry> other) {
+    private static long matchingEnd(long low, long end, List<EpochEntry> one, List<EpochEntry> other) {
         long agreed = low;
         int i = indexAt(one, 0, low);
         int j = indexAt(other, 0, low);

@@ -16,17 +16,17 @@ final class FollowerPace {
     private long newestNanos;
     private boolean flushDue; // The follower has not flushed everything that was sent.
     private long flushSinceNanos;
-    private long heardNanos;
+    private long lastAliveNanos;
     private long ackDelayNanos;
-    private boolean leftForFlushes;
-    private long unsteadyNanos; // when it was last stalled, lagging or unavailable
+    private boolean hadFlushStall;
+    private long lastUnstableNanos; // when it was last stalled, lagging or unavailable
 
     FollowerPace(LeaderSettings bounds, long nowNanos) {
         this.bounds = bounds;
         this.lastCaughtUpNanos = nowNanos;
-        this.heardNanos = nowNanos;
+        this.lastAliveNanos = nowNanos;
         this.flushSinceNanos = nowNanos;
-        this.unsteadyNanos = nowNanos;
+        this.lastUnstableNanos = nowNanos;
     }
 
     /** Notes an append that was sent while the leader's log ended at {@code leaderEndOffset}. */
@@ -57,12 +57,12 @@ final class FollowerPace {
     }
 
     /** Notes an acknowledgement up to {@code countedEndOffset}, which is written or flushed depending on the topic's durability. */
-    void acknowledged(long countedEndOffset, boolean hasAdvanced, boolean hasAll, long nowNanos) {
-        heardNanos = nowNanos;
+    void acknowledged(long countedEndOffset, boolean hasAdvanced, boolean isAtLogEnd, long nowNanos) {
+        lastAliveNanos = nowNanos;
         if (hasAdvanced || !flushDue) {
             flushSinceNanos = nowNanos;
         }
-        flushDue = !hasAll;
+        flushDue = !isAtLogEnd;
         if (!marked || countedEndOffset < markEndOffset) {
             return;
         }
@@ -78,9 +78,9 @@ final class FollowerPace {
     }
 
     /** Notes that the follower was alive at {@code nanos}, which may be in the past. */
-    void heard(long nanos) {
-        if (nanos - heardNanos > 0) {
-            heardNanos = nanos;
+    void markAlive(long nanos) {
+        if (nanos - lastAliveNanos > 0) {
+            lastAliveNanos = nanos;
         }
         if (caughtUp) {
             caughtUpAt(nanos);
@@ -88,32 +88,32 @@ final class FollowerPace {
     }
 
     /** Updates the state after any event. A follower that was caught up at the previous update counts as caught up until now. */
-    void look(boolean hasAll, long nowNanos) {
+    void update(boolean isAtLogEnd, long nowNanos) {
         if (caughtUp) {
             caughtUpAt(nowNanos);
         }
-        caughtUp = hasAll;
+        caughtUp = isAtLogEnd;
         if (isStalled(nowNanos) || isLagging(nowNanos)) {
-            unsteadyNanos = nowNanos;
+            lastUnstableNanos = nowNanos;
         }
     }
 
     /** Discards the appends that were in flight in the session. */
     void sessionEnded(long nowNanos) {
-        look(false, nowNanos);
+        update(false, nowNanos);
         marked = false;
         flushDue = false;
     }
 
     /** Notes that the follower is unavailable, or was until now, which restarts its stable period. */
-    void unsteady(long nowNanos) {
-        unsteadyNanos = nowNanos;
+    void markUnstable(long nowNanos) {
+        lastUnstableNanos = nowNanos;
     }
 
     /** Notes that the follower has joined the ISR. Its lag is measured from now. */
     void joined(long nowNanos) {
         caughtUpAt(nowNanos);
-        leftForFlushes = false;
+        hadFlushStall = false;
     }
 
     boolean isLagging(long nowNanos) {
@@ -124,7 +124,7 @@ final class FollowerPace {
     boolean isStalled(long nowNanos) {
         return flushDue
                 && nowNanos - flushSinceNanos > bounds.flushStallNanos()
-                && heardNanos - flushSinceNanos >= bounds.flushStallNanos() / 2;
+                && lastAliveNanos - flushSinceNanos >= bounds.flushStallNanos() / 2;
     }
 
     /** Returns how long the latest timed append took to be acknowledged. */
@@ -132,21 +132,21 @@ final class FollowerPace {
         return ackDelayNanos;
     }
 
-    void leavesForFlushes() {
-        leftForFlushes = true;
+    void removedForFlushStall() {
+        hadFlushStall = true;
     }
 
     /**
-     * Returns whether the follower has not yet been stable for {@code steadyNanos}. A follower that was removed for a flush stall must be
+     * Returns whether the follower has not yet been stable for {@code stablePeriodNanos}. A follower that was removed for a flush stall must be
      * stable for at least the initial period.
      */
-    boolean isOnProbation(long steadyNanos, long nowNanos) {
-        long nanos = leftForFlushes ? Math.max(steadyNanos, bounds.steadiness().firstNanos()) : steadyNanos;
-        return nanos > 0 && (isStalled(nowNanos) || nowNanos - unsteadyNanos < nanos);
+    boolean needsStablePeriod(long stablePeriodNanos, long nowNanos) {
+        long nanos = hadFlushStall ? Math.max(stablePeriodNanos, bounds.steadiness().firstNanos()) : stablePeriodNanos;
+        return nanos > 0 && (isStalled(nowNanos) || nowNanos - lastUnstableNanos < nanos);
     }
 
     /** Returns whether the follower is caught up and has no flush outstanding. */
-    boolean isPrompt() {
+    boolean isCaughtUpAndFlushed() {
         return caughtUp && !flushDue;
     }
 

@@ -22,9 +22,9 @@ import java.util.OptionalLong;
  * acknowledgements, and opens a new session after a failure.
  *
  * <pre>
- * WAITING -Open-> OPENING -State-> CUT_DUE -Truncate-> CUTTING -Ack-> STREAM
- *    ^               |                                    |             |
- *    +---------------+---- link down, Nack, no answer ----+-------------+
+ * WAITING -Open-> OPENING -State-> TRUNCATION_DUE -Truncate-> TRUNCATING -Ack-> STREAM
+ *    ^               |                                            |               |
+ *    +---------------+------- link down, Nack, or timeout --------+---------------+
  * </pre>
  *
  * <p>If the follower's log will be empty, PREPARING follows OPENING. In that stage, the leader reads the follower's starting offset and
@@ -39,14 +39,14 @@ final class FollowerSession {
         WAITING,
         OPENING,
         PREPARING,
-        CUT_DUE,
-        CUTTING,
+        TRUNCATION_DUE,
+        TRUNCATING,
         STREAM
     }
 
-    private static final long FIRST_RETRY_NANOS = 20_000_000L;
-    private static final long LAST_RETRY_NANOS = 1_000_000_000L;
-    private static final int MOST_TIMEOUT_DOUBLINGS = 3;
+    private static final long MIN_BACKOFF_NANOS = 20_000_000L;
+    private static final long MAX_BACKOFF_NANOS = 1_000_000_000L;
+    private static final int MAX_TIMEOUT_DOUBLINGS = 3;
     private static final long NO_HORIZON = -1;
 
     final int node;
@@ -61,13 +61,13 @@ final class FollowerSession {
     private long targetBrokerEpoch = -1;
     private PeerStream stream = PeerStream.DATA;
     private int epochsBelow = Integer.MAX_VALUE;
-    private Divergence.Point cut = new Divergence.Point(0, false, 0);
+    private Divergence.Point truncation = new Divergence.Point(0, false, 0);
     private List<ByteBuffer> producers = List.of(); // the producer state that is sent with the truncation
-    private int prevEpochAtCut;
-    private long horizonAtCut;
+    private int prevEpochAtTruncation;
+    private long horizonAtTruncation;
     private long firstOffset; // the offset at which this session began to stream
     private long dueNanos; // when to open a session, or when the pending step of the handshake times out
-    private long retryNanos;
+    private long backoffNanos;
     private int timeouts;
     private long durableStartOffset; // as acknowledged in this session (P45)
     /**
@@ -93,14 +93,14 @@ final class FollowerSession {
 
     void linkUp(long nowNanos) {
         linkUp = true;
-        begin(nowNanos, 0);
-        pace.unsteady(nowNanos);
+        restart(nowNanos, 0);
+        pace.markUnstable(nowNanos);
     }
 
     void linkDown(long nowNanos) {
         linkUp = false;
-        begin(nowNanos, 0);
-        pace.unsteady(nowNanos);
+        restart(nowNanos, 0);
+        pace.markUnstable(nowNanos);
     }
 
     /** Restarts the session if the follower has a new incarnation, for which earlier acknowledgements do not count (P7). */
@@ -108,23 +108,23 @@ final class FollowerSession {
         OptionalLong registered = epoch.members().brokerEpoch(node);
         if (targetBrokerEpoch >= 0 && (registered.isEmpty() || !isBoundTo(registered.getAsLong()))) {
             targetBrokerEpoch = -1;
-            begin(nowNanos, 0);
+            restart(nowNanos, 0);
         }
         boolean was = eligible;
         eligible = epoch.members().isEligible(node);
         if (!was || !eligible) {
-            pace.unsteady(nowNanos);
+            pace.markUnstable(nowNanos);
         }
     }
 
     /** Moves the follower to another stream. The new session there invalidates the current one. */
     void move(PeerStream to, long nowNanos) {
         stream = to;
-        begin(nowNanos, 0);
+        restart(nowNanos, 0);
     }
 
     /** Ends the session. A new one is opened after {@code delayNanos}, if the link is up. */
-    void begin(long nowNanos, long delayNanos) {
+    void restart(long nowNanos, long delayNanos) {
         stage = Stage.WAITING;
         dueNanos = nowNanos + delayNanos;
         epochsBelow = Integer.MAX_VALUE;
@@ -136,42 +136,42 @@ final class FollowerSession {
     }
 
     /** Restarts the session after a failed read. The new handshake detects whether retention has deleted the records. */
-    void readFailed(long askedNanos) {
-        beginAfterTrouble(askedNanos, false);
+    void readFailed(long requestedNanos) {
+        restartWithBackoff(requestedNanos, false);
     }
 
-    private void beginAfterTrouble(long nowNanos, boolean atOnceFirst) {
-        begin(nowNanos, atOnceFirst && retryNanos == 0 ? 0 : Math.max(retryNanos, FIRST_RETRY_NANOS));
-        retryNanos = Math.min(LAST_RETRY_NANOS, Math.max(FIRST_RETRY_NANOS, retryNanos * 2));
+    private void restartWithBackoff(long nowNanos, boolean skipFirstBackoff) {
+        restart(nowNanos, skipFirstBackoff && backoffNanos == 0 ? 0 : Math.max(backoffNanos, MIN_BACKOFF_NANOS));
+        backoffNanos = Math.min(MAX_BACKOFF_NANOS, Math.max(MIN_BACKOFF_NANOS, backoffNanos * 2));
     }
 
     // ---- messages to the follower
 
     /** Handles the handshake's timeout, and sends the messages that are due. */
     void work(long nowNanos) {
-        boolean waits = stage == Stage.OPENING || stage == Stage.PREPARING || stage == Stage.CUTTING;
+        boolean waits = stage == Stage.OPENING || stage == Stage.PREPARING || stage == Stage.TRUNCATING;
         if (waits && nowNanos - dueNanos >= 0) {
-            timeouts = Math.min(timeouts + 1, MOST_TIMEOUT_DOUBLINGS);
-            begin(nowNanos, 0);
+            timeouts = Math.min(timeouts + 1, MAX_TIMEOUT_DOUBLINGS);
+            restart(nowNanos, 0);
         }
         if (stage == Stage.STREAM) {
             pusher.push(nowNanos);
         }
         if (stage == Stage.WAITING && linkUp && nowNanos - dueNanos >= 0) {
             open(nowNanos);
-        } else if (stage == Stage.CUT_DUE) {
-            stage = Stage.CUTTING;
+        } else if (stage == Stage.TRUNCATION_DUE) {
+            stage = Stage.TRUNCATING;
             dueNanos = timeoutAt(nowNanos);
-            sendCut();
+            sendTruncate();
         }
-        if (!pace.isPrompt()) { // P23: neither a busy disk nor a pause of all disks is a stall of this follower.
+        if (!pace.isCaughtUpAndFlushed()) { // P23: neither a busy disk nor a pause of all disks is a stall of this follower.
             long latestNanos = pusher.waitsForOthers() ? progress.writeNanos : progress.flushNanos;
             pace.notStalledUntil(epoch.acks.couldCommitWithout(node) ? latestNanos : nowNanos);
         }
-        pace.look(hasAll(), nowNanos);
+        pace.update(isAtLogEnd(), nowNanos);
     }
 
-    private void sendCut() {
+    private void sendTruncate() {
         List<ByteBuffer> parts = producers;
         producers = List.of();
         for (int i = 0; i < parts.size(); i++) {
@@ -180,7 +180,7 @@ final class FollowerSession {
         epoch.port.send(
                 node,
                 stream,
-                new Truncate(epoch.partition, epoch.leaderEpoch, session, cut.toOffset(), cut.reset(), parts.size()));
+                new Truncate(epoch.partition, epoch.leaderEpoch, session, truncation.toOffset(), truncation.reset(), parts.size()));
     }
 
     private void open(long nowNanos) {
@@ -224,10 +224,10 @@ final class FollowerSession {
                 onNack(nack, nowNanos);
             }
         } else if (sameSession && isBoundTo(answer.brokerEpoch())) {
-            pace.heard(nowNanos);
+            pace.markAlive(nowNanos);
             if (answer instanceof State state && stage == Stage.OPENING) {
                 onState(state, nowNanos);
-            } else if (answer instanceof Ack ack && stage == Stage.CUTTING) {
+            } else if (answer instanceof Ack ack && stage == Stage.TRUNCATING) {
                 onTruncated(ack, nowNanos);
             } else if (answer instanceof Ack ack && stage == Stage.STREAM) {
                 onAck(ack, nowNanos);
@@ -239,51 +239,51 @@ final class FollowerSession {
         if (state.logStartOffset() == state.logEndOffset()) {
             horizonAtStart = epoch.log.tombstoneHorizon();
         }
-        cut = whereToCut(state);
-        if (!cut.isKnown()) {
-            begin(nowNanos, 0);
-            epochsBelow = cut.olderThanEpoch();
+        truncation = findDivergence(state);
+        if (!truncation.isKnown()) {
+            restart(nowNanos, 0);
+            epochsBelow = truncation.olderThanEpoch();
             return;
         }
-        prevEpochAtCut = cut.reset() ? 0 : epoch.epochBefore(cut.toOffset());
-        horizonAtCut = epoch.log.tombstoneHorizon();
+        prevEpochAtTruncation = truncation.reset() ? 0 : epoch.epochBefore(truncation.toOffset());
+        horizonAtTruncation = epoch.log.tombstoneHorizon();
         boolean willBeEmpty =
-                cut.reset() || (cut.toOffset() == state.logStartOffset() && cut.toOffset() == state.logEndOffset());
-        if (willBeEmpty && cut.toOffset() > 0) {
+                truncation.reset() || (truncation.toOffset() == state.logStartOffset() && truncation.toOffset() == state.logEndOffset());
+        if (willBeEmpty && truncation.toOffset() > 0) {
             stage = Stage.PREPARING;
             dueNanos = timeoutAt(nowNanos);
-            epoch.startingPoint(cut.toOffset(), new Preparation(session, nowNanos));
+            epoch.startingPoint(truncation.toOffset(), new Preparation(session, nowNanos));
         } else {
-            stage = Stage.CUT_DUE;
+            stage = Stage.TRUNCATION_DUE;
         }
     }
 
     /** Receives the follower's starting point. The result is ignored if the session has ended. */
     private final class Preparation implements ReplicaLog.StartCompletion {
-        private final long ofSession;
-        private final long askedNanos;
+        private final long forSession;
+        private final long requestedNanos;
 
-        Preparation(long ofSession, long askedNanos) {
-            this.ofSession = ofSession;
-            this.askedNanos = askedNanos;
+        Preparation(long forSession, long requestedNanos) {
+            this.forSession = forSession;
+            this.requestedNanos = requestedNanos;
         }
 
-        private boolean isWanted() {
-            return !epoch.isOver() && stage == Stage.PREPARING && session == ofSession;
+        private boolean isCurrent() {
+            return !epoch.hasEnded() && stage == Stage.PREPARING && session == forSession;
         }
 
         @Override
         public void found(long offset, ByteBuffer encoded, boolean complete) {
-            if (isWanted()) {
-                if (cut.reset() || offset > cut.toOffset()) {
+            if (isCurrent()) {
+                if (truncation.reset() || offset > truncation.toOffset()) {
                     // The leader's log start offset may have passed the end of the empty log.
-                    cut = new Divergence.Point(offset, true, 0);
-                    prevEpochAtCut = 0;
+                    truncation = new Divergence.Point(offset, true, 0);
+                    prevEpochAtTruncation = 0;
                 }
-                if (complete || cut.reset()) { // P41: an incomplete state must not replace the follower's own
+                if (complete || truncation.reset()) { // P41: an incomplete state must not replace the follower's own
                     producers = ProducerParts.split(encoded);
                 }
-                stage = Stage.CUT_DUE;
+                stage = Stage.TRUNCATION_DUE;
             }
         }
 
@@ -291,13 +291,13 @@ final class FollowerSession {
         public void failed(String detail, boolean damaged) {
             if (damaged) {
                 epoch.damaged(detail); // P34
-            } else if (isWanted()) {
-                readFailed(askedNanos);
+            } else if (isCurrent()) {
+                readFailed(requestedNanos);
             }
         }
     }
 
-    private Divergence.Point whereToCut(State state) {
+    private Divergence.Point findDivergence(State state) {
         long logStart = epoch.log.logStartOffset();
         long logEnd = epoch.log.stagedEndOffset();
         long horizon = epoch.log.tombstoneHorizon();
@@ -313,27 +313,27 @@ final class FollowerSession {
 
     /** Completes the handshake. The follower's log is now a prefix of the leader's, and its acknowledgements count (P15). */
     private void onTruncated(Ack ack, long nowNanos) {
-        if (ack.writtenEndOffset() > cut.toOffset()) { // The follower did not truncate as requested.
-            beginAfterTrouble(nowNanos, false);
+        if (ack.writtenEndOffset() > truncation.toOffset()) { // The follower did not truncate as requested.
+            restartWithBackoff(nowNanos, false);
             return;
         }
-        if (cut.reset()) {
-            horizonAtStart = Math.max(horizonAtStart, horizonAtCut);
+        if (truncation.reset()) {
+            horizonAtStart = Math.max(horizonAtStart, horizonAtTruncation);
         }
         stage = Stage.STREAM;
         timeouts = 0;
         cannotFollow = false;
         long from = ack.writtenEndOffset();
         firstOffset = from;
-        pusher.startAt(from, from == cut.toOffset() ? prevEpochAtCut : epoch.epochBefore(from));
-        epoch.acks.sessionDone(node);
+        pusher.startAt(from, from == truncation.toOffset() ? prevEpochAtTruncation : epoch.epochBefore(from));
+        epoch.acks.handshakeDone(node);
         onAck(ack, nowNanos);
     }
 
     private void onAck(Ack ack, long nowNanos) {
         if (ack.writtenEndOffset() > epoch.log.stagedEndOffset()) {
             // The follower is ahead of the leader, so its records are not from this session.
-            beginAfterTrouble(nowNanos, false);
+            restartWithBackoff(nowNanos, false);
             return;
         }
         long before = epoch.acks.countedEndOffset(node);
@@ -349,7 +349,7 @@ final class FollowerSession {
         pusher.acknowledged(ack.writtenEndOffset(), nowNanos);
         pace.acknowledged(counted, counted > before, counted >= pusher.nextOffset(), nowNanos);
         if (counted > firstOffset) { // Appends succeed again, so the backoff is reset.
-            retryNanos = 0;
+            backoffNanos = 0;
         }
     }
 
@@ -358,10 +358,10 @@ final class FollowerSession {
         if (code == NackCode.CORRUPT) {
             verifyOwnCopy(nack.here().logEndOffset());
         }
-        boolean leftTheReplica = code == NackCode.UNKNOWN_REPLICA && stage == Stage.STREAM;
-        cannotFollow |= code == NackCode.STORAGE_ERROR || leftTheReplica;
-        boolean atOnce = code == NackCode.GAP || code == NackCode.EPOCH_MISMATCH || code == NackCode.UNKNOWN_SESSION;
-        beginAfterTrouble(nowNanos, atOnce);
+        boolean replicaRemoved = code == NackCode.UNKNOWN_REPLICA && stage == Stage.STREAM;
+        cannotFollow |= code == NackCode.STORAGE_ERROR || replicaRemoved;
+        boolean retryImmediately = code == NackCode.GAP || code == NackCode.EPOCH_MISMATCH || code == NackCode.UNKNOWN_SESSION;
+        restartWithBackoff(nowNanos, retryImmediately);
     }
 
     /** P34: a batch that a follower reports as corrupt may be corrupt on the leader's disk. */
@@ -374,7 +374,7 @@ final class FollowerSession {
     // ---- state
 
     /** Returns whether the follower's counted end offset has reached the leader's log end offset. */
-    private boolean hasAll() {
+    private boolean isAtLogEnd() {
         return stage == Stage.STREAM && epoch.acks.countedEndOffset(node) >= epoch.log.stagedEndOffset();
     }
 
@@ -419,7 +419,7 @@ final class FollowerSession {
     FollowerView view() {
         FollowerView.State shown = switch (stage) {
             case WAITING, OPENING -> FollowerView.State.PROBE;
-            case PREPARING, CUT_DUE, CUTTING -> FollowerView.State.TRUNCATING;
+            case PREPARING, TRUNCATION_DUE, TRUNCATING -> FollowerView.State.TRUNCATING;
             case STREAM -> FollowerView.State.STREAM;
         };
         return new FollowerView(

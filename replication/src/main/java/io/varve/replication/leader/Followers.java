@@ -33,7 +33,7 @@ final class Followers {
         }
         for (FollowerSession session : sessions) {
             if (!kept.contains(session)) {
-                session.begin(nowNanos, 0);
+                session.restart(nowNanos, 0);
             }
         }
         sessions = List.copyOf(kept);
@@ -92,12 +92,12 @@ final class Followers {
      * Returns whether a timeout is running: a follower is in its handshake, is behind or outside the ISR, is in the ISR without a link, or
      * has yet to be sent the high watermark.
      */
-    boolean needTime(List<Integer> isr) {
+    boolean needTicks(List<Integer> isr) {
         for (FollowerSession session : sessions) {
             boolean inSync = isr.contains(session.node);
             boolean settled =
                     session.isLinkUp() ? inSync && session.isStreaming() && session.pace.isCaughtUp() : !inSync;
-            if (!settled || session.pusher.owesCommit()) {
+            if (!settled || session.pusher.isCommitDue()) {
                 return true;
             }
         }

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class HeldAppends {
     /** How often the coordinator is asked about one batch before the producer is told to retry. */
-    private static final int QUESTIONS_MAX = 4;
+    private static final int CHECKS_MAX = 4;
 
     private static final int REFUSALS_MAX = 64;
     private static final CoordinatorPosition LATEST = new CoordinatorPosition(Integer.MAX_VALUE, Long.MAX_VALUE);
@@ -41,14 +41,14 @@ final class HeldAppends {
          * @param admission the coordinator's position if it has admitted this batch; null to treat the batch as newly arrived
          * @return the rejection with which the batch was answered for lack of replicas or of room, or null
          */
-        AppendResult.@Nullable Rejected judge(Append append, @Nullable CoordinatorPosition admission);
+        AppendResult.@Nullable Rejected process(Append append, @Nullable CoordinatorPosition admission);
     }
 
     private static final class Hold {
         final long producerId;
         final CoordinatorCheck check;
         final ArrayDeque<Append> appends = new ArrayDeque<>(2);
-        int questions;
+        int checkCount;
         /** The latest decision among the markers that were appended since the coordinator was asked. */
         @Nullable
         CoordinatorPosition decision;
@@ -125,7 +125,7 @@ final class HeldAppends {
     }
 
     private void ask(Hold hold) {
-        hold.questions++;
+        hold.checkCount++;
         hold.decision = null;
         Consumer<CoordinatorCheck.Verdict> callback = verdict -> epoch.post(() -> answered(hold, verdict));
         try {
@@ -150,7 +150,7 @@ final class HeldAppends {
         boolean isDeposed = position.epoch() < producers.coordinatorEpoch(hold.producerId); // T10
         if (!mayHaveEnded && !isDeposed) {
             finish(hold, position, null);
-        } else if (hold.questions < QUESTIONS_MAX) {
+        } else if (hold.checkCount < CHECKS_MAX) {
             ask(hold);
         } else {
             finish(
@@ -184,14 +184,14 @@ final class HeldAppends {
 
     private void releaseNext(Append append, @Nullable CoordinatorPosition admission) {
         try {
-            AppendResult.Rejected rejected = release.judge(append, admission);
+            AppendResult.Rejected rejected = release.process(append, admission);
             if (rejected != null && !refusals.containsKey(append.chunk().producerId())) {
                 remember(append.chunk(), rejected);
             }
         } catch (RuntimeException broken) {
             append.completion()
                     .onResult(new AppendResult.Indeterminate(
-                            RejectReason.UNKNOWN_SERVER_ERROR, epoch.says("the replica is stopped")));
+                            RejectReason.UNKNOWN_SERVER_ERROR, epoch.withPartition("the replica is stopped")));
             throw broken;
         }
     }

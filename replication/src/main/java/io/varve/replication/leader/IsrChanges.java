@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * A response neither commits nor withdraws a proposal, because the leader cannot know whether it was applied. <i>Confined to the partition loop.</i>
  */
 final class IsrChanges {
-    private static final long REFUSED_PAUSE_NANOS = 100_000_000L;
+    private static final long REJECTION_PAUSE_NANOS = 100_000_000L;
     private static final long LATE_ACK_NANOS = 25_000_000L;
 
     private final LedEpoch epoch;
@@ -34,7 +34,7 @@ final class IsrChanges {
     private boolean resend; // No response has confirmed that the proposal arrived.
     private boolean ineligible;
     private long dueNanos; // when to send it again
-    private long quietUntilNanos;
+    private long pausedUntilNanos;
 
     IsrChanges(
             LedEpoch epoch,
@@ -50,7 +50,7 @@ final class IsrChanges {
         this.assist = new JoinAssist(epoch.acks, epoch.bounds.lagNanosMax(), nowNanos);
         this.state = state;
         this.counted = state.isr();
-        this.quietUntilNanos = nowNanos;
+        this.pausedUntilNanos = nowNanos;
     }
 
     /** Applies metadata with a higher partition epoch, which settles any pending proposal (P22). */
@@ -58,7 +58,7 @@ final class IsrChanges {
         List<Integer> before = state.isr();
         state = now;
         if (pending != null && ineligible) {
-            refuse(nowNanos);
+            backOff(nowNanos);
         }
         pending = null;
         for (int node : now.isr()) {
@@ -68,7 +68,7 @@ final class IsrChanges {
                 refusals.forget(node);
             }
         }
-        count();
+        updateMaximalIsr();
         assist.end();
     }
 
@@ -89,7 +89,7 @@ final class IsrChanges {
         }
         if (pending == null) { // The metadata arrived before the response.
             if (answer.verdict() == InSyncAnswer.Verdict.INELIGIBLE && proposedAt < state.partitionEpoch()) {
-                refuse(nowNanos);
+                backOff(nowNanos);
             }
             return;
         }
@@ -104,9 +104,9 @@ final class IsrChanges {
     }
 
     /** P20: starts a backoff for each follower that the proposal would have added, and briefly pauses all proposals. */
-    private void refuse(long nowNanos) {
+    private void backOff(long nowNanos) {
         ineligible = false;
-        quietUntilNanos = nowNanos + REFUSED_PAUSE_NANOS;
+        pausedUntilNanos = nowNanos + REJECTION_PAUSE_NANOS;
         for (int node : proposed) {
             FollowerSession follower = followers.find(node);
             if (follower != null && !state.isr().contains(node)) {
@@ -120,12 +120,12 @@ final class IsrChanges {
         if (pending != null && resend && nowNanos - dueNanos >= 0) {
             send(pending, nowNanos);
         }
-        if (pending != null || nowNanos - quietUntilNanos < 0 || allIsWell()) {
+        if (pending != null || nowNanos - pausedUntilNanos < 0 || isSettled()) {
             return;
         }
-        List<Integer> wanted = wanted(nowNanos);
-        if (!wanted.equals(state.isr())) {
-            propose(wanted, nowNanos);
+        List<Integer> desiredIsr = desiredIsr(nowNanos);
+        if (!desiredIsr.equals(state.isr())) {
+            propose(desiredIsr, nowNanos);
         } else {
             assistJoin(nowNanos);
         }
@@ -136,9 +136,9 @@ final class IsrChanges {
             if (!state.isr().contains(follower.node)
                     // Early in an epoch, keepsUp is true even for a follower that is far behind.
                     && epoch.acks.countedEndOffset(follower.node) >= epoch.startOffset
-                    && assist.keepsUp(follower, slow.recalls(follower.node), nowNanos)
+                    && assist.keepsUp(follower, slow.isNeededInIsr(follower.node), nowNanos)
                     && isAdmissible(follower, nowNanos)) {
-                assist.offer(follower.node, slow.recalls(follower.node), nowNanos);
+                assist.offer(follower.node, slow.isNeededInIsr(follower.node), nowNanos);
                 return;
             }
         }
@@ -146,9 +146,9 @@ final class IsrChanges {
     }
 
     /** The fast path for the common case, because the ISR is checked after every turn. */
-    private boolean allIsWell() {
+    private boolean isSettled() {
         for (FollowerSession follower : followers.all()) {
-            if (!follower.pace.isPrompt()
+            if (!follower.pace.isCaughtUpAndFlushed()
                     || follower.cannotFollow()
                     || slow.excludes(follower.node)
                     || !state.isr().contains(follower.node)) {
@@ -159,34 +159,34 @@ final class IsrChanges {
     }
 
     /** Returns the ISR that the leader wants. Removals come first: followers are added only if none has to leave. */
-    private List<Integer> wanted(long nowNanos) {
-        List<Integer> stay = new ArrayList<>(state.isr());
+    private List<Integer> desiredIsr(long nowNanos) {
+        List<Integer> nextIsr = new ArrayList<>(state.isr());
         for (FollowerSession follower : followers.all()) {
-            if (stay.contains(follower.node) && (follower.pace.isLagging(nowNanos) || follower.cannotFollow())) {
-                remove(stay, follower, follower.cannotFollow() ? Removal.REPLICA_UNAVAILABLE : Removal.LAGGING);
+            if (nextIsr.contains(follower.node) && (follower.pace.isLagging(nowNanos) || follower.cannotFollow())) {
+                remove(nextIsr, follower, follower.cannotFollow() ? Removal.REPLICA_UNAVAILABLE : Removal.LAGGING);
             }
         }
         for (FollowerSession follower : followers.all()) {
             boolean stalls = durability == Durability.FLUSHED
                     && follower.pace.isStalled(nowNanos)
-                    && !slow.recalls(follower.node);
-            if (stalls && stay.contains(follower.node) && stay.size() - 1 >= state.minIsr()) {
-                remove(stay, follower, Removal.FLUSH_STALLED);
-                follower.pace.leavesForFlushes();
+                    && !slow.isNeededInIsr(follower.node);
+            if (stalls && nextIsr.contains(follower.node) && nextIsr.size() - 1 >= state.minIsr()) {
+                remove(nextIsr, follower, Removal.FLUSH_STALLED);
+                follower.pace.removedForFlushStall();
             }
         }
-        if (stay.size() == state.isr().size()) {
-            removeSlow(stay);
+        if (nextIsr.size() == state.isr().size()) {
+            removeSlow(nextIsr);
         }
-        if (stay.size() < state.isr().size()) {
-            return stay;
+        if (nextIsr.size() < state.isr().size()) {
+            return nextIsr;
         }
         for (FollowerSession follower : followers.all()) {
-            if (!stay.contains(follower.node) && mayJoin(follower, nowNanos)) {
-                stay.add(follower.node);
+            if (!nextIsr.contains(follower.node) && mayJoin(follower, nowNanos)) {
+                nextIsr.add(follower.node);
             }
         }
-        return stay;
+        return nextIsr;
     }
 
     /** P53. A slow disk need not delay a {@code written} partition, so there the follower stays until it does. */
@@ -215,8 +215,8 @@ final class IsrChanges {
                 && follower.isBoundTo(brokerEpoch(follower.node))
                 && epoch.members().isEligible(follower.node)
                 && !slow.excludes(follower.node) // P53
-                && (slow.recalls(follower.node) || !isOnProbation(follower, nowNanos)) // P54
-                && !refusals.stand(follower, nowNanos)
+                && (slow.isNeededInIsr(follower.node) || !needsStablePeriod(follower, nowNanos)) // P54
+                && !refusals.blocks(follower, nowNanos)
                 && trims.areStoredBy(follower); // P45
     }
 
@@ -224,10 +224,10 @@ final class IsrChanges {
      * P23: a follower must first be stable for some time, but only while the ISR has min ISR members without it. Repeated departures do not
      * delay it if the leader is the only member.
      */
-    private boolean isOnProbation(FollowerSession follower, long nowNanos) {
+    private boolean needsStablePeriod(FollowerSession follower, long nowNanos) {
         int inSync = state.isr().size();
-        long steadyNanos = inSync > 1 ? epoch.relapses.steadyNanos(follower.node, brokerEpoch(follower.node)) : 0;
-        return inSync >= state.minIsr() && follower.pace.isOnProbation(steadyNanos, nowNanos);
+        long stablePeriodNanos = inSync > 1 ? epoch.flaps.stablePeriodNanos(follower.node, brokerEpoch(follower.node)) : 0;
+        return inSync >= state.minIsr() && follower.pace.needsStablePeriod(stablePeriodNanos, nowNanos);
     }
 
     private long brokerEpoch(int node) {
@@ -242,7 +242,7 @@ final class IsrChanges {
         proposed = List.copyOf(newIsr);
         proposedAt = state.partitionEpoch();
         ineligible = false;
-        count(); // The new members must count before the controller can apply the proposal.
+        updateMaximalIsr(); // The new members must count before the controller can apply the proposal.
         send(pending, nowNanos);
     }
 
@@ -253,7 +253,7 @@ final class IsrChanges {
     }
 
     /** P22: while a change is pending, the members of both the old and the new ISR count. */
-    private void count() {
+    private void updateMaximalIsr() {
         List<Integer> all = new ArrayList<>(state.isr());
         if (pending != null) {
             proposed.stream().filter(node -> !all.contains(node)).forEach(all::add);

@@ -64,10 +64,10 @@ public final class IsrFlapTracker {
             byNode = new TreeMap<>();
         }
         @Nullable Record record = byNode.get(node);
-        boolean forgotten = record == null
+        boolean expired = record == null
                 || record.brokerEpoch != brokerEpoch
                 || nowNanos - record.changedNanos >= bounds.forgottenNanos();
-        if (record == null || forgotten) {
+        if (record == null || expired) {
             record = new Record(brokerEpoch);
             byNode.put(node, record);
         }
@@ -77,7 +77,7 @@ public final class IsrFlapTracker {
     }
 
     /** Returns how long the replica must be stable before it rejoins, or 0 if it need not wait. */
-    long steadyNanos(int node, long brokerEpoch) {
+    long stablePeriodNanos(int node, long brokerEpoch) {
         @Nullable Record record = byNode.get(node);
         if (record == null || record.brokerEpoch != brokerEpoch || record.count < 2) {
             return 0;

@@ -13,8 +13,8 @@ import org.jspecify.annotations.Nullable;
  * again or was fenced or unfenced, a new session is open, or an exponential backoff has passed. <i>Confined to the partition loop.</i>
  */
 final class JoinRefusals {
-    private static final long FIRST_PAUSE_NANOS = 500_000_000L;
-    private static final int MOST_DOUBLINGS = 4;
+    private static final long MIN_BACKOFF_NANOS = 500_000_000L;
+    private static final int MAX_DOUBLINGS = 4;
 
     private static final class Refusal {
         final long brokerEpoch;
@@ -39,7 +39,7 @@ final class JoinRefusals {
         Refusal refusal = byNode.computeIfAbsent(
                 follower.node, node -> new Refusal(follower.targetBrokerEpoch(), members.isEligible(follower.node)));
         refusal.session = follower.session();
-        refusal.untilNanos = nowNanos + (FIRST_PAUSE_NANOS << Math.min(refusal.count, MOST_DOUBLINGS));
+        refusal.untilNanos = nowNanos + (MIN_BACKOFF_NANOS << Math.min(refusal.count, MAX_DOUBLINGS));
         refusal.count++;
     }
 
@@ -56,7 +56,7 @@ final class JoinRefusals {
         byNode.remove(node);
     }
 
-    boolean stand(FollowerSession follower, long nowNanos) {
+    boolean blocks(FollowerSession follower, long nowNanos) {
         @Nullable Refusal refusal = byNode.get(follower.node);
         return refusal != null && refusal.session == follower.session() && nowNanos - refusal.untilNanos < 0;
     }

@@ -30,9 +30,9 @@ public final class Leader {
     private final AckTracker acks;
     private final Followers followers;
     private final Trims trims;
-    private final IsrChanges inSync;
+    private final IsrChanges isrChanges;
     private final InFlight uncommitted = new InFlight(); // the appends of all acks levels
-    private final PendingAppends unanswered;
+    private final PendingAppends pendingAppends;
     private final Appender appender;
     private long highWatermark;
 
@@ -52,7 +52,7 @@ public final class Leader {
             long nowNanos) {
         this.log = parts.log();
         this.highWatermark = highWatermark;
-        this.unanswered = new PendingAppends(parts.partition());
+        this.pendingAppends = new PendingAppends(parts.partition());
         long start = log.stagedEndOffset(); // P4
         log.assignEpoch(now.leaderEpoch(), start);
         this.acks = new AckTracker(settings.nodeId(), settings.durability(), highWatermark);
@@ -61,9 +61,9 @@ public final class Leader {
         this.followers = new Followers(epoch, parts.peers().links());
         followers.assign(now, nowNanos);
         this.trims = new Trims(epoch, followers);
-        this.inSync = new IsrChanges(epoch, followers, trims, settings.durability(), now, nowNanos);
+        this.isrChanges = new IsrChanges(epoch, followers, trims, settings.durability(), now, nowNanos);
         epoch.isolated = parts.peers().links().isIsolated();
-        this.appender = new Appender(epoch, settings, producers, uncommitted, unanswered);
+        this.appender = new Appender(epoch, settings, producers, uncommitted, pendingAppends);
         epoch.maxBatchBytes = settings.maxBatchBytes();
     }
 
@@ -80,11 +80,11 @@ public final class Leader {
         followers.membersChanged(members, nowNanos);
         epoch.isOnlyReplica = now.assignment().replicas().size() == 1;
         followers.assign(now, nowNanos);
-        inSync.committed(now, nowNanos);
-        inSync.membersChanged();
-        progressed();
+        isrChanges.committed(now, nowNanos);
+        isrChanges.membersChanged();
+        advanceHighWatermark();
         if (!acks.hasEnoughReplicas()) { // P26
-            unanswered.failUncommitted(
+            pendingAppends.failUncommitted(
                     RejectReason.NOT_ENOUGH_REPLICAS_AFTER_APPEND,
                     "the ISR shrank to " + acks.isrSize() + ", but min.insync.replicas requires " + acks.minIsr()
                             + "; the batch is appended but not committed");
@@ -94,13 +94,13 @@ public final class Leader {
     /** Called when nodes were registered, fenced or unfenced (P19, P20). */
     public void membersChanged(NodeRegistry members, long nowNanos) {
         followers.membersChanged(members, nowNanos);
-        inSync.membersChanged();
+        isrChanges.membersChanged();
     }
 
     /** Handles the controller's response to an ISR proposal. */
     public void onProposalAnswered(InSyncAnswer answer, long nowNanos) {
-        inSync.onAnswer(answer, nowNanos);
-        progressed();
+        isrChanges.onAnswer(answer, nowNanos);
+        advanceHighWatermark();
     }
 
     // ---- followers
@@ -125,14 +125,14 @@ public final class Leader {
     public void linkHeard(int node, long nowNanos) {
         FollowerSession follower = followers.find(node);
         if (follower != null) {
-            follower.pace.heard(nowNanos);
+            follower.pace.markAlive(nowNanos);
         }
     }
 
     /** Handles a follower's response. The caller has checked that it reports no higher epoch. */
     public void onAnswer(int node, ReplicaMessage.ToLeader answer, long nowNanos) {
         followers.onAnswer(node, answer, nowNanos);
-        progressed();
+        advanceHighWatermark();
     }
 
     // ---- appends
@@ -169,35 +169,35 @@ public final class Leader {
     /** Called when the log has written or flushed more records. Both offsets are cumulative. */
     public void logProgressed(long writtenEndOffset, long flushedEndOffset) {
         if (writtenEndOffset > log.stagedEndOffset()) {
-            throw new InvariantException(epoch.says("the log reports writes up to offset " + writtenEndOffset
+            throw new InvariantException(epoch.withPartition("the log reports writes up to offset " + writtenEndOffset
                     + ", but only offsets up to " + log.stagedEndOffset() + " are staged"));
         }
         acks.progress(epoch.selfId, writtenEndOffset, flushedEndOffset);
-        progressed();
+        advanceHighWatermark();
     }
 
     /** Ends the epoch after a failed write or flush (P36). The records below both offsets were written or flushed, and still count. */
     public void logFailed(RejectReason reason, String detail, long writtenEndOffset, long flushedEndOffset) {
         acks.progress(epoch.selfId, writtenEndOffset, flushedEndOffset);
-        progressed();
+        advanceHighWatermark();
         stop(reason, detail);
     }
 
     /** Takes over the new high watermark, and completes the appends that have reached their acks level. */
-    private void progressed() {
+    private void advanceHighWatermark() {
         long moved = acks.highWatermark();
         if (moved < highWatermark) {
-            throw new InvariantException(epoch.says("the high watermark decreased from " + highWatermark + " to " + moved));
+            throw new InvariantException(epoch.withPartition("the high watermark decreased from " + highWatermark + " to " + moved));
         }
         boolean hasMoved = moved > highWatermark;
         highWatermark = moved;
         long logStart = log.logStartOffset();
         if (logStart > highWatermark || highWatermark > log.stagedEndOffset()) { // I10
-            throw new InvariantException(epoch.says("log start " + logStart + " <= high watermark " + highWatermark
+            throw new InvariantException(epoch.withPartition("log start " + logStart + " <= high watermark " + highWatermark
                     + " <= log end " + log.stagedEndOffset() + " does not hold"));
         }
         uncommitted.acknowledged(highWatermark);
-        unanswered.progressed(acks, highWatermark, logStart);
+        pendingAppends.progressed(acks, highWatermark, logStart);
         if (hasMoved) {
             epoch.port.highWatermarkMoved(highWatermark);
         }
@@ -205,25 +205,25 @@ public final class Leader {
 
     /** Completes the appends whose deadline has passed as indeterminate. {@link #endOfTurn} handles the timeouts of the sessions. */
     public void tick(long nowNanos) {
-        if (inSync.isPending()) {
-            inSync.tick(nowNanos);
-            progressed();
+        if (isrChanges.isPending()) {
+            isrChanges.tick(nowNanos);
+            advanceHighWatermark();
         }
-        unanswered.expire(nowNanos);
+        pendingAppends.expire(nowNanos);
         appender.tick(nowNanos);
     }
 
     /** Sends the messages and the proposal that are due. It is called once after the events of a turn, including a tick. */
     public void endOfTurn(long nowNanos) {
-        trims.work(inSync.maximalIsr(), inSync.elr(), nowNanos);
+        trims.work(isrChanges.maximalIsr(), isrChanges.elr(), nowNanos);
         followers.work(nowNanos);
-        inSync.work(nowNanos);
+        isrChanges.work(nowNanos);
     }
 
     /** Sets whether the node has lost contact with the controller. Appends with acks 0 and 1 then fail; acks=all needs no lease. */
     public void isolated(boolean now) {
         if (now && !epoch.isolated) {
-            unanswered.failUnreplicated(
+            pendingAppends.failUnreplicated(
                     RejectReason.NOT_LEADER_OR_FOLLOWER,
                     "this node has lost contact with the controller; the batch may or may not survive");
         }
@@ -235,7 +235,7 @@ public final class Leader {
         appender.rejectHeld(reason, detail);
         followers.stop();
         trims.failAll(reason, detail);
-        unanswered.failAll(reason, detail + "; the batch may or may not survive"); // P5
+        pendingAppends.failAll(reason, detail + "; the batch may or may not survive"); // P5
     }
 
     // ---- state
@@ -273,12 +273,12 @@ public final class Leader {
 
     /** Returns the ISR according to the metadata. */
     public List<Integer> isr() {
-        return inSync.isr();
+        return isrChanges.isr();
     }
 
     /** Returns the union of the ISR and the members of the pending proposal (P22). */
     public List<Integer> maximalIsr() {
-        return inSync.maximalIsr();
+        return isrChanges.maximalIsr();
     }
 
     public List<FollowerView> followers() {
@@ -287,10 +287,10 @@ public final class Leader {
 
     /** Returns whether the leader needs ticks, because a request or a proposal is pending or a follower is not in a settled state. */
     public boolean isWaiting() {
-        return !unanswered.isEmpty()
+        return !pendingAppends.isEmpty()
                 || appender.hasHeld()
                 || trims.isWaiting()
-                || inSync.isPending()
-                || followers.needTime(inSync.isr());
+                || isrChanges.isPending()
+                || followers.needTicks(isrChanges.isr());
     }
 }

@@ -25,5 +25,5 @@ public record LeaderParts(
         Consumer<String> damaged) {
 
     /** The knowledge about other nodes that survives role changes. */
-    public record Peers(Links links, IsrFlapTracker relapses) {}
+    public record Peers(Links links, IsrFlapTracker flaps) {}
 }

@@ -25,14 +25,14 @@ final class LedEpoch {
     final ReplicaLog log;
     final ReplicaPort port;
     final AckTracker acks;
-    final IsrFlapTracker relapses;
+    final IsrFlapTracker flaps;
     final LeaderSettings bounds;
     private final LeaderParts parts;
     int maxBatchBytes; // the topic's max.message.bytes
     boolean isolated; // The node has lost contact with the controller.
     boolean isOnlyReplica;
     private NodeRegistry members;
-    private boolean over;
+    private boolean ended;
 
     LedEpoch(LeaderParts parts, int selfId, int leaderEpoch, long startOffset, AckTracker acks, NodeRegistry members) {
         this.parts = parts;
@@ -42,7 +42,7 @@ final class LedEpoch {
         this.log = parts.log();
         this.port = parts.port();
         this.acks = acks;
-        this.relapses = parts.peers().relapses();
+        this.flaps = parts.peers().flaps();
         this.bounds = parts.bounds();
         this.leaderEpoch = leaderEpoch;
         this.startOffset = startOffset;
@@ -54,12 +54,12 @@ final class LedEpoch {
     }
 
     /** Returns whether the epoch has ended. Results from the log must then be ignored, because it may have been truncated. */
-    boolean isOver() {
-        return over;
+    boolean hasEnded() {
+        return ended;
     }
 
     void end() {
-        over = true;
+        ended = true;
     }
 
     /** Updates the node registry, unless the given one is older (P3). */
@@ -74,12 +74,12 @@ final class LedEpoch {
         return isolated && !isOnlyReplica;
     }
 
-    String says(String what) {
+    String withPartition(String what) {
         return "partition " + name + ": " + what;
     }
 
     AppendResult.Rejected rejection(RejectReason reason, String why) {
-        return new AppendResult.Rejected(reason, says(why));
+        return new AppendResult.Rejected(reason, withPartition(why));
     }
 
     /** Runs an event of the replica on its loop. Any thread may call it. */
@@ -97,7 +97,7 @@ final class LedEpoch {
 
     /** Reports that the leader's own log is damaged (P34). */
     void damaged(String detail) {
-        if (!over) {
+        if (!ended) {
             parts.damaged().accept(detail);
         }
     }

@@ -32,13 +32,13 @@ final class PendingAppends {
     }
 
     void failUncommitted(RejectReason reason, String why) {
-        untilCommitted.failAll(reason, says(why));
+        untilCommitted.failAll(reason, withPartition(why));
     }
 
     /** Fails the appends with acks 0 and 1, which rely on this node alone. */
     void failUnreplicated(RejectReason reason, String why) {
-        untilWritten.failAll(reason, says(why));
-        untilOwn.failAll(reason, says(why));
+        untilWritten.failAll(reason, withPartition(why));
+        untilOwn.failAll(reason, withPartition(why));
     }
 
     void failAll(RejectReason reason, String why) {
@@ -56,7 +56,7 @@ final class PendingAppends {
         return untilWritten.isEmpty() && untilOwn.isEmpty() && untilCommitted.isEmpty();
     }
 
-    private String says(String what) {
+    private String withPartition(String what) {
         return "partition " + partition + ": " + what;
     }
 }

@@ -23,8 +23,8 @@ final class PushCredit {
         this.node = node;
     }
 
-    /** Returns at least {@code leastBytes}, or 0 if the replica will get an event when it should ask again. */
-    long acquire(boolean live, long leastBytes, long mostBytes) {
+    /** Returns at least {@code minBytes}, or 0 if the replica will get an event when it should ask again. */
+    long acquire(boolean live, long minBytes, long maxBytes) {
         if (account == null || live != isLive) {
             if (account != null) {
                 account.hold(0, false);
@@ -34,7 +34,7 @@ final class PushCredit {
             account.hold(heldBytes, false);
             isLive = live;
         }
-        long bytes = account.acquire(leastBytes, mostBytes);
+        long bytes = account.acquire(minBytes, maxBytes);
         heldBytes += bytes;
         wasRefused = bytes == 0;
         isQueued = wasRefused;

@@ -25,10 +25,10 @@ final class Pusher {
     private static final int THROTTLED_APPENDS_PER_SECOND = 4;
 
     /** How long a new high watermark waits for the next append to carry it. Only a follower's consumers need it sooner. */
-    private static final long COMMIT_PATIENCE_NANOS = 50_000_000;
+    private static final long COMMIT_DELAY_NANOS = 50_000_000;
 
     /** A follower retries a checkpoint that its disk refused only when it gets an event. */
-    private static final long TRIM_AGAIN_NANOS = 1_000_000_000L;
+    private static final long TRIM_RETRY_NANOS = 1_000_000_000L;
 
     private final FollowerSession follower;
     private final LedEpoch epoch;
@@ -36,20 +36,20 @@ final class Pusher {
     private final InFlight inFlight = new InFlight();
     private final CatchUpSpeed speed = new CatchUpSpeed();
     private CatchUpPace catchUpPace = CatchUpPace.RETURNING;
-    private boolean hasPlace; // It may have a slot in CatchUps, unless that has expired.
+    private boolean mayHoldSlot; // It may have a slot in CatchUps, unless that has expired.
     private List<Chunk> fromDisk = List.of();
     private @Nullable CatchUpRead reading;
     private int reservedBytes; // charged to the throttle for the latest read
     private long readBytes; // of the read in progress, or of its result
     private long nextOffset;
     private int prevEpoch; // the epoch of the record before nextOffset
-    private long toldHighWatermark; // the follower's high watermark once all sent messages have arrived
-    private long toldLogStart;
+    private long sentHighWatermark; // the follower's high watermark once all sent messages have arrived
+    private long sentLogStart;
     private long trimOffset; // the log start offset that the follower must store (P45)
-    private long toldTrimOffset;
-    private long toldTrimNanos;
-    private boolean owesCommit;
-    private long owedSinceNanos;
+    private long sentTrimOffset;
+    private long sentTrimNanos;
+    private boolean isCommitDue;
+    private long commitDueSinceNanos;
 
     Pusher(FollowerSession follower, LedEpoch epoch) {
         this.follower = follower;
@@ -60,7 +60,7 @@ final class Pusher {
     /** Sets the follower's priority and rate limit. */
     void pace(CatchUpPace now) {
         if (now.kind() != catchUpPace.kind()) {
-            leavePlace(); // Each kind has its own slots.
+            releaseSlot(); // Each kind has its own slots.
             if (follower.stream() == PeerStream.DATA) {
                 speed.clear();
             }
@@ -72,16 +72,16 @@ final class Pusher {
         trimOffset = offset;
     }
 
-    private void leavePlace() {
-        if (hasPlace) {
-            hasPlace = false;
+    private void releaseSlot() {
+        if (mayHoldSlot) {
+            mayHoldSlot = false;
             epoch.port.push().catchUps().leave(this);
         }
     }
 
     /** Releases everything that the ended session holds. */
     void reset() {
-        leavePlace();
+        releaseSlot();
         inFlight.clear();
         reading = null;
         fromDisk.forEach(Chunk::release);
@@ -94,17 +94,17 @@ final class Pusher {
     void startAt(long offset, int epochBefore) {
         nextOffset = offset;
         prevEpoch = epochBefore;
-        toldHighWatermark = 0;
-        toldLogStart = epoch.log.logStartOffset(); // The Open message carried it.
-        toldTrimOffset = 0;
-        owesCommit = false;
+        sentHighWatermark = 0;
+        sentLogStart = epoch.log.logStartOffset(); // The Open message carried it.
+        sentTrimOffset = 0;
+        isCommitDue = false;
     }
 
     void acknowledged(long writtenEndOffset, long nowNanos) {
         long before = inFlight.bytes();
         inFlight.acknowledged(writtenEndOffset);
         if ((follower.stream() == PeerStream.CATCH_UP || isThrottled()) && inFlight.bytes() < before) {
-            speed.got(before - inFlight.bytes(), epoch.log.stagedEndOffset() - writtenEndOffset, nowNanos);
+            speed.add(before - inFlight.bytes(), epoch.log.stagedEndOffset() - writtenEndOffset, nowNanos);
         }
     }
 
@@ -119,13 +119,13 @@ final class Pusher {
             follower.pace.awaitsFlush(nowNanos); // A stalled follower returns no credit.
         }
         if (follower.isStreaming()) {
-            tellCommitted(nowNanos);
+            sendCommitIfDue(nowNanos);
         }
     }
 
     /** Returns whether a Commit message is due even if nothing else happens. */
-    boolean owesCommit() {
-        return owesCommit && follower.isStreaming();
+    boolean isCommitDue() {
+        return isCommitDue && follower.isStreaming();
     }
 
     /** Whether only other partitions can end this session's wait, by returning credit. */
@@ -145,12 +145,12 @@ final class Pusher {
         if (reading != null) {
             return false;
         }
-        boolean hasAll = nextOffset >= epoch.log.stagedEndOffset();
-        Chunk first = hasAll ? null : epoch.log.tail(nextOffset);
+        boolean isAllSent = nextOffset >= epoch.log.stagedEndOffset();
+        Chunk first = isAllSent ? null : epoch.log.tail(nextOffset);
         boolean isOnData = follower.stream() == PeerStream.DATA;
         // A follower that moved at the edge of the tail cache would lose that edge during the handshake.
-        if (hasAll || (first != null && !isOnData && isInSync())) {
-            leavePlace();
+        if (isAllSent || (first != null && !isOnData && isInSync())) {
+            releaseSlot();
             if (!isOnData && inFlight.isEmpty()) {
                 speed.clear();
                 follower.move(PeerStream.DATA, nowNanos);
@@ -158,7 +158,7 @@ final class Pusher {
         } else if (first != null) {
             return pushFromTail(first, nowNanos);
         } else if (isOnData && !isInSync()) {
-            leavePlace();
+            releaseSlot();
             if (nextOffset < epoch.log.writtenEndOffset() && inFlight.isEmpty()) {
                 follower.move(PeerStream.CATCH_UP, nowNanos);
             }
@@ -174,7 +174,7 @@ final class Pusher {
 
     private boolean pushFromTail(Chunk first, long nowNanos) {
         if (!isThrottled()) {
-            leavePlace();
+            releaseSlot();
         } else if (!mayRead(nowNanos)) { // P43: the limit also holds for records that are still in memory
             return false;
         }
@@ -197,8 +197,8 @@ final class Pusher {
 
     private void read(long nowNanos) {
         long roomBytes = roomBytes();
-        long mostBytes = Math.max(roomBytes, epoch.maxBatchBytes); // A read returns at least one whole batch.
-        readBytes = credit.acquire(isInSync(), mostBytes, mostBytes);
+        long maxBytes = Math.max(roomBytes, epoch.maxBatchBytes); // A read returns at least one whole batch.
+        readBytes = credit.acquire(isInSync(), maxBytes, maxBytes);
         if (readBytes == 0) {
             return;
         }
@@ -212,7 +212,7 @@ final class Pusher {
 
     private boolean pushFromDisk(long nowNanos) {
         if (follower.hasMissedTombstones(nextOffset)) {
-            follower.begin(nowNanos, 0); // The new session resets the follower's log.
+            follower.restart(nowNanos, 0); // The new session resets the follower's log.
             return false;
         }
         List<Chunk> chunks = fromDisk;
@@ -229,7 +229,7 @@ final class Pusher {
     }
 
     private boolean mayRead(long nowNanos) {
-        hasPlace = true;
+        mayHoldSlot = true;
         boolean isJoining = catchUpPace.bytesPerSecond() > 0 && !isThrottled();
         return epoch.port.push().catchUps().mayRead(this, isJoining ? CatchUpPace.IN_SYNC : catchUpPace, nowNanos);
     }
@@ -261,8 +261,8 @@ final class Pusher {
         prevEpoch = last.leaderEpoch();
         inFlight.sent(nextOffset, bytes);
         follower.pace.sent(leaderEnd, nowNanos);
-        toldHighWatermark = Math.max(toldHighWatermark, Math.min(highWatermark, nextOffset));
-        toldLogStart = epoch.log.logStartOffset();
+        sentHighWatermark = Math.max(sentHighWatermark, Math.min(highWatermark, nextOffset));
+        sentLogStart = epoch.log.logStartOffset();
         epoch.port.send(
                 follower.node,
                 follower.stream(),
@@ -273,35 +273,35 @@ final class Pusher {
                         base,
                         before,
                         chunks,
-                        new LeaderPosition(highWatermark, toldLogStart, leaderEnd)));
+                        new LeaderPosition(highWatermark, sentLogStart, leaderEnd)));
     }
 
     /**
      * Sends a Commit if no append has carried the new high watermark for a while, or if the log start offset has moved. A follower adopts
      * the high watermark only as far as it has records (P16), so it gets the value again when it has more.
      */
-    private void tellCommitted(long nowNanos) {
+    private void sendCommitIfDue(long nowNanos) {
         long highWatermark = epoch.acks.highWatermark();
         long effective = Math.min(highWatermark, epoch.acks.writtenEndOffset(follower.node));
         long logStart = epoch.log.logStartOffset();
         long trim = follower.durableStartOffset() < trimOffset ? trimOffset : 0;
-        boolean trimDue = trim > toldTrimOffset || (trim > 0 && nowNanos - toldTrimNanos >= TRIM_AGAIN_NANOS);
-        boolean startMoved = logStart > toldLogStart || trimDue;
-        if (effective <= toldHighWatermark && !startMoved) {
-            owesCommit = false;
+        boolean trimDue = trim > sentTrimOffset || (trim > 0 && nowNanos - sentTrimNanos >= TRIM_RETRY_NANOS);
+        boolean startMoved = logStart > sentLogStart || trimDue;
+        if (effective <= sentHighWatermark && !startMoved) {
+            isCommitDue = false;
             return;
         }
-        if (!owesCommit) {
-            owesCommit = true;
-            owedSinceNanos = nowNanos;
+        if (!isCommitDue) {
+            isCommitDue = true;
+            commitDueSinceNanos = nowNanos;
         }
         boolean isAwaited = epoch.port.hasConsumers(follower.node); // P56
-        if (startMoved || isAwaited || nowNanos - owedSinceNanos >= COMMIT_PATIENCE_NANOS) {
-            owesCommit = false;
-            toldHighWatermark = Math.max(effective, toldHighWatermark);
-            toldLogStart = logStart;
-            toldTrimOffset = trim;
-            toldTrimNanos = nowNanos;
+        if (startMoved || isAwaited || nowNanos - commitDueSinceNanos >= COMMIT_DELAY_NANOS) {
+            isCommitDue = false;
+            sentHighWatermark = Math.max(effective, sentHighWatermark);
+            sentLogStart = logStart;
+            sentTrimOffset = trim;
+            sentTrimNanos = nowNanos;
             epoch.port.send(
                     follower.node,
                     PeerStream.CONTROL,
@@ -322,62 +322,62 @@ final class Pusher {
     }
 
     /** Compaction may have merged empty batches across the follower's log end offset. The follower then gets the rest of that batch. */
-    private List<Chunk> fromHere(List<Chunk> chunks) {
+    private List<Chunk> startingAtNextOffset(List<Chunk> chunks) {
         Chunk first = chunks.get(0);
         if (first.baseOffset() == nextOffset || first.recordCount() > 0 || first.producerId() >= 0) {
             return List.copyOf(chunks);
         }
-        List<Chunk> cut = new ArrayList<>(chunks);
-        cut.set(0, Chunk.restOfEmpty(first, nextOffset));
+        List<Chunk> shortened = new ArrayList<>(chunks);
+        shortened.set(0, Chunk.restOfEmpty(first, nextOffset));
         first.release();
-        return cut;
+        return shortened;
     }
 
     /** Receives the result of a read. A result that arrives after its session has ended is released. */
     private final class CatchUpRead implements ReplicaLog.ReadCompletion {
-        private final long askedNanos;
+        private final long requestedNanos;
 
-        CatchUpRead(long askedNanos) {
-            this.askedNanos = askedNanos;
+        CatchUpRead(long requestedNanos) {
+            this.requestedNanos = requestedNanos;
         }
 
         @Override
         public void read(List<Chunk> chunks) {
-            boolean mine = reading == this;
+            boolean isCurrent = reading == this;
             // A read returns nothing if the log start offset has reached the end of the log.
             long firstOffset = chunks.isEmpty()
                     ? epoch.log.logStartOffset()
                     : chunks.get(0).baseOffset();
-            boolean beyond = mine && firstOffset > nextOffset;
-            boolean wanted = mine
+            boolean hasGap = isCurrent && firstOffset > nextOffset;
+            boolean isUsable = isCurrent
                     && !chunks.isEmpty()
                     && chunks.get(0).baseOffset() <= nextOffset
                     && chunks.get(chunks.size() - 1).endOffset() > nextOffset;
-            if (mine) {
+            if (isCurrent) {
                 reading = null;
             }
-            if (wanted) {
-                fromDisk = fromHere(chunks);
+            if (isUsable) {
+                fromDisk = startingAtNextOffset(chunks);
             } else {
                 chunks.forEach(Chunk::release);
-                readBytes = mine ? 0 : readBytes;
+                readBytes = isCurrent ? 0 : readBytes;
             }
-            if (beyond) { // Retention has deleted the records in between.
-                follower.readFailed(askedNanos);
+            if (hasGap) { // Retention has deleted the records in between.
+                follower.readFailed(requestedNanos);
             }
         }
 
         @Override
         public void failed(String detail, boolean damaged) {
-            boolean mine = reading == this;
-            if (mine) {
+            boolean isCurrent = reading == this;
+            if (isCurrent) {
                 reading = null;
             }
             if (damaged) {
                 epoch.damaged(detail); // P34
             }
-            if (mine) { // This includes a damaged replica that keeps running because it is the only copy.
-                follower.readFailed(askedNanos);
+            if (isCurrent) { // This includes a damaged replica that keeps running because it is the only copy.
+                follower.readFailed(requestedNanos);
             }
         }
     }

@@ -51,15 +51,15 @@ final class Trims {
             }
 
             @Override
-            public void refused(RejectReason reason, String sentence) {
-                answer.refused(reason, sentence);
+            public void refused(RejectReason reason, String message) {
+                answer.refused(reason, message);
             }
         };
     }
 
     private void add(Waiting trim) {
         requested = Math.max(requested, trim.offset);
-        if (epoch.isOver()) {
+        if (epoch.hasEnded()) {
             fail(trim, RejectReason.NOT_LEADER_OR_FOLLOWER, "leader epoch " + epoch.leaderEpoch + " has ended");
         } else if (waiting.size() >= WAITING_MAX) {
             fail(

@@ -21,21 +21,21 @@ final class InboundStream implements PeerReplies {
     final long inboundId;
     final long openedNanos;
     PeerFrame.@Nullable Hello hello; // null until the handshake is complete
-    boolean isTalking;
+    boolean hasOutput;
     private final int answersMax;
-    private final Consumer<InboundStream> talks;
+    private final Consumer<InboundStream> markHasOutput;
     // The index of each partition's newest queued Ack.
     private final Map<LogId, Integer> acks = new LinkedHashMap<>();
     private List<ReplicaMessage.ToLeader> answers = new ArrayList<>();
-    private PeerFrame.@Nullable PulseAnswer pulse;
+    private PeerFrame.@Nullable PulseAnswer heartbeat;
     private boolean open = true;
     private boolean overflowed;
 
-    InboundStream(long inboundId, long openedNanos, int answersMax, Consumer<InboundStream> talks) {
+    InboundStream(long inboundId, long openedNanos, int answersMax, Consumer<InboundStream> markHasOutput) {
         this.inboundId = inboundId;
         this.openedNanos = openedNanos;
         this.answersMax = answersMax;
-        this.talks = talks;
+        this.markHasOutput = markHasOutput;
     }
 
     /** Queues a response. An Ack is cumulative, so it replaces an earlier one of its session. All other responses keep their order. */
@@ -44,11 +44,11 @@ final class InboundStream implements PeerReplies {
         if (!open) {
             return;
         }
-        talks.accept(this);
+        markHasOutput.accept(this);
         if (message instanceof ReplicaMessage.Ack ack) {
-            Integer place = acks.get(ack.partition());
-            if (place != null && answers.get(place).session() == ack.session()) {
-                answers.set(place, ack);
+            Integer index = acks.get(ack.partition());
+            if (index != null && answers.get(index).session() == ack.session()) {
+                answers.set(index, ack);
                 return;
             }
         }
@@ -63,15 +63,15 @@ final class InboundStream implements PeerReplies {
     }
 
     /** Queues the response to a heartbeat. One response covers all heartbeats of a turn. */
-    void pulse(long sentNanos) {
-        pulse = new PeerFrame.PulseAnswer(sentNanos);
-        talks.accept(this);
+    void heartbeat(long sentNanos) {
+        heartbeat = new PeerFrame.PulseAnswer(sentNanos);
+        markHasOutput.accept(this);
     }
 
     void write(InboxPort port) {
-        if (pulse != null) {
-            port.write(inboundId, pulse);
-            pulse = null;
+        if (heartbeat != null) {
+            port.write(inboundId, heartbeat);
+            heartbeat = null;
         }
         for (int from = 0; from < answers.size(); from += ANSWERS_PER_FRAME) {
             int to = Math.min(answers.size(), from + ANSWERS_PER_FRAME);
@@ -96,6 +96,6 @@ final class InboundStream implements PeerReplies {
         open = false;
         answers = new ArrayList<>();
         acks.clear();
-        pulse = null;
+        heartbeat = null;
     }
 }

@@ -6,16 +6,16 @@ package io.varve.replication.link;
  *
  * @param parkNanos how long an Open may wait for the metadata index that it names
  * @param parkedMax how many Opens may wait; further ones are rejected as BUSY
- * @param greetingTimeoutNanos the time within which a new stream must send its Hello
- * @param ungreetedMax how many streams may be waiting for their Hello
+ * @param handshakeTimeoutNanos the time within which a new stream must send its Hello
+ * @param pendingHandshakesMax how many streams may be waiting for their Hello
  * @param streamsPerPeerMax how many streams of one kind a peer may have, including those of broken links; beyond it, the oldest is closed
  * @param answersMax how many responses one stream may queue in a turn; a stream that exceeds it is closed
  */
 public record InboxSettings(
         long parkNanos,
         int parkedMax,
-        long greetingTimeoutNanos,
-        int ungreetedMax,
+        long handshakeTimeoutNanos,
+        int pendingHandshakesMax,
         int streamsPerPeerMax,
         int answersMax) {
     public static final InboxSettings DEFAULT = new InboxSettings(500_000_000, 4096, 2_000_000_000L, 256, 8, 1 << 16);

@@ -9,11 +9,11 @@ import org.jspecify.annotations.Nullable;
 /** One partition's queued messages and unacknowledged appends on one stream. <i>Confined</i> to its {@link LaneQueue}. */
 final class Lane {
     /** The scheduling state of a lane. */
-    enum Place {
+    enum State {
         /** No message is queued. */
         IDLE,
         /** The first message has no payload, so it needs neither a turn nor credit. */
-        AT_ONCE,
+        IMMEDIATE,
         /** The lane takes part in the round robin. */
         ROUND,
         /** The lane is suspended until a response returns credit. */
@@ -26,7 +26,7 @@ final class Lane {
     private final ArrayDeque<ReplicaMessage.ToFollower> queue = new ArrayDeque<>();
     private final ArrayDeque<InFlight> inFlight = new ArrayDeque<>();
     private long inFlightBytes;
-    Place place = Place.IDLE;
+    State state = State.IDLE;
     boolean inTurn;
     long deficitBytes;
 

@@ -27,7 +27,7 @@ final class LaneQueue {
 
     private final LinkSettings.Limits limits;
     private final Map<LogId, Lane> lanes = new LinkedHashMap<>();
-    private final ArrayDeque<Lane> atOnce = new ArrayDeque<>();
+    private final ArrayDeque<Lane> immediate = new ArrayDeque<>();
     private final ArrayDeque<Lane> round = new ArrayDeque<>();
     private long queuedBytes;
     private int queuedMessages;
@@ -67,7 +67,7 @@ final class LaneQueue {
         lane.add(message);
         queuedMessages++;
         queuedBytes += costBytes(message);
-        place(lane);
+        schedule(lane);
     }
 
     /** Drops the partition's queued messages of older sessions, which are invalid (P7). */
@@ -84,8 +84,8 @@ final class LaneQueue {
                 release(message);
             }
         }
-        leave(lane);
-        place(lane);
+        unschedule(lane);
+        schedule(lane);
         removeIfEmpty(partition, lane);
     }
 
@@ -94,7 +94,7 @@ final class LaneQueue {
         List<ReplicaMessage.ToFollower> frame = new ArrayList<>();
         long roomBytes = limits.frameBytes();
         while (roomBytes > 0) {
-            Lane lane = atOnce.isEmpty() ? inTurn(frame.isEmpty() ? Long.MAX_VALUE : roomBytes) : atOnce.getFirst();
+            Lane lane = immediate.isEmpty() ? inTurn(frame.isEmpty() ? Long.MAX_VALUE : roomBytes) : immediate.getFirst();
             if (lane == null) {
                 break;
             }
@@ -114,8 +114,8 @@ final class LaneQueue {
             }
             long payload = payloadBytes(head);
             if (!hasCredit(lane.inFlightBytes(), payload, limits.partitionInFlightBytes())) {
-                leave(lane);
-                lane.place = Lane.Place.NO_CREDIT;
+                unschedule(lane);
+                lane.state = Lane.State.NO_CREDIT;
                 continue;
             }
             if (!lane.inTurn) {
@@ -151,9 +151,9 @@ final class LaneQueue {
             check(lane);
         }
         ReplicaMessage.ToFollower next = lane.head();
-        if (lane.place != Lane.Place.ROUND || next == null || payloadBytes(next) == 0) {
-            leave(lane);
-            place(lane);
+        if (lane.state != Lane.State.ROUND || next == null || payloadBytes(next) == 0) {
+            unschedule(lane);
+            schedule(lane);
         }
         removeIfEmpty(message.partition(), lane);
         return message;
@@ -163,25 +163,25 @@ final class LaneQueue {
      * Returns the credit that a response frees. An Ack frees the appends that it covers, a Nack those of its whole session, and any
      * response those of older sessions.
      *
-     * @param here whether the response arrived on this stream
+     * @param isOwnStream whether the response arrived on this stream
      */
-    void answered(ReplicaMessage.ToLeader answer, boolean here) {
+    void answered(ReplicaMessage.ToLeader answer, boolean isOwnStream) {
         Lane lane = lanes.get(answer.partition());
         if (lane == null) {
             return;
         }
         int count = lane.inFlightCount();
         long freed = lane.freeSessionsBelow(answer.session());
-        if (here && answer instanceof ReplicaMessage.Ack ack) {
+        if (isOwnStream && answer instanceof ReplicaMessage.Ack ack) {
             freed += lane.freeUpTo(ack.session(), ack.writtenEndOffset());
-        } else if (here && answer instanceof ReplicaMessage.Nack nack) {
+        } else if (isOwnStream && answer instanceof ReplicaMessage.Nack nack) {
             freed += lane.freeUpTo(nack.session(), Long.MAX_VALUE);
         }
         inFlightBytes -= freed;
         inFlightCount -= count - lane.inFlightCount();
         check(lane);
-        if (lane.place == Lane.Place.NO_CREDIT && freed > 0) {
-            place(lane);
+        if (lane.state == Lane.State.NO_CREDIT && freed > 0) {
+            schedule(lane);
         }
         removeIfEmpty(answer.partition(), lane);
     }
@@ -192,7 +192,7 @@ final class LaneQueue {
             lane.queued().forEachRemaining(LaneQueue::release);
         }
         lanes.clear();
-        atOnce.clear();
+        immediate.clear();
         round.clear();
         queuedBytes = 0;
         queuedMessages = 0;
@@ -211,39 +211,39 @@ final class LaneQueue {
         queuedBytes -= costBytes(message);
     }
 
-    private void leave(Lane lane) {
-        if (lane.place == Lane.Place.ROUND) {
+    private void unschedule(Lane lane) {
+        if (lane.state == Lane.State.ROUND) {
             removeFrom(round, lane);
-        } else if (lane.place == Lane.Place.AT_ONCE) {
-            removeFrom(atOnce, lane);
+        } else if (lane.state == Lane.State.IMMEDIATE) {
+            removeFrom(immediate, lane);
         }
-        lane.place = Lane.Place.IDLE;
+        lane.state = Lane.State.IDLE;
         lane.inTurn = false;
         lane.deficitBytes = 0; // A lane outside the round accumulates no deficit.
     }
 
-    private static void removeFrom(ArrayDeque<Lane> line, Lane lane) {
-        if (line.peekFirst() == lane) {
-            line.removeFirst();
+    private static void removeFrom(ArrayDeque<Lane> queue, Lane lane) {
+        if (queue.peekFirst() == lane) {
+            queue.removeFirst();
         } else {
-            line.remove(lane);
+            queue.remove(lane);
         }
     }
 
     /** Schedules a lane according to its first message, unless it is already scheduled. */
-    private void place(Lane lane) {
+    private void schedule(Lane lane) {
         ReplicaMessage.ToFollower head = lane.head();
-        if (head == null || lane.place == Lane.Place.AT_ONCE || lane.place == Lane.Place.ROUND) {
+        if (head == null || lane.state == Lane.State.IMMEDIATE || lane.state == Lane.State.ROUND) {
             return;
         }
         if (payloadBytes(head) == 0) {
-            lane.place = Lane.Place.AT_ONCE;
-            atOnce.addLast(lane);
+            lane.state = Lane.State.IMMEDIATE;
+            immediate.addLast(lane);
         } else if (hasCredit(lane.inFlightBytes(), payloadBytes(head), limits.partitionInFlightBytes())) {
-            lane.place = Lane.Place.ROUND;
+            lane.state = Lane.State.ROUND;
             round.addLast(lane);
         } else {
-            lane.place = Lane.Place.NO_CREDIT;
+            lane.state = Lane.State.NO_CREDIT;
         }
     }
 

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * which it has moved. <i>Confined</i> to its {@link PeerLink}.
  */
 final class LinkHeartbeats {
-    private static final int COMMITS_PER_PULSE = 1024;
+    private static final int COMMITS_PER_HEARTBEAT = 1024;
 
     /** With this many heartbeats unanswered, only periodic ones are sent. Meanwhile, each partition keeps its newest commit. */
     private static final int UNANSWERED_MAX = 16;
@@ -58,12 +58,12 @@ final class LinkHeartbeats {
             return null;
         }
         List<Commit> some = new ArrayList<>();
-        for (Iterator<Commit> each = commits.values().iterator(); each.hasNext() && some.size() < COMMITS_PER_PULSE; ) {
+        for (Iterator<Commit> each = commits.values().iterator(); each.hasNext() && some.size() < COMMITS_PER_HEARTBEAT; ) {
             some.add(each.next());
             each.remove();
         }
         unansweredNanos.addLast(nowNanos);
-        nextNanos = nowNanos + times.pulseNanos();
+        nextNanos = nowNanos + times.heartbeatIntervalNanos();
         return new PeerFrame.Pulse(nowNanos, some);
     }
 
@@ -76,7 +76,7 @@ final class LinkHeartbeats {
 
     /** Returns whether a heartbeat has timed out. */
     boolean isOverdue(long nowNanos) {
-        return !unansweredNanos.isEmpty() && nowNanos - unansweredNanos.getFirst() >= times.pulseTimeoutNanos();
+        return !unansweredNanos.isEmpty() && nowNanos - unansweredNanos.getFirst() >= times.heartbeatTimeoutNanos();
     }
 
     void clear() {

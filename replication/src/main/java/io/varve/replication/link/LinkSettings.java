@@ -8,18 +8,18 @@ public record LinkSettings(Times times, Limits limits) {
     /**
      * The intervals and timeouts of a link.
      *
-     * @param pulseNanos the interval between heartbeats
-     * @param pulseTimeoutNanos the time after which an unanswered heartbeat means that the link is broken
+     * @param heartbeatIntervalNanos the interval between heartbeats
+     * @param heartbeatTimeoutNanos the time after which an unanswered heartbeat means that the link is broken
      * @param bulkTimeoutNanos the same for the bulk streams, on which a heartbeat queues behind data
-     * @param greetingTimeoutNanos the time within which all three streams must connect and complete their handshake
+     * @param handshakeTimeoutNanos the time within which all three streams must connect and complete their handshake
      * @param backoffMinNanos the backoff before the second attempt, which doubles with each failure
      * @param jitterNanos added to every backoff, so that nodes do not reconnect in step; the creator of the link chooses it at random
      */
     public record Times(
-            long pulseNanos,
-            long pulseTimeoutNanos,
+            long heartbeatIntervalNanos,
+            long heartbeatTimeoutNanos,
             long bulkTimeoutNanos,
-            long greetingTimeoutNanos,
+            long handshakeTimeoutNanos,
             long backoffMinNanos,
             long backoffMaxNanos,
             long jitterNanos) {
@@ -29,10 +29,10 @@ public record LinkSettings(Times times, Limits limits) {
 
         public Times withJitterNanos(long nanos) {
             return new Times(
-                    pulseNanos,
-                    pulseTimeoutNanos,
+                    heartbeatIntervalNanos,
+                    heartbeatTimeoutNanos,
                     bulkTimeoutNanos,
-                    greetingTimeoutNanos,
+                    handshakeTimeoutNanos,
                     backoffMinNanos,
                     backoffMaxNanos,
                     nanos);

@@ -36,7 +36,7 @@ final class PeerHandshake {
     }
 
     /** Returns the response to a Hello, without changing any state. */
-    PeerFrame.HelloAnswer judge(PeerFrame.Hello hello) {
+    PeerFrame.HelloAnswer validate(PeerFrame.Hello hello) {
         int version = self.versions().common(hello.versions());
         if (!hello.clusterId().equals(self.clusterId())) {
             return refuse(HelloVerdict.OTHER_CLUSTER, "this node belongs to cluster " + self.clusterId());
@@ -58,9 +58,9 @@ final class PeerHandshake {
                     "this node's node epoch is " + ownBrokerEpoch + ", not "
                             + hello.target().brokerEpoch());
         }
-        String stale = stale(hello);
-        if (stale != null) {
-            return refuse(HelloVerdict.STALE_CALLER, stale);
+        String staleReason = staleReason(hello);
+        if (staleReason != null) {
+            return refuse(HelloVerdict.STALE_CALLER, staleReason);
         }
         return new PeerFrame.HelloAnswer(HelloVerdict.ACCEPTED, "", ownBrokerEpoch, self.incarnation(), version);
     }
@@ -69,23 +69,23 @@ final class PeerHandshake {
         return new PeerFrame.HelloAnswer(verdict, detail, ownBrokerEpoch, self.incarnation(), 0);
     }
 
-    private @Nullable String stale(PeerFrame.Hello hello) {
+    private @Nullable String staleReason(PeerFrame.Hello hello) {
         long known = members == null ? -1 : members.brokerEpoch(hello.nodeId()).orElse(-1);
         if (hello.brokerEpoch() < known) {
             return "node " + hello.nodeId() + " is registered with node epoch " + known + ", not "
                     + hello.brokerEpoch();
         }
         for (InboundStream other : streams(hello.nodeId())) {
-            PeerFrame.Hello said = hello(other);
-            boolean older = hello.brokerEpoch() < said.brokerEpoch();
-            boolean another = hello.brokerEpoch() == said.brokerEpoch()
-                    && !hello.incarnation().equals(said.incarnation());
-            boolean late = hello.incarnation().equals(said.incarnation())
-                    && hello.kind() == said.kind()
-                    && hello.streamId() <= said.streamId();
+            PeerFrame.Hello otherHello = hello(other);
+            boolean older = hello.brokerEpoch() < otherHello.brokerEpoch();
+            boolean another = hello.brokerEpoch() == otherHello.brokerEpoch()
+                    && !hello.incarnation().equals(otherHello.incarnation());
+            boolean late = hello.incarnation().equals(otherHello.incarnation())
+                    && hello.kind() == otherHello.kind()
+                    && hello.streamId() <= otherHello.streamId();
             if (older || another || late) {
-                return "a newer stream is open: stream " + said.streamId() + " of incarnation " + said.incarnation()
-                        + " with node epoch " + said.brokerEpoch();
+                return "a newer stream is open: stream " + otherHello.streamId() + " of incarnation " + otherHello.incarnation()
+                        + " with node epoch " + otherHello.brokerEpoch();
             }
         }
         return null;
@@ -97,19 +97,19 @@ final class PeerHandshake {
      */
     List<InboundStream> add(InboundStream stream, int perKindMax) {
         PeerFrame.Hello hello = hello(stream);
-        List<InboundStream> gone = new ArrayList<>();
+        List<InboundStream> toClose = new ArrayList<>();
         List<InboundStream> sameKind = new ArrayList<>();
         for (InboundStream other : streams(hello.nodeId())) {
-            PeerFrame.Hello said = hello(other);
-            if (said.brokerEpoch() != hello.brokerEpoch()) {
-                gone.add(other);
-            } else if (said.kind() == hello.kind()) {
+            PeerFrame.Hello otherHello = hello(other);
+            if (otherHello.brokerEpoch() != hello.brokerEpoch()) {
+                toClose.add(other);
+            } else if (otherHello.kind() == hello.kind()) {
                 sameKind.add(other);
             }
         }
-        gone.addAll(sameKind.subList(0, Math.max(0, sameKind.size() + 1 - perKindMax)));
+        toClose.addAll(sameKind.subList(0, Math.max(0, sameKind.size() + 1 - perKindMax)));
         peers.computeIfAbsent(hello.nodeId(), any -> new ArrayList<>()).add(stream);
-        return gone;
+        return toClose;
     }
 
     void remove(InboundStream stream) {

@@ -26,49 +26,49 @@ import java.util.Map;
 public final class PeerInbox {
     private final InboxSettings settings;
     private final InboxPort port;
-    private final PeerHandshake greetings;
+    private final PeerHandshake handshake;
     private final Map<Long, InboundStream> streams = new LinkedHashMap<>(); // oldest first
     private final ParkedOpens parked = new ParkedOpens();
     // The streams with responses to write at the end of the turn.
-    private final List<InboundStream> talking = new ArrayList<>();
-    private int ungreeted;
+    private final List<InboundStream> withOutput = new ArrayList<>();
+    private int pendingHandshakes;
 
     public PeerInbox(NodeIdentity self, InboxSettings settings, InboxPort port) {
         this.settings = settings;
         this.port = port;
-        this.greetings = new PeerHandshake(self);
+        this.handshake = new PeerHandshake(self);
     }
 
     /** Sets this node's node epoch, and closes the streams that were accepted under another one. */
     public void registered(long brokerEpoch) {
-        if (brokerEpoch != greetings.ownBrokerEpoch()) {
-            greetings.registered(brokerEpoch);
+        if (brokerEpoch != handshake.ownBrokerEpoch()) {
+            handshake.registered(brokerEpoch);
             closeAll(true, "this node has registered again, with node epoch " + brokerEpoch);
         }
     }
 
     /** Updates the node registry. */
     public void membersChanged(NodeRegistry members) {
-        greetings.membersChanged(members);
+        handshake.membersChanged(members);
     }
 
     /** Registers a new stream, whose first frame must be a Hello. The caller chooses {@code inboundId} and never reuses it. */
     public void opened(long inboundId, long nowNanos) {
-        if (ungreeted >= settings.ungreetedMax()) {
-            port.close(inboundId, ungreeted + " other streams have not completed their handshake yet");
+        if (pendingHandshakes >= settings.pendingHandshakesMax()) {
+            port.close(inboundId, pendingHandshakes + " other streams have not completed their handshake yet");
             return;
         }
-        InboundStream stream = new InboundStream(inboundId, nowNanos, settings.answersMax(), this::talks);
+        InboundStream stream = new InboundStream(inboundId, nowNanos, settings.answersMax(), this::markHasOutput);
         if (streams.put(inboundId, stream) != null) {
             throw new InvariantException("inbound stream " + inboundId + " was opened twice");
         }
-        ungreeted++;
+        pendingHandshakes++;
     }
 
-    private void talks(InboundStream stream) {
-        if (!stream.isTalking) {
-            stream.isTalking = true;
-            talking.add(stream);
+    private void markHasOutput(InboundStream stream) {
+        if (!stream.hasOutput) {
+            stream.hasOutput = true;
+            withOutput.add(stream);
         }
     }
 
@@ -83,9 +83,9 @@ public final class PeerInbox {
     private void drop(InboundStream stream) {
         streams.remove(stream.inboundId);
         if (stream.hello == null) {
-            ungreeted--;
+            pendingHandshakes--;
         }
-        greetings.remove(stream);
+        handshake.remove(stream);
         stream.close();
         if (parked.size() > 0) {
             parked.takeIf(one -> one.stream() == stream);
@@ -97,9 +97,9 @@ public final class PeerInbox {
         port.close(stream.inboundId, why);
     }
 
-    private void closeAll(boolean greetedOnly, String why) {
+    private void closeAll(boolean acceptedOnly, String why) {
         for (InboundStream stream : List.copyOf(streams.values())) {
-            if (!greetedOnly || stream.hello != null) {
+            if (!acceptedOnly || stream.hello != null) {
                 close(stream, why);
             }
         }
@@ -112,45 +112,45 @@ public final class PeerInbox {
             frame.release();
             return;
         }
-        PeerFrame.Hello greeted = stream.hello;
-        if (greeted == null && frame instanceof PeerFrame.Hello hello) {
-            greet(stream, hello);
-        } else if (greeted != null && frame instanceof PeerFrame.Pulse pulse && mayCarry(greeted.kind(), pulse)) {
-            stream.pulse(pulse.sentNanos());
-            for (ReplicaMessage.Commit commit : pulse.commits()) {
-                deliver(stream, greeted.nodeId(), commit, nowNanos);
+        PeerFrame.Hello accepted = stream.hello;
+        if (accepted == null && frame instanceof PeerFrame.Hello hello) {
+            onHello(stream, hello);
+        } else if (accepted != null && frame instanceof PeerFrame.Pulse heartbeat && mayCarry(accepted.kind(), heartbeat)) {
+            stream.heartbeat(heartbeat.sentNanos());
+            for (ReplicaMessage.Commit commit : heartbeat.commits()) {
+                deliver(stream, accepted.nodeId(), commit, nowNanos);
             }
-        } else if (greeted != null
-                && greeted.kind() != PeerStream.CONTROL
+        } else if (accepted != null
+                && accepted.kind() != PeerStream.CONTROL
                 && frame instanceof PeerFrame.Messages messages
                 && messages.messages().stream().allMatch(ToFollower.class::isInstance)) {
             for (ReplicaMessage message : messages.messages()) {
-                arrived(stream, greeted.nodeId(), (ToFollower) message, nowNanos);
+                arrived(stream, accepted.nodeId(), (ToFollower) message, nowNanos);
             }
         } else {
             frame.release();
             close(
                     stream,
                     "received an unexpected " + frame.getClass().getSimpleName()
-                            + (greeted == null ? " before Hello" : ""));
+                            + (accepted == null ? " before Hello" : ""));
         }
     }
 
     /** High watermarks use only the control stream, so that they never queue behind bulk data. Every stream has plain heartbeats. */
-    private static boolean mayCarry(PeerStream kind, PeerFrame.Pulse pulse) {
-        return kind == PeerStream.CONTROL || pulse.commits().isEmpty();
+    private static boolean mayCarry(PeerStream kind, PeerFrame.Pulse heartbeat) {
+        return kind == PeerStream.CONTROL || heartbeat.commits().isEmpty();
     }
 
-    private void greet(InboundStream stream, PeerFrame.Hello hello) {
-        PeerFrame.HelloAnswer answer = greetings.judge(hello);
+    private void onHello(InboundStream stream, PeerFrame.Hello hello) {
+        PeerFrame.HelloAnswer answer = handshake.validate(hello);
         port.write(stream.inboundId, answer);
         if (!answer.accepted()) {
             close(stream, answer.verdict() + ": " + answer.detail());
             return;
         }
         stream.hello = hello;
-        ungreeted--;
-        for (InboundStream other : greetings.add(stream, settings.streamsPerPeerMax())) {
+        pendingHandshakes--;
+        for (InboundStream other : handshake.add(stream, settings.streamsPerPeerMax())) {
             close(other, "node " + hello.nodeId() + " has opened newer streams");
         }
     }
@@ -164,7 +164,7 @@ public final class PeerInbox {
     }
 
     private void arrivedOpen(InboundStream stream, int fromNode, Open open, long applied, long nowNanos) {
-        long own = greetings.ownBrokerEpoch();
+        long own = handshake.ownBrokerEpoch();
         if (open.targetBrokerEpoch() != own) { // P7
             String detail = "the session is for node epoch " + open.targetBrokerEpoch()
                     + ", but this node has node epoch " + own;
@@ -207,7 +207,7 @@ public final class PeerInbox {
                 message.partition(),
                 message.leaderEpoch(),
                 message.session(),
-                greetings.ownBrokerEpoch(),
+                handshake.ownBrokerEpoch(),
                 code,
                 FollowerPosition.withoutLog(0),
                 detail));
@@ -225,7 +225,7 @@ public final class PeerInbox {
 
     /** Returns whether a timeout is running, so that the inbox needs ticks. */
     public boolean isWaiting() {
-        return ungreeted > 0 || parked.size() > 0;
+        return pendingHandshakes > 0 || parked.size() > 0;
     }
 
     /** Handles the timeouts of parked Opens and of handshakes, and then calls {@link #endOfTurn}. */
@@ -240,10 +240,10 @@ public final class PeerInbox {
                 refuse(one.stream(), one.open(), NackCode.UNKNOWN_EPOCH, detail);
             }
         }
-        if (ungreeted > 0) {
+        if (pendingHandshakes > 0) {
             for (InboundStream stream : List.copyOf(streams.values())) {
-                if (stream.hello == null && nowNanos - stream.openedNanos >= settings.greetingTimeoutNanos()) {
-                    close(stream, "no Hello arrived within " + settings.greetingTimeoutNanos() + " ns");
+                if (stream.hello == null && nowNanos - stream.openedNanos >= settings.handshakeTimeoutNanos()) {
+                    close(stream, "no Hello arrived within " + settings.handshakeTimeoutNanos() + " ns");
                 }
             }
         }
@@ -252,15 +252,15 @@ public final class PeerInbox {
 
     /** Writes the queued responses. It is called after the events of a turn, and after the replicas have ended their turn. */
     public void endOfTurn(long nowNanos) {
-        for (InboundStream stream : talking) {
-            stream.isTalking = false;
+        for (InboundStream stream : withOutput) {
+            stream.hasOutput = false;
             if (stream.overflowed()) {
                 close(stream, "more than " + settings.answersMax() + " responses were queued in one turn");
             } else {
                 stream.write(port);
             }
         }
-        talking.clear();
+        withOutput.clear();
     }
 
     /** Closes every stream. */

@@ -29,7 +29,7 @@ public final class PeerLink {
     private final PeerLinkPort port;
     private final OutboundStream[] streams = new OutboundStream[KINDS.length];
     private final LaneQueue[] queues = new LaneQueue[BULK.length];
-    private final LinkHeartbeats pulses;
+    private final LinkHeartbeats heartbeats;
     private long ownBrokerEpoch = -1;
     private long targetBrokerEpoch = -1;
     private @Nullable UUID peerIncarnation; // as reported in the current connection attempt
@@ -52,14 +52,14 @@ public final class PeerLink {
         for (PeerStream kind : BULK) {
             queues[kind.ordinal()] = new LaneQueue(settings.limits());
         }
-        pulses = new LinkHeartbeats(settings.times());
+        heartbeats = new LinkHeartbeats(settings.times());
     }
 
     /** Sets this node's node epoch, and reconnects if it has changed. */
     public void registered(long brokerEpoch, long nowNanos) {
         if (brokerEpoch != ownBrokerEpoch) {
             ownBrokerEpoch = brokerEpoch;
-            startOver("this node has registered again, with node epoch " + brokerEpoch, nowNanos);
+            reconnect("this node has registered again, with node epoch " + brokerEpoch, nowNanos);
         }
     }
 
@@ -68,7 +68,7 @@ public final class PeerLink {
         long target = brokerEpoch.orElse(-1);
         if (target != targetBrokerEpoch) { // P7
             targetBrokerEpoch = target;
-            startOver(
+            reconnect(
                     target < 0
                             ? "node " + peerNodeId + " is not registered"
                             : "node " + peerNodeId + " has registered again, with node epoch " + target,
@@ -76,7 +76,7 @@ public final class PeerLink {
         }
     }
 
-    private void startOver(String why, long nowNanos) {
+    private void reconnect(String why, long nowNanos) {
         end(why, nowNanos);
         lastFailure = ""; // It was about an earlier registration.
         failures = 0;
@@ -152,14 +152,14 @@ public final class PeerLink {
             for (LaneQueue queue : queues) {
                 queue.dropSessionsBelow(open.partition(), open.session());
             }
-            pulses.dropSessionsBelow(open.partition(), open.session());
+            heartbeats.dropSessionsBelow(open.partition(), open.session());
         }
         LinkSettings.Limits limits = settings.limits();
         if (queuedMessages() >= limits.queueMaxMessages()
                 || (queuedBytes() > 0 && queuedBytes() + LaneQueue.costBytes(message) > limits.queueMaxBytes())) {
             refuse(message);
         } else if (message instanceof ReplicaMessage.Commit commit) {
-            pulses.add(commit);
+            heartbeats.add(commit);
         } else {
             queues[kind.ordinal()].add(message);
         }
@@ -185,9 +185,9 @@ public final class PeerLink {
         if (!stream.isCurrent(streamId)) {
             frame.release();
         } else if (stream.state == StreamState.GREETING && frame instanceof PeerFrame.HelloAnswer answer) {
-            greeted(stream, answer, nowNanos);
+            onHelloAnswer(stream, answer, nowNanos);
         } else if (stream.state == StreamState.UP && frame instanceof PeerFrame.PulseAnswer answer) {
-            pulseAnswered(stream, answer);
+            heartbeatAnswered(stream, answer);
         } else if (stream.state == StreamState.UP
                 && frame instanceof PeerFrame.Messages messages
                 && messages.messages().stream().allMatch(ReplicaMessage.ToLeader.class::isInstance)) {
@@ -201,19 +201,19 @@ public final class PeerLink {
         }
     }
 
-    private void pulseAnswered(OutboundStream stream, PeerFrame.PulseAnswer answer) {
+    private void heartbeatAnswered(OutboundStream stream, PeerFrame.PulseAnswer answer) {
         if (stream.kind != PeerStream.CONTROL) {
             stream.isProbed &= stream.probeNanos != answer.sentNanos();
             return;
         }
-        pulses.answered(answer.sentNanos());
+        heartbeats.answered(answer.sentNanos());
         failures = 0;
         if (up) {
             port.linkHeard();
         }
     }
 
-    private void greeted(OutboundStream stream, PeerFrame.HelloAnswer answer, long nowNanos) {
+    private void onHelloAnswer(OutboundStream stream, PeerFrame.HelloAnswer answer, long nowNanos) {
         boolean expected = answer.brokerEpoch() == targetBrokerEpoch; // P7
         boolean same = peerIncarnation == null || peerIncarnation.equals(answer.incarnation());
         if (!answer.accepted()) {
@@ -235,9 +235,9 @@ public final class PeerLink {
             }
             if (up) {
                 lastFailure = "";
-                pulses.start(nowNanos);
+                heartbeats.start(nowNanos);
                 for (OutboundStream each : streams) {
-                    each.probeNanos = nowNanos - settings.times().pulseNanos();
+                    each.probeNanos = nowNanos - settings.times().heartbeatIntervalNanos();
                 }
                 port.linkUp();
             }
@@ -256,15 +256,15 @@ public final class PeerLink {
     /** Closes the link after a timeout, reconnects if that is due, and then calls {@link #endOfTurn}. */
     public void tick(long nowNanos) {
         LinkSettings.Times times = settings.times();
-        boolean greeting = !up && streams[0].state != StreamState.DOWN;
-        if (greeting && nowNanos - attemptNanos >= times.greetingTimeoutNanos()) {
+        boolean isConnecting = !up && streams[0].state != StreamState.DOWN;
+        if (isConnecting && nowNanos - attemptNanos >= times.handshakeTimeoutNanos()) {
             end(
                     "node " + peerNodeId + " did not connect and complete the handshake within "
-                            + millis(times.greetingTimeoutNanos()),
+                            + millis(times.handshakeTimeoutNanos()),
                     nowNanos);
-        } else if (up && pulses.isOverdue(nowNanos)) {
+        } else if (up && heartbeats.isOverdue(nowNanos)) {
             end(
-                    "node " + peerNodeId + " did not answer a heartbeat for " + millis(times.pulseTimeoutNanos()),
+                    "node " + peerNodeId + " did not answer a heartbeat for " + millis(times.heartbeatTimeoutNanos()),
                     nowNanos);
         }
         for (PeerStream kind : BULK) {
@@ -286,8 +286,8 @@ public final class PeerLink {
             return;
         }
         OutboundStream control = streams[PeerStream.CONTROL.ordinal()];
-        for (PeerFrame.Pulse pulse = pulses.take(nowNanos); pulse != null; pulse = pulses.take(nowNanos)) {
-            write(control, pulse, 0);
+        for (PeerFrame.Pulse heartbeat = heartbeats.take(nowNanos); heartbeat != null; heartbeat = heartbeats.take(nowNanos)) {
+            write(control, heartbeat, 0);
         }
         for (PeerStream kind : BULK) {
             probe(streams[kind.ordinal()], nowNanos);
@@ -297,7 +297,7 @@ public final class PeerLink {
 
     /** Sends a heartbeat on a bulk stream. Each stream is a separate connection, which may be half open while the others work. */
     private void probe(OutboundStream stream, long nowNanos) {
-        if (!stream.isProbed && nowNanos - stream.probeNanos >= settings.times().pulseNanos()) {
+        if (!stream.isProbed && nowNanos - stream.probeNanos >= settings.times().heartbeatIntervalNanos()) {
             stream.isProbed = true;
             stream.probeNanos = nowNanos;
             write(stream, new PeerFrame.Pulse(nowNanos, List.of()), 0);
@@ -325,10 +325,10 @@ public final class PeerLink {
 
     private void end(String why, long nowNanos) {
         lastFailure = why;
-        boolean dialled = false;
+        boolean wasOpen = false;
         for (OutboundStream stream : streams) {
             if (stream.state != StreamState.DOWN) {
-                dialled = true;
+                wasOpen = true;
                 stream.state = StreamState.DOWN;
                 port.disconnect(stream.kind, stream.streamId);
             }
@@ -336,9 +336,9 @@ public final class PeerLink {
         for (LaneQueue queue : queues) {
             queue.clear();
         }
-        pulses.clear();
+        heartbeats.clear();
         peerIncarnation = null;
-        if (dialled) {
+        if (wasOpen) {
             nextAttemptNanos = nowNanos + backoffNanos();
             failures++;
         }
@@ -386,7 +386,7 @@ public final class PeerLink {
     }
 
     public int queuedMessages() {
-        return queues[0].queuedMessages() + queues[1].queuedMessages() + pulses.waiting();
+        return queues[0].queuedMessages() + queues[1].queuedMessages() + heartbeats.waiting();
     }
 
     /** Returns the bytes that were written to a bulk stream and have no response yet. */

@@ -22,34 +22,34 @@ public final class CatchUps {
     private static final long IDLE_NANOS = 1_000_000_000L;
 
     /** The burst that the throttle allows, because leaders do not ask at the exact moment when it permits a read. */
-    private static final double AHEAD_SECONDS = 0.1;
+    private static final double BURST_SECONDS = 0.1;
 
     private static final double SECOND_NANOS = 1e9;
 
-    private final Place[] returning; // guarded by this, like all state
-    private final Place[] added;
-    private long owedBytes; // charged bytes that the rate had not covered at the last charge
-    private long owedNanos;
+    private final Slot[] returning; // guarded by this, like all state
+    private final Slot[] added;
+    private long debtBytes; // charged bytes that the rate had not covered at the last charge
+    private long debtNanos;
 
-    /** @param places the number of slots for returning replicas, and again for added replicas */
-    public CatchUps(int places) {
-        this.returning = places(places);
-        this.added = places(places);
+    /** @param slots the number of slots for returning replicas, and again for added replicas */
+    public CatchUps(int slots) {
+        this.returning = newSlots(slots);
+        this.added = newSlots(slots);
     }
 
-    private static Place[] places(int count) {
-        Place[] places = new Place[count];
+    private static Slot[] newSlots(int count) {
+        Slot[] slots = new Slot[count];
         for (int i = 0; i < count; i++) {
-            places[i] = new Place();
+            slots[i] = new Slot();
         }
-        return places;
+        return slots;
     }
 
-    private static final class Place {
+    private static final class Slot {
         @Nullable
         Object holder;
 
-        long askedNanos;
+        long lastRequestNanos;
     }
 
     /**
@@ -62,25 +62,25 @@ public final class CatchUps {
         if (pace.kind() == CatchUpPace.Kind.IN_SYNC) {
             return true;
         }
-        Place place = place(follower, pace.kind() == CatchUpPace.Kind.ADDED ? added : returning, nowNanos);
-        if (place == null) {
+        Slot slot = findSlot(follower, pace.kind() == CatchUpPace.Kind.ADDED ? added : returning, nowNanos);
+        if (slot == null) {
             return false;
         }
-        place.holder = follower;
-        place.askedNanos = nowNanos;
+        slot.holder = follower;
+        slot.lastRequestNanos = nowNanos;
         return pace.bytesPerSecond() == 0
-                || owed(pace.bytesPerSecond(), nowNanos) <= AHEAD_SECONDS * pace.bytesPerSecond();
+                || remainingDebt(pace.bytesPerSecond(), nowNanos) <= BURST_SECONDS * pace.bytesPerSecond();
     }
 
     /** Returns the follower's own slot, or else a free one, or null. */
-    private static @Nullable Place place(Object follower, Place[] places, long nowNanos) {
-        Place free = null;
-        for (Place place : places) {
-            if (place.holder == follower) {
-                return place;
+    private static @Nullable Slot findSlot(Object follower, Slot[] slots, long nowNanos) {
+        Slot free = null;
+        for (Slot slot : slots) {
+            if (slot.holder == follower) {
+                return slot;
             }
-            if (place.holder == null || nowNanos - place.askedNanos > IDLE_NANOS) {
-                free = place;
+            if (slot.holder == null || nowNanos - slot.lastRequestNanos > IDLE_NANOS) {
+                free = slot;
             }
         }
         return free;
@@ -89,14 +89,14 @@ public final class CatchUps {
     /** Charges bytes to the limit. A negative count returns what was charged in advance and not sent. */
     public synchronized void sent(int bytes, CatchUpPace pace, long nowNanos) {
         if (pace.bytesPerSecond() > 0) {
-            owedBytes = Math.max(0, (long) owed(pace.bytesPerSecond(), nowNanos) + bytes);
-            owedNanos = nowNanos;
+            debtBytes = Math.max(0, (long) remainingDebt(pace.bytesPerSecond(), nowNanos) + bytes);
+            debtNanos = nowNanos;
         }
     }
 
     /** Returns the charged bytes that this rate has not covered yet. The debt is kept in bytes, so that a higher limit applies at once. */
-    private double owed(long bytesPerSecond, long nowNanos) {
-        return owedBytes == 0 ? 0 : Math.max(0, owedBytes - (nowNanos - owedNanos) / SECOND_NANOS * bytesPerSecond);
+    private double remainingDebt(long bytesPerSecond, long nowNanos) {
+        return debtBytes == 0 ? 0 : Math.max(0, debtBytes - (nowNanos - debtNanos) / SECOND_NANOS * bytesPerSecond);
     }
 
     /** Frees the slot of a follower that needs no more reads from disk. */
@@ -105,10 +105,10 @@ public final class CatchUps {
         leave(follower, added);
     }
 
-    private static void leave(Object follower, Place[] places) {
-        for (Place place : places) {
-            if (place.holder == follower) {
-                place.holder = null;
+    private static void leave(Object follower, Slot[] slots) {
+        for (Slot slot : slots) {
+            if (slot.holder == follower) {
+                slot.holder = null;
             }
         }
     }

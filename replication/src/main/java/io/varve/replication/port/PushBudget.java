@@ -91,19 +91,19 @@ public final class PushBudget {
         }
 
         /**
-         * Takes credit for up to {@code mostBytes}, and returns how much. The caller then corrects it with {@link #hold}.
+         * Takes credit for up to {@code maxBytes}, and returns how much. The caller then corrects it with {@link #hold}.
          *
-         * @return at least {@code leastBytes}, or 0 if the account waits and will be woken
+         * @return at least {@code minBytes}, or 0 if the account waits and will be woken
          */
-        public long acquire(long leastBytes, long mostBytes) {
+        public long acquire(long minBytes, long maxBytes) {
             synchronized (PushBudget.this) {
                 if (grantedBytes == 0 && (!peer.queue.isEmpty() || peer.freeBytes() <= 0)) {
-                    wantedBytes = leastBytes;
+                    wantedBytes = minBytes;
                     waiting += peer.queue.add(this) ? 1 : 0;
                     peer.grant(); // Its part may have grown because another peer became idle.
                     return 0;
                 }
-                long bytes = Math.max(leastBytes, Math.min(mostBytes, grantedBytes + peer.freeBytes()));
+                long bytes = Math.max(minBytes, Math.min(maxBytes, grantedBytes + peer.freeBytes()));
                 peer.add(bytes - grantedBytes);
                 heldBytes += bytes;
                 grantedBytes = 0;

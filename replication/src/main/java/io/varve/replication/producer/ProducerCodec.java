@@ -146,7 +146,7 @@ final class ProducerCodec {
     private static long skip(ByteBuffer in, boolean withTransactions) {
         long id = in.getLong(advance(in, BATCHES_AT));
         int batches = in.get();
-        if (batches < (withTransactions ? 0 : 1) || batches > ProducerState.REMEMBERED) {
+        if (batches < (withTransactions ? 0 : 1) || batches > ProducerState.BATCHES_KEPT) {
             throw new IllegalArgumentException(
                     "the producer snapshot lists producer " + id + " with an invalid count of " + batches + " batches");
         }

@@ -8,12 +8,12 @@ import org.jspecify.annotations.Nullable;
 /**
  * One producer's entry in one partition: its epoch and its last batches of that epoch, oldest first.
  *
- * <p>Invariants: count ≤ {@link #REMEMBERED}, and it is 0 only for a producer with transactions; each sequence range directly follows its
+ * <p>Invariants: count ≤ {@link #BATCHES_KEPT}, and it is 0 only for a producer with transactions; each sequence range directly follows its
  * predecessor (mod 2^31). <i>Guarded by its {@link ProducerStates}.</i>
  */
 final class ProducerState {
     /** The number of batches that a producer may have in flight, and therefore may retry (P38). */
-    static final int REMEMBERED = 5;
+    static final int BATCHES_KEPT = 5;
 
     private static final long[] NO_BATCHES = {};
     private static final int SEQUENCE_MASK = Integer.MAX_VALUE; // Sequences wrap to 0 after 2^31-1.
@@ -79,13 +79,13 @@ final class ProducerState {
             epoch = batchEpoch;
             count = 0;
         }
-        if (count == REMEMBERED) {
+        if (count == BATCHES_KEPT) {
             System.arraycopy(earlier, 2, earlier, 0, earlier.length - 2);
             count--;
         }
         if (count > 0) {
             if (earlier.length == 0) {
-                earlier = new long[2 * (REMEMBERED - 1)];
+                earlier = new long[2 * (BATCHES_KEPT - 1)];
             }
             earlier[2 * count - 2] = lastSequences;
             earlier[2 * count - 1] = lastOffset;

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ProducerStates {
     /** The number of idle producers that never expire. Several clients cannot recover when their producer has expired. */
-    static final int SILENT_KEPT = 16;
+    static final int IDLE_KEPT = 16;
 
     /** {@link #view()} lists no more, so that describing a partition cannot exhaust the heap. */
     static final int VIEWED_MAX = 50_000;
@@ -175,10 +175,10 @@ public final class ProducerStates {
 
     /**
      * Expires the producers that have been idle since before {@code seenBeforeMillis}, which is far longer ago than any delivery timeout.
-     * It keeps the {@link #SILENT_KEPT} of them that wrote last (P41), and those with an open transaction (T17).
+     * It keeps the {@link #IDLE_KEPT} of them that wrote last (P41), and those with an open transaction (T17).
      */
     public synchronized void expire(long seenBeforeMillis) {
-        if (byProducer.size() <= SILENT_KEPT) {
+        if (byProducer.size() <= IDLE_KEPT) {
             return;
         }
         // Offsets order them alike on every replica; the times at which they were seen do not.
@@ -186,7 +186,7 @@ public final class ProducerStates {
                 .all()
                 .filter(state -> state.lastSeenMillis() < seenBeforeMillis && state.openTransaction() == null)
                 .sorted(Comparator.comparingLong(state -> -state.lastBaseOffset()))
-                .skip(SILENT_KEPT)
+                .skip(IDLE_KEPT)
                 .toList()
                 .forEach(byProducer::remove);
     }

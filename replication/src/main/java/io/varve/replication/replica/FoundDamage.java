@@ -27,14 +27,14 @@ final class FoundDamage {
     }
 
     /** Throws the exception that stops the replica, if it is damaged and another complete copy is available. */
-    void giveWay(@Nullable PartitionState state, @Nullable NodeRegistry members) {
-        if (detail != null && isElsewhere(state, members)) {
+    void stopIfReplaceable(@Nullable PartitionState state, @Nullable NodeRegistry members) {
+        if (detail != null && hasOtherCopy(state, members)) {
             throw new DamageException("partition " + partition + ": this replica is damaged: " + detail);
         }
     }
 
     /** Returns whether another member of the ISR or the ELR is on an eligible node. */
-    boolean isElsewhere(@Nullable PartitionState state, @Nullable NodeRegistry members) {
+    boolean hasOtherCopy(@Nullable PartitionState state, @Nullable NodeRegistry members) {
         return state != null
                 && members != null
                 && Stream.concat(state.isr().stream(), state.elr().stream())
@@ -42,9 +42,9 @@ final class FoundDamage {
     }
 
     /** Returns the description of the damage, or the given text if there is none. */
-    String orElse(String otherTrouble) {
+    String orElse(String otherProblem) {
         return detail == null
-                ? otherTrouble
+                ? otherProblem
                 : "this replica is damaged, and no other in-sync replica is available to take over: " + detail;
     }
 }

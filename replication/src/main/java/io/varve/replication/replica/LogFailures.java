@@ -17,7 +17,7 @@ import io.varve.storage.LogException;
  * <i>Confined to the partition loop.</i>
  */
 final class LogFailures {
-    private static final long REOPEN_AGAIN_NANOS = 1_000_000_000L;
+    private static final long REOPEN_RETRY_NANOS = 1_000_000_000L;
 
     private final String name;
     private final ReplicaLog log;
@@ -25,7 +25,7 @@ final class LogFailures {
     private final KnownProducers producers;
     private final Follower follower;
     private final PendingResignation resignation;
-    private final Runnable dropTruncation;
+    private final Runnable cancelTruncation;
     private boolean logFailed;
     private boolean offline; // The log cannot be reopened until the node restarts.
     private long reopenAtNanos;
@@ -38,7 +38,7 @@ final class LogFailures {
             KnownProducers producers,
             Follower follower,
             PendingResignation resignation,
-            Runnable dropTruncation) {
+            Runnable cancelTruncation) {
         this.name = name;
         this.log = log;
         this.logFailed = logFailed;
@@ -46,7 +46,7 @@ final class LogFailures {
         this.producers = producers;
         this.follower = follower;
         this.resignation = resignation;
-        this.dropTruncation = dropTruncation;
+        this.cancelTruncation = cancelTruncation;
     }
 
     boolean isLogFailed() {
@@ -59,7 +59,7 @@ final class LogFailures {
 
     void reopenIfDue(LogWork work) {
         if (!offline && current.nowNanos - reopenAtNanos >= 0) {
-            work.reopen(end -> reopened(), this::notReopened);
+            work.reopen(end -> onReopened(), this::onReopenFailed);
         }
     }
 
@@ -67,11 +67,11 @@ final class LogFailures {
      * Handles a failed truncation or replay. A full disk, an I/O error and a failed log lead to a reopening; anything else stops the
      * replica.
      */
-    void unreadable(String doing, LogException.Kind kind, String detail) {
+    void onChangeFailed(String operation, LogException.Kind kind, String detail) {
         if (log.failed() || kind == LogException.Kind.DISK_FULL || kind == LogException.Kind.IO) {
             onLogFailed(kind, detail);
         } else {
-            String why = "partition " + name + ": " + doing + " failed: " + detail;
+            String why = "partition " + name + ": " + operation + " failed: " + detail;
             throw kind == LogException.Kind.DAMAGED ? new DamageException(why) : new InvariantException(why);
         }
     }
@@ -84,7 +84,7 @@ final class LogFailures {
         if (current.leader != null) {
             current.leader.logFailed(reason(kind), detail, writtenEndOffset, flushedEndOffset);
             current.endLeader(follower, reason(kind), detail);
-            resigned(reason(kind), detail);
+            resign(reason(kind), detail);
         }
         onLogFailed(kind, detail);
     }
@@ -93,31 +93,31 @@ final class LogFailures {
         logFailed = true;
         producers.lost();
         follower.logFailed(detail);
-        dropTruncation.run();
+        cancelTruncation.run();
         if (current.role != Role.DEPOSED && current.role != Role.RESIGNED) {
-            reopenAtNanos = current.nowNanos + REOPEN_AGAIN_NANOS;
+            reopenAtNanos = current.nowNanos + REOPEN_RETRY_NANOS;
         }
         if (current.role == Role.STARTING) {
-            resigned(reason(kind), detail);
+            resign(reason(kind), detail);
         } else if (current.role == Role.FOLLOWING) {
-            current.trouble = "its log has failed: " + detail;
+            current.problem = "its log has failed: " + detail;
         }
     }
 
     /** Gives up the epoch. A sole replica has no successor, so it reports to the controller only after it has tried to reopen its log. */
-    void resigned(RejectReason reason, String detail) {
+    void resign(RejectReason reason, String detail) {
         PartitionState now = current.metadata;
-        gaveUp(reason, detail);
+        markResigned(reason, detail);
         if (now != null && now.replicas().size() > 1) {
-            reopenAtNanos = current.nowNanos + REOPEN_AGAIN_NANOS;
-            resignation.tell(now.leaderEpoch(), false, current.nowNanos);
+            reopenAtNanos = current.nowNanos + REOPEN_RETRY_NANOS;
+            resignation.report(now.leaderEpoch(), false, current.nowNanos);
         }
     }
 
-    private void gaveUp(RejectReason reason, String detail) {
+    private void markResigned(RejectReason reason, String detail) {
         current.role = Role.RESIGNED;
-        current.trouble = "the leader resigned from epoch " + current.leaderEpoch() + ": " + reason + ", " + detail;
-        resignation.gaveUp(
+        current.problem = "the leader resigned from epoch " + current.leaderEpoch() + ": " + reason + ", " + detail;
+        resignation.markResigned(
                 current.leaderEpoch(),
                 reason,
                 detail,
@@ -126,31 +126,31 @@ final class LogFailures {
                         && log.failed()); // A failed read loses no records.
     }
 
-    private void reopened() {
+    private void onReopened() {
         logFailed = false;
         producers.lost();
         follower.logReopened();
         PartitionState now = current.metadata;
         if (current.role == Role.FOLLOWING) {
-            current.trouble = "";
-        } else if (now != null && resignation.isWanted() && (current.role == Role.RESIGNED || now.leader() == 0)) {
-            resignation.tell(now.leaderEpoch(), true, current.nowNanos);
+            current.problem = "";
+        } else if (now != null && resignation.hasResigned() && (current.role == Role.RESIGNED || now.leader() == 0)) {
+            resignation.report(now.leaderEpoch(), true, current.nowNanos);
         }
     }
 
-    private void notReopened(String doing, LogException.Kind kind, String detail) {
+    private void onReopenFailed(String operation, LogException.Kind kind, String detail) {
         if (kind == LogException.Kind.DAMAGED) {
             throw new DamageException("partition " + name + ": its log cannot be reopened: " + detail);
         }
         PartitionState now = current.metadata;
         if (current.role == Role.STARTING) {
-            gaveUp(reason(kind), detail);
+            markResigned(reason(kind), detail);
         }
         if (now != null && current.role == Role.RESIGNED) {
-            resignation.tell(now.leaderEpoch(), false, current.nowNanos);
+            resignation.report(now.leaderEpoch(), false, current.nowNanos);
         }
         if (kind == LogException.Kind.DISK_FULL) {
-            reopenAtNanos = current.nowNanos + REOPEN_AGAIN_NANOS;
+            reopenAtNanos = current.nowNanos + REOPEN_RETRY_NANOS;
         } else if (current.role == Role.FOLLOWING) {
             throw new InvariantException("partition " + name + ": its log is offline: " + detail);
         } else {

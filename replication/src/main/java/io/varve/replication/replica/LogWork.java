@@ -15,7 +15,7 @@ import java.util.function.LongConsumer;
 final class LogWork {
     /** Receives the failure of a change. */
     interface Failure {
-        void failed(String doing, LogException.Kind kind, String detail);
+        void failed(String operation, LogException.Kind kind, String detail);
     }
 
     private final ReplicaLog log;
@@ -55,31 +55,31 @@ final class LogWork {
     }
 
     void replayProducers(Consumer<ProducerStates> then, Failure failure) {
-        long mine = start();
+        long ownGeneration = start();
         log.replayProducers(new ReplicaLog.ProducersDone() {
             @Override
             public void replayed(ProducerStates states) {
-                finish(mine, () -> then.accept(states));
+                finish(ownGeneration, () -> then.accept(states));
             }
 
             @Override
             public void failed(LogException.Kind kind, String detail) {
-                finish(mine, () -> failure.failed("rebuilding the producer state", kind, detail));
+                finish(ownGeneration, () -> failure.failed("rebuilding the producer state", kind, detail));
             }
         });
     }
 
-    private ReplicaLog.Done begin(String doing, LongConsumer then, Failure failure) {
-        long mine = start();
+    private ReplicaLog.Done begin(String operation, LongConsumer then, Failure failure) {
+        long ownGeneration = start();
         return new ReplicaLog.Done() {
             @Override
             public void done(long offset) {
-                finish(mine, () -> then.accept(offset));
+                finish(ownGeneration, () -> then.accept(offset));
             }
 
             @Override
             public void failed(LogException.Kind kind, String detail) {
-                finish(mine, () -> failure.failed(doing, kind, detail));
+                finish(ownGeneration, () -> failure.failed(operation, kind, detail));
             }
         };
     }
@@ -89,8 +89,8 @@ final class LogWork {
         return ++generation;
     }
 
-    private void finish(long mine, Runnable then) {
-        if (busy && mine == generation) {
+    private void finish(long ownGeneration, Runnable then) {
+        if (busy && ownGeneration == generation) {
             busy = false;
             events.accept(then);
         }

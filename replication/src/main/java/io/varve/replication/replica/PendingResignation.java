@@ -12,14 +12,14 @@ import org.jspecify.annotations.Nullable;
  * <i>Confined to the partition loop.</i>
  */
 final class PendingResignation {
-    private static final long TELL_AGAIN_NANOS = 1_000_000_000L;
+    private static final long RESEND_NANOS = 1_000_000_000L;
 
     private final ReplicaPort port;
-    private @Nullable Resignation unheard;
-    private long tellAgainNanos;
+    private @Nullable Resignation unconfirmed;
+    private long resendAtNanos;
     // The failure that the replica has resigned for. The reason is null if there is none.
     private @Nullable RejectReason reason;
-    private int epochGivenUp;
+    private int resignedEpoch;
     private String detail = "";
     private boolean recordsLost;
 
@@ -28,52 +28,52 @@ final class PendingResignation {
     }
 
     /** Records that the replica has given up its leadership, or cannot start to lead. */
-    void gaveUp(int leaderEpoch, RejectReason why, String sentence, boolean lost) {
-        epochGivenUp = leaderEpoch;
+    void markResigned(int leaderEpoch, RejectReason why, String message, boolean lost) {
+        resignedEpoch = leaderEpoch;
         reason = why;
-        detail = sentence;
+        detail = message;
         recordsLost = lost;
     }
 
     /** Sends the resignation if it has changed. {@link #tick} repeats it every second. */
-    void tell(int leaderEpoch, boolean reopened, long nowNanos) {
+    void report(int leaderEpoch, boolean reopened, long nowNanos) {
         RejectReason why = reason;
         if (why == null) {
             return;
         }
-        Resignation said = new Resignation(leaderEpoch, why, detail, reopened, recordsLost);
-        if (!said.equals(unheard)) {
-            unheard = said;
-            tellNow(said, nowNanos);
+        Resignation resignation = new Resignation(leaderEpoch, why, detail, reopened, recordsLost);
+        if (!resignation.equals(unconfirmed)) {
+            unconfirmed = resignation;
+            send(resignation, nowNanos);
         }
     }
 
     /** A higher leader epoch confirms the report. If that epoch has a leader, the resignation is over. */
     void onMetadata(PartitionState now) {
-        if (unheard != null && now.leaderEpoch() > unheard.leaderEpoch()) {
-            unheard = null;
+        if (unconfirmed != null && now.leaderEpoch() > unconfirmed.leaderEpoch()) {
+            unconfirmed = null;
         }
-        if (now.leaderEpoch() > epochGivenUp && now.leader() != 0) {
+        if (now.leaderEpoch() > resignedEpoch && now.leader() != 0) {
             reason = null;
         }
     }
 
-    boolean isWanted() {
+    boolean hasResigned() {
         return reason != null;
     }
 
-    boolean isUnheard() {
-        return unheard != null;
+    boolean isUnconfirmed() {
+        return unconfirmed != null;
     }
 
     void tick(long nowNanos) {
-        if (unheard != null && nowNanos - tellAgainNanos >= 0) {
-            tellNow(unheard, nowNanos);
+        if (unconfirmed != null && nowNanos - resendAtNanos >= 0) {
+            send(unconfirmed, nowNanos);
         }
     }
 
-    private void tellNow(Resignation said, long nowNanos) {
-        tellAgainNanos = nowNanos + TELL_AGAIN_NANOS;
-        port.resign(said);
+    private void send(Resignation resignation, long nowNanos) {
+        resendAtNanos = nowNanos + RESEND_NANOS;
+        port.resign(resignation);
     }
 }

@@ -97,10 +97,10 @@ public final class Replica {
 
     /** Applies the partition's state, unless the replica has a newer one (P3). {@code members} has the same metadata index. */
     public void onMetadata(PartitionState state, NodeRegistry members, long nowNanos) {
-        current.timeIs(nowNanos);
+        current.advanceTime(nowNanos);
         event(() -> roles.onMetadata(state, members));
         if (roles.role() == Role.FAILED) { // It failed earlier, or in this event.
-            roles.note(state);
+            roles.recordMetadata(state);
             roles.refuseToLead();
             announce();
         }
@@ -108,7 +108,7 @@ public final class Replica {
 
     /** Applies newer metadata in which this partition has not changed. */
     public void onMembers(NodeRegistry members, long nowNanos) {
-        current.timeIs(nowNanos);
+        current.advanceTime(nowNanos);
         event(() -> roles.onMembers(members));
     }
 
@@ -117,7 +117,7 @@ public final class Replica {
     /** Handles a message from a node that considers itself the leader, and takes ownership of the chunks of an append. */
     public void onMessage(
             int fromNode, ReplicaMessage.ToFollower message, PeerReplies replies, long nowNanos, long nowMillis) {
-        current.timeIs(nowNanos);
+        current.advanceTime(nowNanos);
         if (current.isRunning()) {
             event(() -> roles.follower().onMessage(fromNode, message, replies, nowMillis));
             return;
@@ -132,17 +132,17 @@ public final class Replica {
                 port.brokerEpoch(),
                 roles.role() == Role.CLOSED ? NackCode.UNKNOWN_REPLICA : NackCode.STORAGE_ERROR,
                 FollowerPosition.withoutLog(current.leaderEpoch()),
-                roles.trouble()));
+                roles.problem()));
     }
 
     /** Handles a follower's response. */
     public void onAnswer(int fromNode, ReplicaMessage.ToLeader message, long nowNanos) {
-        current.timeIs(nowNanos);
+        current.advanceTime(nowNanos);
         event(() -> roles.onAnswer(fromNode, message));
     }
 
     public void linkUp(int node, long nowNanos) {
-        current.timeIs(nowNanos);
+        current.advanceTime(nowNanos);
         event(() -> {
             roles.links().up(node);
             asLeader(leader -> leader.linkUp(node, nowNanos));
@@ -151,7 +151,7 @@ public final class Replica {
 
     /** Called when the link to a node is down, which ends all sessions on it. */
     public void linkDown(int node, long nowNanos) {
-        current.timeIs(nowNanos);
+        current.advanceTime(nowNanos);
         event(() -> {
             roles.links().down(node);
             asLeader(leader -> leader.linkDown(node, nowNanos));
@@ -160,7 +160,7 @@ public final class Replica {
 
     /** Notes a heartbeat from a node (P23). */
     public void linkHeard(int node, long nowNanos) {
-        current.timeIs(nowNanos);
+        current.advanceTime(nowNanos);
         event(() -> asLeader(leader -> leader.linkHeard(node, nowNanos)));
     }
 
@@ -168,26 +168,26 @@ public final class Replica {
 
     /** Appends a batch, and takes ownership of the append's chunk reference. The completion is called exactly once. */
     public void append(Append append, long nowNanos, long nowMillis) {
-        current.timeIs(nowNanos);
+        current.advanceTime(nowNanos);
         Leader leader = current.leader;
         if (leader == null) {
-            append.reject(refusal(), sentence());
+            append.reject(refusal(), refusalMessage());
             return;
         }
         try {
             leader.append(append, nowNanos, nowMillis);
         } catch (RuntimeException broken) { // It was thrown before the completion was called or queued.
             fail(broken);
-            append.completion().onResult(new AppendResult.Indeterminate(RejectReason.UNKNOWN_SERVER_ERROR, sentence()));
+            append.completion().onResult(new AppendResult.Indeterminate(RejectReason.UNKNOWN_SERVER_ERROR, refusalMessage()));
         }
     }
 
     /** As {@link #append}, for the batches of one write of a coordinator: all are staged or none (T21). */
     public void appendAll(List<Append> appends, long nowNanos, long nowMillis) {
-        current.timeIs(nowNanos);
+        current.advanceTime(nowNanos);
         Leader leader = current.leader;
         if (leader == null) {
-            appends.forEach(append -> append.reject(refusal(), sentence()));
+            appends.forEach(append -> append.reject(refusal(), refusalMessage()));
             return;
         }
         long endBefore = log.stagedEndOffset();
@@ -199,7 +199,7 @@ public final class Replica {
             for (Append append : appends) {
                 if (endBefore >= end) {
                     append.completion()
-                            .onResult(new AppendResult.Indeterminate(RejectReason.UNKNOWN_SERVER_ERROR, sentence()));
+                            .onResult(new AppendResult.Indeterminate(RejectReason.UNKNOWN_SERVER_ERROR, refusalMessage()));
                 }
                 endBefore += append.chunk().recordCount();
             }
@@ -208,22 +208,22 @@ public final class Replica {
 
     /** As {@link #append}, for a marker; see {@link Leader#appendMarker}. */
     public void appendMarker(Append append, @Nullable CoordinatorPosition decision, long nowNanos, long nowMillis) {
-        current.timeIs(nowNanos);
+        current.advanceTime(nowNanos);
         Leader leader = current.leader;
         if (leader == null) {
-            append.reject(refusal(), sentence());
+            append.reject(refusal(), refusalMessage());
             return;
         }
         try {
             leader.appendMarker(append, decision, nowNanos, nowMillis);
         } catch (RuntimeException broken) {
             fail(broken);
-            append.completion().onResult(new AppendResult.Indeterminate(RejectReason.UNKNOWN_SERVER_ERROR, sentence()));
+            append.completion().onResult(new AppendResult.Indeterminate(RejectReason.UNKNOWN_SERVER_ERROR, refusalMessage()));
         }
     }
 
     public void onProposalAnswered(InSyncAnswer answer, long nowNanos) {
-        current.timeIs(nowNanos);
+        current.advanceTime(nowNanos);
         event(() -> asLeader(leader -> leader.onProposalAnswered(answer, nowNanos)));
     }
 
@@ -249,11 +249,11 @@ public final class Replica {
     }
 
     /**
-     * Expires the producers that have been idle for {@code silentMillis}, which is far longer than any delivery timeout (P41). A follower
+     * Expires the producers that have been idle for {@code idleMillis}, which is far longer than any delivery timeout (P41). A follower
      * waits twice as long, so that it never knows less than the leader that it may replace.
      */
-    public void expireProducers(long nowMillis, long silentMillis) {
-        event(() -> roles.expireProducers(nowMillis, silentMillis));
+    public void expireProducers(long nowMillis, long idleMillis) {
+        event(() -> roles.expireProducers(nowMillis, idleMillis));
     }
 
     /** Deletes the records below the high watermark that are past the topic's retention. Only a leader does this. */
@@ -261,7 +261,7 @@ public final class Replica {
         if (current.leader != null) {
             event(() -> roles.startMoves().retain(nowMillis, roles.highWatermark(), moved));
         } else {
-            moved.refused(refusal(), sentence());
+            moved.refused(refusal(), refusalMessage());
         }
     }
 
@@ -272,7 +272,7 @@ public final class Replica {
     public void trim(long offset, StartMoved moved) {
         Leader leader = current.leader;
         if (leader == null) {
-            moved.refused(refusal(), sentence());
+            moved.refused(refusal(), refusalMessage());
         } else if (!leader.knowsLatestOffset() && (offset < 0 || offset > leader.highWatermark())) { // P17
             moved.refused(
                     RejectReason.LEADER_NOT_AVAILABLE,
@@ -292,7 +292,7 @@ public final class Replica {
     /** Called when a write or flush has failed. The records below both offsets were written or flushed. */
     public void logFailed(
             LogException.Kind kind, String detail, long writtenEndOffset, long flushedEndOffset, long nowNanos) {
-        current.timeIs(nowNanos);
+        current.advanceTime(nowNanos);
         event(() -> roles.failures().onLogFailed(kind, detail, writtenEndOffset, flushedEndOffset));
     }
 
@@ -302,15 +302,15 @@ public final class Replica {
     }
 
     /** Returns whether another replica would take over if this one were found damaged. */
-    public boolean givesWayWhenDamaged() {
-        return roles.anotherHasEverything();
+    public boolean hasOtherCopy() {
+        return roles.hasOtherCopy();
     }
 
     // ---- time
 
     /** Handles timeouts. The caller sends a tick about every 10 ms while {@link #wantsTicks}, and then calls {@link #endOfTurn}. */
     public void tick(long nowNanos) {
-        current.timeIs(nowNanos);
+        current.advanceTime(nowNanos);
         if (roles.role() != Role.CLOSED) {
             roles.tick();
         }
@@ -323,7 +323,7 @@ public final class Replica {
 
     /** Sends the appends, acknowledgements and high watermarks that the events of a turn have made due. */
     public void endOfTurn(long nowNanos) {
-        current.timeIs(nowNanos);
+        current.advanceTime(nowNanos);
         event(() -> {
             roles.endOfTurn();
             if (checkpointed != roles.highWatermark()) {
@@ -429,13 +429,13 @@ public final class Replica {
     }
 
     /** Returns the message for {@link #refusal}. */
-    public String sentence() {
+    public String refusalMessage() {
         return "partition " + name + ": " + current.whyNotLeading();
     }
 
     /** Returns why the replica is not healthy, or an empty string. */
     public String detail() {
-        return roles.trouble();
+        return roles.problem();
     }
 
     public int leaderEpoch() {

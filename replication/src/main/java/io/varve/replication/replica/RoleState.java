@@ -23,7 +23,7 @@ final class RoleState {
     @Nullable
     PartitionState metadata;
 
-    String trouble = "";
+    String problem = "";
     long nowNanos;
 
     RoleState(ReplicaSettings settings) {
@@ -31,7 +31,7 @@ final class RoleState {
     }
 
     /** Advances the time. The log's completions carry no time, so they use that of the last event. */
-    void timeIs(long now) {
+    void advanceTime(long now) {
         if (now - nowNanos > 0) {
             nowNanos = now;
         }
@@ -55,8 +55,8 @@ final class RoleState {
         if (role == Role.STARTING) {
             return "its leader is starting";
         }
-        if (!trouble.isEmpty()) {
-            return trouble;
+        if (!problem.isEmpty()) {
+            return problem;
         }
         return metadata == null ? "this node is not the leader" : why(metadata);
     }

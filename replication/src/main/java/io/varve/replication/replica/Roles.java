@@ -75,10 +75,10 @@ final class Roles {
                 events,
                 this::damageFound);
         this.follower = new Follower(id, current.settings, highWatermark, log, producers, port);
-        this.startMoves = new StartMoves(name, log, events, follower::startMoves, this::damageFound);
+        this.startMoves = new StartMoves(name, log, events, follower::logStartMoving, this::damageFound);
         this.failures = new LogFailures(
-                name, log, isLogFailed, current, producers, follower, resignation, this::dropTruncation);
-        this.truncation = new Truncation(name, log, producers, follower, work, failures::unreadable, this::advance);
+                name, log, isLogFailed, current, producers, follower, resignation, this::cancelTruncation);
+        this.truncation = new Truncation(name, log, producers, follower, work, failures::onChangeFailed, this::advance);
     }
 
     void configure(ReplicaSettings changed) {
@@ -94,10 +94,10 @@ final class Roles {
 
     // ---- metadata
 
-    void onMetadata(PartitionState next, NodeRegistry of) {
+    void onMetadata(PartitionState next, NodeRegistry registry) {
         PartitionState before = current.metadata;
         if (before != null && next.partitionEpoch() <= before.partitionEpoch()) { // P3
-            onMembers(of);
+            onMembers(registry);
             return;
         }
         if (before != null && next.leaderEpoch() < before.leaderEpoch()) { // I8
@@ -105,10 +105,10 @@ final class Roles {
                     "partition " + name + ": partition epoch " + next.partitionEpoch() + " has leader epoch "
                             + next.leaderEpoch() + ", but the previous leader epoch was " + before.leaderEpoch());
         }
-        members = of;
-        follower.metadataIndex(of.metadataIndex());
+        members = registry;
+        follower.metadataIndex(registry.metadataIndex());
         current.metadata = next;
-        leaderParts.peers().relapses().onMetadata(next, of, current.nowNanos);
+        leaderParts.peers().flaps().onMetadata(next, registry, current.nowNanos);
         resignation.onMetadata(next);
         if (before == null || before.leaderEpoch() != next.leaderEpoch() || before.leader() != next.leader()) {
             changeRole(next);
@@ -116,28 +116,28 @@ final class Roles {
         }
         follower.onMetadata(next);
         if (current.leader != null) {
-            current.leader.onMetadata(next, of, current.nowNanos);
+            current.leader.onMetadata(next, registry, current.nowNanos);
         }
     }
 
     private void changeRole(PartitionState next) {
         stepDown(current.why(next)); // P5, before anything else
         follower.onMetadata(next);
-        truncation.drop(); // Its session has ended.
-        current.trouble = failures.isLogFailed() ? "its log has failed" : "";
+        truncation.cancel(); // Its session has ended.
+        current.problem = failures.isLogFailed() ? "its log has failed" : "";
         if (next.leader() == current.settings.nodeId()) {
             current.role = Role.STARTING;
             if (failures.isOffline()) {
-                failures.resigned(RejectReason.KAFKA_STORAGE_ERROR, OFFLINE);
-                resignation.tell(next.leaderEpoch(), false, current.nowNanos);
+                failures.resign(RejectReason.KAFKA_STORAGE_ERROR, OFFLINE);
+                resignation.report(next.leaderEpoch(), false, current.nowNanos);
             }
         } else if (next.leader() != 0) {
             current.role = Role.FOLLOWING;
             if (failures.isOffline()) {
                 throw new InvariantException("partition " + name + ": " + OFFLINE);
             }
-        } else if (resignation.isWanted() && !failures.isLogFailed()) {
-            resignation.tell(next.leaderEpoch(), true, current.nowNanos);
+        } else if (resignation.hasResigned() && !failures.isLogFailed()) {
+            resignation.report(next.leaderEpoch(), true, current.nowNanos);
         }
     }
 
@@ -146,18 +146,18 @@ final class Roles {
         current.role = Role.IDLE;
     }
 
-    void onMembers(NodeRegistry of) {
-        members = of;
-        follower.metadataIndex(of.metadataIndex());
+    void onMembers(NodeRegistry registry) {
+        members = registry;
+        follower.metadataIndex(registry.metadataIndex());
         if (current.leader != null) {
-            current.leader.membersChanged(of, current.nowNanos);
+            current.leader.membersChanged(registry, current.nowNanos);
         }
     }
 
     /** Returns whether the metadata has this process's node epoch. Older metadata assigns leadership to a previous incarnation (P28). */
     private boolean isRegistered() {
-        NodeRegistry of = members;
-        return of != null && of.brokerEpoch(current.settings.nodeId()).orElse(-1) == port.brokerEpoch();
+        NodeRegistry registry = members;
+        return registry != null && registry.brokerEpoch(current.settings.nodeId()).orElse(-1) == port.brokerEpoch();
     }
 
     /** Passes a follower's response to the leader, or deposes the leader if the response reports a higher epoch. */
@@ -185,7 +185,7 @@ final class Roles {
 
     /** Starts the next step that is due, unless one is in progress. */
     void advance() {
-        damage.giveWay(current.metadata, members);
+        damage.stopIfReplaceable(current.metadata, members);
         if (work.isBusy()) {
             return;
         }
@@ -199,27 +199,27 @@ final class Roles {
             if (producers.areValid()) {
                 lead();
             } else if (isWritten()) {
-                work.replayProducers(producers::replayed, failures::unreadable);
+                work.replayProducers(producers::replayed, failures::onChangeFailed);
             }
         }
     }
 
     private void lead() {
         PartitionState now = current.metadata;
-        NodeRegistry of = members;
-        if (now == null || of == null) {
+        NodeRegistry registry = members;
+        if (now == null || registry == null) {
             throw new InvariantException(
                     "partition " + name + " is about to lead without metadata that makes it the leader");
         }
         Leader next =
-                new Leader(leaderParts, current.settings, follower.highWatermark(), producers.states(), now, of, current.nowNanos);
+                new Leader(leaderParts, current.settings, follower.highWatermark(), producers.states(), now, registry, current.nowNanos);
         current.leader = next;
         current.role = Role.LEADING;
-        next.onMetadata(now, of, current.nowNanos);
+        next.onMetadata(now, registry, current.nowNanos);
     }
 
-    private void dropTruncation() {
-        truncation.drop();
+    private void cancelTruncation() {
+        truncation.cancel();
     }
 
     private boolean isWritten() {
@@ -239,11 +239,11 @@ final class Roles {
     /** Called when a read or the scrub has found corruption in data that was durable (P34). */
     void damageFound(String detail) {
         damage.found(detail);
-        damage.giveWay(current.metadata, members);
+        damage.stopIfReplaceable(current.metadata, members);
     }
 
-    boolean anotherHasEverything() {
-        return damage.isElsewhere(current.metadata, members);
+    boolean hasOtherCopy() {
+        return damage.hasOtherCopy(current.metadata, members);
     }
 
     // ---- shutdown and failure
@@ -258,24 +258,24 @@ final class Roles {
         current.endLeader(follower, reason, why);
         follower.stop(how == Role.CLOSED ? NackCode.UNKNOWN_REPLICA : NackCode.STORAGE_ERROR, why);
         current.role = how;
-        current.trouble = why;
+        current.problem = why;
     }
 
     /** Resigns if the metadata names this stopped replica as the leader. */
     void refuseToLead() {
         PartitionState now = current.metadata;
         if (now != null && now.leader() == current.settings.nodeId()) {
-            resignation.gaveUp(
+            resignation.markResigned(
                     now.leaderEpoch(),
                     RejectReason.KAFKA_STORAGE_ERROR,
-                    current.trouble,
+                    current.problem,
                     current.settings.durability() == Durability.WRITTEN);
-            resignation.tell(now.leaderEpoch(), false, current.nowNanos);
+            resignation.report(now.leaderEpoch(), false, current.nowNanos);
         }
     }
 
     /** Records newer metadata in a stopped replica, which still needs it to resign. */
-    void note(PartitionState next) {
+    void recordMetadata(PartitionState next) {
         if (current.metadata == null || next.partitionEpoch() > current.metadata.partitionEpoch()) {
             current.metadata = next;
             resignation.onMetadata(next);
@@ -315,9 +315,9 @@ final class Roles {
     /** Returns whether a timeout is running, or the replica waits for a condition that may change without an event. */
     boolean wantsTicks() {
         if (!current.isRunning()) {
-            return current.role == Role.FAILED && resignation.isUnheard();
+            return current.role == Role.FAILED && resignation.isUnconfirmed();
         }
-        return resignation.isUnheard()
+        return resignation.isUnconfirmed()
                 || work.isBusy()
                 || truncation.isDue()
                 || (failures.isLogFailed() && !failures.isOffline())
@@ -325,15 +325,15 @@ final class Roles {
                 || (current.leader != null && current.leader.isWaiting());
     }
 
-    void expireProducers(long nowMillis, long silentMillis) {
+    void expireProducers(long nowMillis, long idleMillis) {
         if (producers.areValid() && (current.leader != null || current.role == Role.FOLLOWING)) {
-            producers.states().expire(nowMillis - (current.leader != null ? silentMillis : 2 * silentMillis));
+            producers.states().expire(nowMillis - (current.leader != null ? idleMillis : 2 * idleMillis));
         }
     }
 
     /** Returns why the replica is not healthy, or an empty string. */
-    String trouble() {
-        return current.isRunning() ? damage.orElse(current.trouble) : current.trouble;
+    String problem() {
+        return current.isRunning() ? damage.orElse(current.problem) : current.problem;
     }
 
     long highWatermark() {

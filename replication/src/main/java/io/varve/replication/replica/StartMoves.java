@@ -13,13 +13,13 @@ import java.util.function.Consumer;
  * meanwhile, but the follower does not report its log start offset until the change is complete. <i>Confined to the partition loop.</i>
  */
 final class StartMoves {
-    private static final long FOLLOW_AGAIN_NANOS = 1_000_000_000L;
-    private static final StartMoved NOBODY = new StartMoved() {
+    private static final long FOLLOW_RETRY_NANOS = 1_000_000_000L;
+    private static final StartMoved NO_LISTENER = new StartMoved() {
         @Override
         public void moved(long logStartOffset) {}
 
         @Override
-        public void refused(RejectReason reason, String sentence) {}
+        public void refused(RejectReason reason, String message) {}
     };
 
     private final String name;
@@ -27,10 +27,10 @@ final class StartMoves {
     private final Consumer<Runnable> events; // does nothing once the replica has stopped
     private final Consumer<Boolean> moves;
     private final Consumer<String> damaged;
-    private int underWay;
+    private int inProgress;
     private boolean following;
     private boolean failed;
-    private long followAgainNanos;
+    private long retryAtNanos;
 
     /** @param moves gets true when the first change starts, and false when the last one has ended */
     StartMoves(
@@ -49,17 +49,17 @@ final class StartMoves {
     void follow(Follower follower, long nowNanos) {
         long start = log.logStartOffset();
         boolean mustStore = follower.trimOffset() <= start && follower.trimOffset() > log.durableStartOffset();
-        if ((!mustStore && follower.startWanted() <= start)
+        if ((!mustStore && follower.targetLogStart() <= start)
                 || following
-                || (failed && nowNanos - followAgainNanos < 0)) {
+                || (failed && nowNanos - retryAtNanos < 0)) {
             return;
         }
         following = true;
-        followAgainNanos = nowNanos + FOLLOW_AGAIN_NANOS;
+        retryAtNanos = nowNanos + FOLLOW_RETRY_NANOS;
         if (mustStore) {
-            log.checkpointStart(new Move(NOBODY, true));
+            log.checkpointStart(new Move(NO_LISTENER, true));
         } else {
-            log.moveStart(follower.startWanted(), follower.highWatermark(), false, new Move(NOBODY, true));
+            log.moveStart(follower.targetLogStart(), follower.highWatermark(), false, new Move(NO_LISTENER, true));
         }
     }
 
@@ -83,7 +83,7 @@ final class StartMoves {
         Move(StartMoved moved, boolean follows) {
             this.moved = moved;
             this.follows = follows;
-            if (underWay++ == 0) {
+            if (inProgress++ == 0) {
                 moves.accept(true);
             }
         }
@@ -108,12 +108,12 @@ final class StartMoves {
             });
         }
 
-        private void ended(boolean badly) {
+        private void ended(boolean hasFailed) {
             if (follows) {
                 following = false;
-                failed = badly;
+                failed = hasFailed;
             }
-            if (--underWay == 0) {
+            if (--inProgress == 0) {
                 moves.accept(false);
             }
         }

@@ -2,7 +2,7 @@
 package io.varve.replication.replica;
 
 import io.varve.replication.InvariantException;
-import io.varve.replication.follower.Cut;
+import io.varve.replication.follower.TruncationRequest;
 import io.varve.replication.follower.Follower;
 import io.varve.replication.port.ReplicaLog;
 import io.varve.replication.producer.KnownProducers;
@@ -22,77 +22,77 @@ final class Truncation {
     private final KnownProducers producers;
     private final Follower follower;
     private final LogWork work;
-    private final LogWork.Failure unreadable;
-    private final Runnable goOn;
-    private @Nullable Cut begun; // set once the log is truncated and only the producer state remains
-    private boolean producersTaken;
+    private final LogWork.Failure onChangeFailed;
+    private final Runnable nextStep;
+    private @Nullable TruncationRequest started; // set once the log is truncated and only the producer state remains
+    private boolean producersStored;
 
-    /** @param goOn starts the replica's next step */
+    /** @param nextStep starts the replica's next step */
     Truncation(
             String name,
             ReplicaLog log,
             KnownProducers producers,
             Follower follower,
             LogWork work,
-            LogWork.Failure unreadable,
-            Runnable goOn) {
+            LogWork.Failure onChangeFailed,
+            Runnable nextStep) {
         this.name = name;
         this.log = log;
         this.producers = producers;
         this.follower = follower;
         this.work = work;
-        this.unreadable = unreadable;
-        this.goOn = goOn;
+        this.onChangeFailed = onChangeFailed;
+        this.nextStep = nextStep;
     }
 
     boolean isDue() {
-        return follower.cut() != null;
+        return follower.truncation() != null;
     }
 
     /** Cancels the truncation, unless it has started. */
-    void drop() {
-        if (isDue() && begun == null && !work.isBusy()) {
-            follower.cutDropped();
+    void cancel() {
+        if (isDue() && started == null && !work.isBusy()) {
+            follower.truncationCancelled();
         }
     }
 
     /** Runs the next step. The caller ensures that nothing is staged and that no other change is in progress. */
     void advance() {
-        Cut asked = follower.cut();
-        if (asked == null) {
+        TruncationRequest request = follower.truncation();
+        if (request == null) {
             return;
         }
-        ByteBuffer shipped = producersTaken ? null : asked.producers();
-        if (begun == null) {
-            apply(asked);
-        } else if (shipped != null && follower.isCutting()) {
-            take(shipped);
-        } else if (!producers.areValid() && follower.isCutting()) {
-            work.replayProducers(producers::replayed, unreadable); // Replaying now saves the time at a failover.
+        ByteBuffer shipped = producersStored ? null : request.producers();
+        if (started == null) {
+            apply(request);
+        } else if (shipped != null && follower.isTruncating()) {
+            storeProducers(shipped);
+        } else if (!producers.areValid() && follower.isTruncating()) {
+            work.replayProducers(producers::replayed, onChangeFailed); // Replaying now saves the time at a failover.
         } else {
-            begun = null;
-            producersTaken = false;
-            follower.cutDone();
-            goOn.run();
+            started = null;
+            producersStored = false;
+            follower.truncationDone();
+            nextStep.run();
         }
     }
 
-    private void apply(Cut asked) {
-        if (asked.reset()) {
-            if (asked.producers() == null) {
+    private void apply(TruncationRequest request) {
+        if (request.reset()) {
+            if (request.producers() == null) {
                 producers.replayed(new ProducerStates());
             } else {
                 producers.lost(); // The state is unknown until the leader's is installed.
             }
-            work.resetTo(asked.toOffset(), end -> applied(asked), unreadable);
-        } else if (asked.toOffset() < log.stagedEndOffset() || hasEpochFrom(asked.toOffset())) {
-            if (asked.toOffset() < log.stagedEndOffset()) {
+            work.resetTo(request.toOffset(), end -> applied(request), onChangeFailed);
+        } else if (request.toOffset() < log.stagedEndOffset() || hasEpochFrom(request.toOffset())) {
+            if (request.toOffset() < log.stagedEndOffset()) {
                 producers.lost();
             }
-            work.truncateTo(asked.toOffset(), end -> applied(asked), unreadable);
+            work.truncateTo(request.toOffset(), end -> applied(request), onChangeFailed);
         } else {
-            begun = asked;
-            goOn.run();
+            started = request;
+            nextStep.run();
         }
     }
 
@@ -101,19 +101,19 @@ final class Truncation {
         return !chain.isEmpty() && chain.get(chain.size() - 1).startOffset() >= offset;
     }
 
-    private void applied(Cut asked) {
-        begun = asked;
-        follower.logCut();
+    private void applied(TruncationRequest request) {
+        started = request;
+        follower.logTruncated();
     }
 
     /** P41: the state must be on disk before the first append, or the replica would know less than the leader after a restart. */
-    private void take(ByteBuffer encoded) {
+    private void storeProducers(ByteBuffer encoded) {
         if (log.logStartOffset() != log.stagedEndOffset()) {
             throw new InvariantException(
                     "partition " + name + ": producer state arrived for a log that already has records from "
                             + log.logStartOffset() + " to " + log.stagedEndOffset());
         }
         producers.shipped(encoded);
-        work.keepProducers(encoded, start -> producersTaken = true, unreadable);
+        work.keepProducers(encoded, start -> producersStored = true, onChangeFailed);
     }
 }

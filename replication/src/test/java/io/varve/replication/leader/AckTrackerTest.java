@@ -35,7 +35,7 @@ class AckTrackerTest {
         acks.progress(SELF, 10, 10);
         acks.progress(2, 10, 10);
         assertThat(acks.highWatermark()).isZero();
-        acks.sessionDone(2);
+        acks.handshakeDone(2);
         assertThat(acks.highWatermark()).isEqualTo(10);
     }
 
@@ -72,7 +72,7 @@ class AckTrackerTest {
             int members = 1 + random.nextInt(5);
             List<Integer> ids = IntStream.rangeClosed(1, members).boxed().toList();
             AckTracker acks = tracker(durability, ids, 1 + random.nextInt(members));
-            ids.forEach(acks::sessionDone);
+            ids.forEach(acks::handshakeDone);
             long[] ends = new long[members];
             for (int step = 0; step < 50; step++) {
                 int at = random.nextInt(members);
@@ -95,12 +95,12 @@ class AckTrackerTest {
     @Test
     void shouldCountNothingOfAFollowerWhoseSessionEnded() {
         AckTracker acks = tracker(Durability.FLUSHED, List.of(SELF, 2), 2);
-        acks.sessionDone(2);
+        acks.handshakeDone(2);
         acks.progress(2, 10, 10);
         acks.forget(2);
         acks.progress(SELF, 10, 10);
         assertThat(acks.highWatermark()).isZero();
-        acks.sessionDone(2);
+        acks.handshakeDone(2);
         acks.progress(2, 4, 4);
         assertThat(acks.highWatermark()).isEqualTo(4);
     }

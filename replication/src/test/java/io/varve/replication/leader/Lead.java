@@ -70,7 +70,7 @@ final class Lead {
 
     /** The leader of that epoch, which may be the one there is. */
     Leader on(PartitionState now, NodeRegistry members, ProducerStates producers, long nowNanos) {
-        parts.peers().relapses().onMetadata(now, members, nowNanos);
+        parts.peers().flaps().onMetadata(now, members, nowNanos);
         Leader current = leader;
         if (current == null || current.leaderEpoch() != now.leaderEpoch()) {
             stop(RejectReason.NOT_LEADER_OR_FOLLOWER, "epoch " + now.leaderEpoch() + " begins");

@@ -148,7 +148,7 @@ class ProducerStatesTest {
 
     @Test
     void shouldForgetLongSilentProducersButForThoseThatWroteLast() {
-        int silent = ProducerStates.SILENT_KEPT + 2;
+        int silent = ProducerStates.IDLE_KEPT + 2;
         for (int id = 0; id < silent; id++) {
             states.append(id, EPOCH, 0, 1, id, 1_000);
         }
@@ -156,7 +156,7 @@ class ProducerStatesTest {
 
         states.expire(1_500);
 
-        assertThat(states.size()).isEqualTo(ProducerStates.SILENT_KEPT + 1);
+        assertThat(states.size()).isEqualTo(ProducerStates.IDLE_KEPT + 1);
         assertRefused(states.check(1, EPOCH, 1, 1), RejectReason.UNKNOWN_PRODUCER_ID);
         assertThat(states.check(2, EPOCH, 1, 1)).isEqualTo(SequenceVerdict.NEXT);
     }

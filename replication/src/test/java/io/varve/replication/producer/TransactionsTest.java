@@ -66,11 +66,11 @@ class TransactionsTest {
     @Test
     void shouldNeverDropAnOpenTransaction() { // T17
         write(1, 0, 0);
-        for (int id = 2; id < 2 * ProducerStates.SILENT_KEPT; id++) {
+        for (int id = 2; id < 2 * ProducerStates.IDLE_KEPT; id++) {
             end(id, 0, true);
         }
         states.expire(Long.MAX_VALUE);
-        assertThat(states.size()).isEqualTo(ProducerStates.SILENT_KEPT + 1);
+        assertThat(states.size()).isEqualTo(ProducerStates.IDLE_KEPT + 1);
         assertThat(ProducerStates.decode(states.encode(1)).view())
                 .containsExactly(new ProducerView(1, (short) 0, 0, 0, -1, 0));
     }
