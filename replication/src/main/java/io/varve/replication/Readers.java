@@ -97,7 +97,8 @@ final class Readers implements ReadSource {
         boolean serves = leads || now.role() == Role.FOLLOWING;
         if (servedEpoch > 0 && (!serves || now.leaderEpoch() != servedEpoch)) {
             RejectReason reason = now.role() == Role.STARTING ? RejectReason.NOT_LEADER_OR_FOLLOWER : replica.refusal();
-            String message = leads ? "partition " + name() + ": a new leader epoch has started" : replica.refusalMessage();
+            String message =
+                    leads ? "partition " + name() + ": a new leader epoch has started" : replica.refusalMessage();
             List.copyOf(readers).forEach(reader -> reader.end(reason, message));
             readers.clear();
             forgetIfEmpty();

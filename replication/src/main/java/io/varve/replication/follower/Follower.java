@@ -269,7 +269,8 @@ public final class Follower {
             if (current == null) {
                 return;
             }
-            AppendCheck.Verdict verdict = AppendCheck.validate(append, current.lastEpoch, log, settings.stagedBytesMax());
+            AppendCheck.Verdict verdict =
+                    AppendCheck.validate(append, current.lastEpoch, log, settings.stagedBytesMax());
             if (verdict.refusal() != null) { // P11: a rejection is explicit.
                 fence.nack(append, replies, verdict.refusal(), verdict.why());
                 return;
@@ -295,7 +296,8 @@ public final class Follower {
                 current.lastEpoch = epoch;
             }
             current.ackDue |= first == chunks.size(); // No write will trigger an Ack for a duplicate.
-            current.updateLeaderOffsets(append.leader().highWatermark(), append.leader().logStartOffset());
+            current.updateLeaderOffsets(
+                    append.leader().highWatermark(), append.leader().logStartOffset());
         } finally {
             while (next < chunks.size()) {
                 chunks.get(next++).release();
@@ -350,8 +352,8 @@ public final class Follower {
         Session current = session;
         if (current != null) {
             session = null;
-            current.replies.reply(
-                    nacks.withLogPosition(fence.leaderEpoch(), current.leaderEpoch, current.number, NackCode.STORAGE_ERROR, detail));
+            current.replies.reply(nacks.withLogPosition(
+                    fence.leaderEpoch(), current.leaderEpoch, current.number, NackCode.STORAGE_ERROR, detail));
         }
         if (truncation == null) {
             openParked();
@@ -390,11 +392,14 @@ public final class Follower {
         session = null;
         parked = null;
         if (current != null) {
-            current.replies.reply(nacks.withoutLogPosition(fence.leaderEpoch(), current.leaderEpoch, current.number, code, detail));
+            current.replies.reply(
+                    nacks.withoutLogPosition(fence.leaderEpoch(), current.leaderEpoch, current.number, code, detail));
         }
         if (waiting != null) {
             ReplicaMessage.Open open = waiting.message();
-            waiting.replies().reply(nacks.withoutLogPosition(fence.leaderEpoch(), open.leaderEpoch(), open.session(), code, detail));
+            waiting.replies()
+                    .reply(nacks.withoutLogPosition(
+                            fence.leaderEpoch(), open.leaderEpoch(), open.session(), code, detail));
         }
     }
 

@@ -39,10 +39,10 @@ final class FollowerHighWatermark {
         // P13. A reset is exempt: a replica that missed tombstones is not in the ISR, because the log of every member
         // ends above the compacted records.
         if (to < offset && !reset && !isUncleanTruncation) {
-            throw new InvariantException(
-                    "truncation to offset " + to + " was requested in epoch " + fence.leaderEpoch() + ", but all records below "
-                            + offset + " are committed and no unclean leader election is newer than epoch "
-                            + EpochView.of(log).lastEpoch());
+            throw new InvariantException("truncation to offset " + to + " was requested in epoch " + fence.leaderEpoch()
+                    + ", but all records below "
+                    + offset + " are committed and no unclean leader election is newer than epoch "
+                    + EpochView.of(log).lastEpoch());
         }
     }
 

@@ -21,14 +21,16 @@ final class Nacks {
     }
 
     /** Returns a Nack that reports the log's position. */
-    ReplicaMessage.Nack withLogPosition(int knownEpoch, int epochOfMessage, long session, NackCode code, String detail) {
+    ReplicaMessage.Nack withLogPosition(
+            int knownEpoch, int epochOfMessage, long session, NackCode code, String detail) {
         FollowerPosition here = new FollowerPosition(
                 knownEpoch, log.stagedEndOffset(), EpochView.of(log).lastEpoch());
         return new ReplicaMessage.Nack(id, epochOfMessage, session, port.brokerEpoch(), code, here, detail);
     }
 
     /** Returns a Nack without reading the log, which may be what has failed. */
-    ReplicaMessage.Nack withoutLogPosition(int knownEpoch, int epochOfSession, long session, NackCode code, String detail) {
+    ReplicaMessage.Nack withoutLogPosition(
+            int knownEpoch, int epochOfSession, long session, NackCode code, String detail) {
         FollowerPosition here = FollowerPosition.withoutLog(knownEpoch);
         return new ReplicaMessage.Nack(id, epochOfSession, session, port.brokerEpoch(), code, here, detail);
     }

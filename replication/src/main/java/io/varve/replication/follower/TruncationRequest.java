@@ -10,4 +10,5 @@ import org.jspecify.annotations.Nullable;
  * @param reset whether to delete the whole log and restart it at {@code toOffset}
  * @param producers the leader's encoded producer state for a log that will be empty, or null to derive the state from the log
  */
-public record TruncationRequest(long toOffset, boolean reset, @Nullable ByteBuffer producers) {}
+public record TruncationRequest(
+        long toOffset, boolean reset, @Nullable ByteBuffer producers) {}

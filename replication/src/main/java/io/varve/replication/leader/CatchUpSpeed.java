@@ -43,6 +43,8 @@ final class CatchUpSpeed {
 
     FollowerView.@Nullable CatchUp view() {
         Window first = previous == null ? current : previous;
-        return first == null ? null : new FollowerView.CatchUp(previousBytes + bytes, first.fromNanos(), first.initialLag());
+        return first == null
+                ? null
+                : new FollowerView.CatchUp(previousBytes + bytes, first.fromNanos(), first.initialLag());
     }
 }

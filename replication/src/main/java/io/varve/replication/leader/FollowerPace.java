@@ -141,7 +141,8 @@ final class FollowerPace {
      * stable for at least the initial period.
      */
     boolean needsStablePeriod(long stablePeriodNanos, long nowNanos) {
-        long nanos = hadFlushStall ? Math.max(stablePeriodNanos, bounds.steadiness().firstNanos()) : stablePeriodNanos;
+        long nanos =
+                hadFlushStall ? Math.max(stablePeriodNanos, bounds.steadiness().firstNanos()) : stablePeriodNanos;
         return nanos > 0 && (isStalled(nowNanos) || nowNanos - lastUnstableNanos < nanos);
     }
 

@@ -164,7 +164,8 @@ final class FollowerSession {
             dueNanos = timeoutAt(nowNanos);
             sendTruncate();
         }
-        if (!pace.isCaughtUpAndFlushed()) { // P23: neither a busy disk nor a pause of all disks is a stall of this follower.
+        if (!pace.isCaughtUpAndFlushed()) {
+            // P23: neither a busy disk nor a pause of all disks is a stall of this follower.
             long latestNanos = pusher.waitsForOthers() ? progress.writeNanos : progress.flushNanos;
             pace.notStalledUntil(epoch.acks.couldCommitWithout(node) ? latestNanos : nowNanos);
         }
@@ -180,7 +181,13 @@ final class FollowerSession {
         epoch.port.send(
                 node,
                 stream,
-                new Truncate(epoch.partition, epoch.leaderEpoch, session, truncation.toOffset(), truncation.reset(), parts.size()));
+                new Truncate(
+                        epoch.partition,
+                        epoch.leaderEpoch,
+                        session,
+                        truncation.toOffset(),
+                        truncation.reset(),
+                        parts.size()));
     }
 
     private void open(long nowNanos) {
@@ -247,8 +254,8 @@ final class FollowerSession {
         }
         prevEpochAtTruncation = truncation.reset() ? 0 : epoch.epochBefore(truncation.toOffset());
         horizonAtTruncation = epoch.log.tombstoneHorizon();
-        boolean willBeEmpty =
-                truncation.reset() || (truncation.toOffset() == state.logStartOffset() && truncation.toOffset() == state.logEndOffset());
+        boolean willBeEmpty = truncation.reset()
+                || (truncation.toOffset() == state.logStartOffset() && truncation.toOffset() == state.logEndOffset());
         if (willBeEmpty && truncation.toOffset() > 0) {
             stage = Stage.PREPARING;
             dueNanos = timeoutAt(nowNanos);
@@ -360,7 +367,8 @@ final class FollowerSession {
         }
         boolean replicaRemoved = code == NackCode.UNKNOWN_REPLICA && stage == Stage.STREAM;
         cannotFollow |= code == NackCode.STORAGE_ERROR || replicaRemoved;
-        boolean retryImmediately = code == NackCode.GAP || code == NackCode.EPOCH_MISMATCH || code == NackCode.UNKNOWN_SESSION;
+        boolean retryImmediately =
+                code == NackCode.GAP || code == NackCode.EPOCH_MISMATCH || code == NackCode.UNKNOWN_SESSION;
         restartWithBackoff(nowNanos, retryImmediately);
     }
 

@@ -226,7 +226,8 @@ final class IsrChanges {
      */
     private boolean needsStablePeriod(FollowerSession follower, long nowNanos) {
         int inSync = state.isr().size();
-        long stablePeriodNanos = inSync > 1 ? epoch.flaps.stablePeriodNanos(follower.node, brokerEpoch(follower.node)) : 0;
+        long stablePeriodNanos =
+                inSync > 1 ? epoch.flaps.stablePeriodNanos(follower.node, brokerEpoch(follower.node)) : 0;
         return inSync >= state.minIsr() && follower.pace.needsStablePeriod(stablePeriodNanos, nowNanos);
     }
 

@@ -187,14 +187,15 @@ public final class Leader {
     private void advanceHighWatermark() {
         long moved = acks.highWatermark();
         if (moved < highWatermark) {
-            throw new InvariantException(epoch.withPartition("the high watermark decreased from " + highWatermark + " to " + moved));
+            throw new InvariantException(
+                    epoch.withPartition("the high watermark decreased from " + highWatermark + " to " + moved));
         }
         boolean hasMoved = moved > highWatermark;
         highWatermark = moved;
         long logStart = log.logStartOffset();
         if (logStart > highWatermark || highWatermark > log.stagedEndOffset()) { // I10
-            throw new InvariantException(epoch.withPartition("log start " + logStart + " <= high watermark " + highWatermark
-                    + " <= log end " + log.stagedEndOffset() + " does not hold"));
+            throw new InvariantException(epoch.withPartition("log start " + logStart + " <= high watermark "
+                    + highWatermark + " <= log end " + log.stagedEndOffset() + " does not hold"));
         }
         uncommitted.acknowledged(highWatermark);
         pendingAppends.progressed(acks, highWatermark, logStart);

@@ -7,8 +7,7 @@ import io.varve.replication.RejectReason;
 /** The appends that have an offset and wait for their acks level. <i>Confined to the partition loop.</i> */
 final class PendingAppends {
     private final String partition;
-    private final CommitWaiters untilWritten =
-            new CommitWaiters(); // acks=0: the completion only releases memory
+    private final CommitWaiters untilWritten = new CommitWaiters(); // acks=0: the completion only releases memory
     private final CommitWaiters untilOwn = new CommitWaiters(); // acks=1
     private final CommitWaiters untilCommitted = new CommitWaiters(); // acks=all
 

@@ -94,7 +94,8 @@ final class LaneQueue {
         List<ReplicaMessage.ToFollower> frame = new ArrayList<>();
         long roomBytes = limits.frameBytes();
         while (roomBytes > 0) {
-            Lane lane = immediate.isEmpty() ? inTurn(frame.isEmpty() ? Long.MAX_VALUE : roomBytes) : immediate.getFirst();
+            Lane lane =
+                    immediate.isEmpty() ? inTurn(frame.isEmpty() ? Long.MAX_VALUE : roomBytes) : immediate.getFirst();
             if (lane == null) {
                 break;
             }

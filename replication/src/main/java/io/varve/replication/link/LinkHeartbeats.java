@@ -58,7 +58,8 @@ final class LinkHeartbeats {
             return null;
         }
         List<Commit> some = new ArrayList<>();
-        for (Iterator<Commit> each = commits.values().iterator(); each.hasNext() && some.size() < COMMITS_PER_HEARTBEAT; ) {
+        for (Iterator<Commit> each = commits.values().iterator();
+                each.hasNext() && some.size() < COMMITS_PER_HEARTBEAT; ) {
             some.add(each.next());
             each.remove();
         }

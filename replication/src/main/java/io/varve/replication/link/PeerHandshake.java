@@ -84,8 +84,8 @@ final class PeerHandshake {
                     && hello.kind() == otherHello.kind()
                     && hello.streamId() <= otherHello.streamId();
             if (older || another || late) {
-                return "a newer stream is open: stream " + otherHello.streamId() + " of incarnation " + otherHello.incarnation()
-                        + " with node epoch " + otherHello.brokerEpoch();
+                return "a newer stream is open: stream " + otherHello.streamId() + " of incarnation "
+                        + otherHello.incarnation() + " with node epoch " + otherHello.brokerEpoch();
             }
         }
         return null;

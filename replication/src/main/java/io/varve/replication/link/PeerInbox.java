@@ -115,7 +115,9 @@ public final class PeerInbox {
         PeerFrame.Hello accepted = stream.hello;
         if (accepted == null && frame instanceof PeerFrame.Hello hello) {
             onHello(stream, hello);
-        } else if (accepted != null && frame instanceof PeerFrame.Pulse heartbeat && mayCarry(accepted.kind(), heartbeat)) {
+        } else if (accepted != null
+                && frame instanceof PeerFrame.Pulse heartbeat
+                && mayCarry(accepted.kind(), heartbeat)) {
             stream.heartbeat(heartbeat.sentNanos());
             for (ReplicaMessage.Commit commit : heartbeat.commits()) {
                 deliver(stream, accepted.nodeId(), commit, nowNanos);

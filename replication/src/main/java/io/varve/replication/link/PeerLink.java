@@ -286,7 +286,9 @@ public final class PeerLink {
             return;
         }
         OutboundStream control = streams[PeerStream.CONTROL.ordinal()];
-        for (PeerFrame.Pulse heartbeat = heartbeats.take(nowNanos); heartbeat != null; heartbeat = heartbeats.take(nowNanos)) {
+        for (PeerFrame.Pulse heartbeat = heartbeats.take(nowNanos);
+                heartbeat != null;
+                heartbeat = heartbeats.take(nowNanos)) {
             write(control, heartbeat, 0);
         }
         for (PeerStream kind : BULK) {

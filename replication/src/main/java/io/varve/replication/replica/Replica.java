@@ -178,7 +178,8 @@ public final class Replica {
             leader.append(append, nowNanos, nowMillis);
         } catch (RuntimeException broken) { // It was thrown before the completion was called or queued.
             fail(broken);
-            append.completion().onResult(new AppendResult.Indeterminate(RejectReason.UNKNOWN_SERVER_ERROR, refusalMessage()));
+            append.completion()
+                    .onResult(new AppendResult.Indeterminate(RejectReason.UNKNOWN_SERVER_ERROR, refusalMessage()));
         }
     }
 
@@ -199,7 +200,8 @@ public final class Replica {
             for (Append append : appends) {
                 if (endBefore >= end) {
                     append.completion()
-                            .onResult(new AppendResult.Indeterminate(RejectReason.UNKNOWN_SERVER_ERROR, refusalMessage()));
+                            .onResult(new AppendResult.Indeterminate(
+                                    RejectReason.UNKNOWN_SERVER_ERROR, refusalMessage()));
                 }
                 endBefore += append.chunk().recordCount();
             }
@@ -218,7 +220,8 @@ public final class Replica {
             leader.appendMarker(append, decision, nowNanos, nowMillis);
         } catch (RuntimeException broken) {
             fail(broken);
-            append.completion().onResult(new AppendResult.Indeterminate(RejectReason.UNKNOWN_SERVER_ERROR, refusalMessage()));
+            append.completion()
+                    .onResult(new AppendResult.Indeterminate(RejectReason.UNKNOWN_SERVER_ERROR, refusalMessage()));
         }
     }
 
@@ -354,9 +357,8 @@ public final class Replica {
         }
         roles.producers().lost();
         // After damage, another replica takes over and determines the outcome of the pending appends.
-        RejectReason reason = cause instanceof DamageException
-                ? RejectReason.KAFKA_STORAGE_ERROR
-                : RejectReason.UNKNOWN_SERVER_ERROR;
+        RejectReason reason =
+                cause instanceof DamageException ? RejectReason.KAFKA_STORAGE_ERROR : RejectReason.UNKNOWN_SERVER_ERROR;
         roles.end(Role.FAILED, reason, "the replica is stopped: " + cause.getMessage());
         port.failed(
                 cause instanceof InvariantException broken

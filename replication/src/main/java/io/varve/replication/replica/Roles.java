@@ -157,7 +157,8 @@ final class Roles {
     /** Returns whether the metadata has this process's node epoch. Older metadata assigns leadership to a previous incarnation (P28). */
     private boolean isRegistered() {
         NodeRegistry registry = members;
-        return registry != null && registry.brokerEpoch(current.settings.nodeId()).orElse(-1) == port.brokerEpoch();
+        return registry != null
+                && registry.brokerEpoch(current.settings.nodeId()).orElse(-1) == port.brokerEpoch();
     }
 
     /** Passes a follower's response to the leader, or deposes the leader if the response reports a higher epoch. */
@@ -171,7 +172,8 @@ final class Roles {
                 : answer.leaderEpoch();
         if (known > leading.leaderEpoch()) {
             // P2: the replica stops acknowledging and serving, and gets its next role from the metadata.
-            current.endLeader(follower, 
+            current.endLeader(
+                    follower,
                     RejectReason.NOT_LEADER_OR_FOLLOWER,
                     "leader epoch " + leading.leaderEpoch() + " is stale; a follower already knows epoch " + known);
             current.role = Role.DEPOSED;
@@ -211,8 +213,14 @@ final class Roles {
             throw new InvariantException(
                     "partition " + name + " is about to lead without metadata that makes it the leader");
         }
-        Leader next =
-                new Leader(leaderParts, current.settings, follower.highWatermark(), producers.states(), now, registry, current.nowNanos);
+        Leader next = new Leader(
+                leaderParts,
+                current.settings,
+                follower.highWatermark(),
+                producers.states(),
+                now,
+                registry,
+                current.nowNanos);
         current.leader = next;
         current.role = Role.LEADING;
         next.onMetadata(now, registry, current.nowNanos);

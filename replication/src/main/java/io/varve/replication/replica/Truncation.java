@@ -2,8 +2,8 @@
 package io.varve.replication.replica;
 
 import io.varve.replication.InvariantException;
-import io.varve.replication.follower.TruncationRequest;
 import io.varve.replication.follower.Follower;
+import io.varve.replication.follower.TruncationRequest;
 import io.varve.replication.port.ReplicaLog;
 import io.varve.replication.producer.KnownProducers;
 import io.varve.replication.producer.ProducerStates;
