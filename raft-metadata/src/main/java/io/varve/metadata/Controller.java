@@ -248,7 +248,7 @@ public final class Controller {
     private CompletableFuture<CommandResult> execute(MetadataCommand command) {
         // During an upgrade, the active controller may be of a release that cannot decode the command to refuse it.
         if (FeatureLevels.needsMqtt(command.body())) {
-            var refusal = FeatureLevels.mqttRefusal(image.get());
+            var refusal = FeatureLevels.refusal(image.get(), command.body());
             if (refusal.isPresent()) {
                 return CompletableFuture.failedFuture(
                         new MetadataRejection(refusal.get(), Outcome.OUTCOME_NOT_APPLIED));

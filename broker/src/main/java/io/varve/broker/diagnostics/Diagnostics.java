@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.broker.diagnostics;
+import io.varve.broker.security.ClientText;
 
 import io.varve.broker.admin.AdminContext;
 import io.varve.broker.admin.AdminErrors;
@@ -113,7 +114,12 @@ public final class Diagnostics {
                 throw AdminErrors.invalid("a request that sets mqtt_client_id must set no other field");
             }
             return mqtt.explain(caller, context.image().get(), request.getMqttClientId(), MQTT_EXPLAIN_TIMEOUT)
-                    .thenCombineAsync(ClusterSnapshot.takeIfStale(context), this::withStaleMetadata, context.calls());
+                    .thenCombineAsync(
+                            ClusterSnapshot.take(context),
+                            (own, cluster) -> withStaleMetadata(
+                                    withRefusals(own, cluster, request.getMqttClientId()),
+                                    Optional.of(cluster).filter(ClusterSnapshot::isStale)),
+                            context.calls());
         }
         if (subjects > 1 || (request.hasPartition() && request.getTopic().isEmpty())) {
             throw AdminErrors.invalid(
@@ -142,6 +148,16 @@ public final class Diagnostics {
                                 ? new Explanations(cluster, fenced).ofCluster(health(cluster, notices))
                                 : new Explanations(cluster, fenced)
                                         .ofNode(request.getNodeId(), health(cluster, notices)));
+    }
+
+    /** A refused client may have no session that could tell of it, so the nodes' own reports are added. */
+    private static ExplainResponse withRefusals(ExplainResponse own, ClusterSnapshot cluster, String clientId) {
+        String named = "the client " + ClientText.escaped(clientId, Integer.MAX_VALUE) + ":";
+        return own.toBuilder()
+                .addAllNotices(NodeProblems.refusals(cluster).stream()
+                        .filter(refusal -> refusal.getReason().startsWith("MQTT_") && (clientId.isEmpty() || refusal.getMessage().contains(named)))
+                        .toList())
+                .build();
     }
 
     private static ExplainResponse withTransactions(ExplainResponse explained, List<ClusterProblem> found) {

@@ -92,6 +92,7 @@ final class HealthCheck {
         survey.reports().forEach((node, report) -> diskProblem(node, report.getDisk()));
         MemoryProblems memory = MemoryProblems.of(cluster, node -> true);
         answer.addAllProblems(memory.problems()).addAllNotices(memory.notices());
+        answer.addAllNotices(NodeProblems.refusals(cluster));
         answer.getAliveNodesList().forEach(this::linkProblem);
         image.brokers().values().stream().filter(b -> !b.damaged().isEmpty()).forEach(this::damageProblem);
         SlowNodeProblems.of(image, () -> image.topics().all().stream().flatMap(topic -> topic.partitions().stream()))

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.broker.diagnostics;
+import io.varve.broker.admin.ClusterSnapshot;
+import java.util.List;
 
 import io.varve.broker.data.MemoryBudget;
 import io.varve.broker.inspection.NodeSurvey;
@@ -61,6 +63,14 @@ public final class NodeProblems {
                 budget.kind() + EXHAUSTED,
                 budget.describe(),
                 cause + ", raise " + budget.kind().setting() + " and the node's direct memory");
+    }
+
+    /** Returns what the nodes have recently refused at their limits. These are notices. */
+    static List<ClusterProblem> refusals(ClusterSnapshot cluster) {
+        return cluster.survey().reports().keySet().stream()
+                .sorted()
+                .flatMap(node -> cluster.survey().report(node).getRefusalsList().stream())
+                .toList();
     }
 
     static boolean isLostDisk(ClusterProblem problem) {

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.broker.mqtt;
+import io.varve.metadata.image.MqttRoute;
+import java.util.concurrent.TimeUnit;
+import java.util.TreeMap;
 
 import io.varve.broker.admin.AdminContext;
 import io.varve.broker.coordinator.InternalTopicCreator;
@@ -34,6 +37,7 @@ public final class MqttSetup {
     private final Controller controller;
     private final InternalTopicCreator stateTopic;
     private CompletableFuture<Void> attempt = CompletableFuture.completedFuture(null); // guarded by this
+    private CompletableFuture<Void> raise = CompletableFuture.completedFuture(null); // guarded by this
 
     /** @param statePartitions the number of shards, if this node creates the state topic */
     public MqttSetup(AdminContext context, int statePartitions) {
@@ -68,8 +72,33 @@ public final class MqttSetup {
                     "varve topic alter " + MqttNode.STATE_TOPIC + " --set max.message.bytes=" + STATE_BATCH_BYTES);
         }
         return now.mqttRoutes().initialized() && state.isPresent()
-                ? CompletableFuture.completedFuture(null)
-                : Futures.withBrokerErrors(sharedAttempt());
+                ? admitLargePackets()
+                : Futures.withBrokerErrors(sharedAttempt()).thenCompose(created -> admitLargePackets());
+    }
+
+    /**
+     * Raises the batch limit of the default route's topic, unless an operator has set it. Devices are served even if this fails, and the next one
+     * tries again.
+     */
+    private CompletableFuture<Void> admitLargePackets() {
+        MetadataImage now = image.get();
+        boolean isDue = now.featureLevel() >= FeatureRange.MEMORY_BOUNDS
+                && now.mqttRoutes()
+                        .find(MqttRoute.EVERYTHING)
+                        .flatMap(route -> now.topic(route.topicId()))
+                        .filter(topic -> topic.name().equals(DEFAULT_TOPIC)
+                                && !topic.configs().containsKey(TopicConfigCatalog.MAX_MESSAGE_BYTES)
+                                && TopicConfigCatalog.number(topic, TopicConfigCatalog.MAX_MESSAGE_BYTES) < stateTopic.maxBatchBytes())
+                        .isPresent();
+        return isDue ? sharedRaise().copy().completeOnTimeout(null, 1, TimeUnit.SECONDS) : CompletableFuture.completedFuture(null);
+    }
+
+    private synchronized CompletableFuture<Void> sharedRaise() {
+        if (raise.isDone()) {
+            var change = Map.of(TopicConfigCatalog.MAX_MESSAGE_BYTES, Optional.of(Integer.toString(stateTopic.maxBatchBytes())));
+            raise = controller.alterConfigs(DEFAULT_TOPIC, new TreeMap<>(change), false).handle((result, failure) -> null);
+        }
+        return raise;
     }
 
     private synchronized CompletableFuture<Void> sharedAttempt() {

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.broker.mqtt;
+import io.varve.metadata.topic.TopicConfigCatalog;
+import io.varve.metadata.image.FeatureRange;
+import java.util.Optional;
 
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.MqttRoute;
@@ -20,8 +23,13 @@ import java.util.UUID;
 public final class MqttViews {
     private MqttViews() {}
 
-    /** Two views are equal unless the routes, or the leaders of shards or of routed topics, have changed. */
-    public static MqttView of(MetadataImage image) { // M4: all parts come from one image.
+    /** Two views are equal unless the routes, the limits, or the leaders of shards or of routed topics, have changed. */
+    public static MqttView of(MetadataImage image) {
+        return of(image, Integer.MAX_VALUE);
+    }
+
+    /** @param packetBytesMax the largest packet that this node's settings allow it to deliver */
+    static MqttView of(MetadataImage image, int packetBytesMax) { // M4: all parts come from one image.
         List<MqttRoute> stored = image.mqttRoutes().list();
         Map<UUID, List<Leader>> topics = new LinkedHashMap<>();
         for (MqttRoute route : stored) {
@@ -29,10 +37,17 @@ public final class MqttViews {
         }
         // A route whose topic was deleted stays, so that its messages are refused instead of going to a wider route.
         List<Route> routes = stored.stream().map(MqttViews::route).toList();
+        Optional<TopicImage> state = image.topic(MqttNode.STATE_TOPIC);
+        boolean upgraded = state.isPresent() && image.featureLevel() >= FeatureRange.MEMORY_BOUNDS;
+        long retainableBytes = upgraded
+                ? TopicConfigCatalog.number(state.get(), TopicConfigCatalog.MAX_MESSAGE_BYTES) - MqttView.BATCH_OVERHEAD_BYTES
+                : 0;
         return new MqttView(
-                image.topic(MqttNode.STATE_TOPIC).map(MqttViews::leaders).orElse(List.of()),
+                state.map(MqttViews::leaders).orElse(List.of()),
                 new Routes(image.mqttRoutes().version(), routes),
-                Collections.unmodifiableMap(topics));
+                Collections.unmodifiableMap(topics),
+ upgraded,
+ (int) Math.max(MqttView.PACKET_BYTES_MIN, Math.min(packetBytesMax, retainableBytes)));
     }
 
     private static Route route(MqttRoute route) {
@@ -41,7 +56,7 @@ public final class MqttViews {
                 route.topicId(),
                 route.direction().inward(),
                 route.direction().outward(),
-                route.startOffsets());
+                route.startOffsets(), route.publisherOrder());
     }
 
     private static List<Leader> leaders(TopicImage topic) {

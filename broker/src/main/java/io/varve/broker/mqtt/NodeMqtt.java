@@ -22,14 +22,19 @@ import org.jspecify.annotations.Nullable;
 /** Keeps one node's MQTT cores up to date with its metadata and its leaderships. No method blocks. <i>Thread-safe.</i> */
 public final class NodeMqtt {
     private final MqttNode cores;
+    private final int packetBytesMax;
     private final Supplier<MetadataImage> image;
     private final InternalTopic topic;
     private volatile MqttView view = MqttView.EMPTY; // volatile: written under the lock, read by event loops
     private @Nullable MetadataImage reported; // guarded by this
 
-    /** @param logs wraps a shard's partition that this node leads */
-    public NodeMqtt(MqttNode cores, int self, Supplier<MetadataImage> image, Function<Partition, CoordinatorLog> logs) {
+    /**
+     * @param packetBytesMax the largest packet that this node's settings allow it to deliver
+     * @param logs wraps a shard's partition that this node leads
+     */
+    public NodeMqtt(MqttNode cores, int self, int packetBytesMax, Supplier<MetadataImage> image, Function<Partition, CoordinatorLog> logs) {
         this.cores = cores;
+        this.packetBytesMax = packetBytesMax;
         this.image = image;
         this.topic = new InternalTopic(cores.runtime(), self, image, partition -> {
             imageChanged(); // A shard must not load with routes that are older than its records.
@@ -50,7 +55,7 @@ public final class NodeMqtt {
     @SuppressWarnings("ReferenceEquality") // Comparing the contents of two images would be expensive.
     public synchronized void imageChanged() {
         MetadataImage now = image.get();
-        MqttView next = now == reported ? view : MqttViews.of(now);
+        MqttView next = now == reported ? view : MqttViews.of(now, packetBytesMax);
         reported = now;
         if (!next.equals(view)) {
             view = next;
@@ -69,6 +74,11 @@ public final class NodeMqtt {
             @Override
             public Routes routes() {
                 return view.routes();
+            }
+
+            @Override
+            public int packetBytes() {
+                return view.packetBytes();
             }
 
             @Override

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.broker.mqtt;
+import io.varve.metadata.image.MqttRouteCodec;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -108,6 +109,45 @@ class MqttSetupTest {
         controller.alterConfigs(MqttNode.STATE_TOPIC, lower, false).join();
 
         assertThatThrownBy(setup.ready()::join).hasMessageContaining("__mqtt_state is 1000");
+    }
+
+    @Test
+    void shouldLetTheDefaultTopicTakeLargePacketsOnlyAfterTheUpgrade() {
+        MqttSetup roomy = setup(8 * MIB);
+        image.plus(new FeatureRecord(FeatureRange.MEMORY_BOUNDS - 1));
+        roomy.ready().join();
+        assertThat(image.get().topic("mqtt").orElseThrow().configs()).doesNotContainKey("max.message.bytes");
+        assertThat(MqttViews.of(image.get(), 2_000_000).packetBytes()).isEqualTo(1_000_000);
+
+        image.plus(new FeatureRecord(FeatureRange.MEMORY_BOUNDS));
+        roomy.ready().join();
+        assertThat(image.get().topic("mqtt").orElseThrow().configs()).containsEntry("max.message.bytes", "8388608");
+        assertThat(MqttViews.of(image.get(), 2_000_000).packetBytes()).isEqualTo(2_000_000);
+    }
+
+    @Test
+    void shouldKeepTheLimitsThatAnOperatorHasSet() {
+        setup(8 * MIB).ready().join();
+        var lower = new TreeMap<>(Map.of("max.message.bytes", Optional.of("1548576")));
+        controller.alterConfigs("mqtt", lower, false).join();
+        controller.alterConfigs(MqttNode.STATE_TOPIC, lower, false).join();
+        setup(8 * MIB).ready().join();
+
+        assertThat(image.get().topic("mqtt").orElseThrow().configs()).containsEntry("max.message.bytes", "1548576");
+        assertThat(MqttViews.of(image.get(), 2_000_000).packetBytes()).isEqualTo(1_500_000);
+    }
+
+    @Test
+    void shouldAddARouteWithPublisherOrderOnlyAfterTheUpgrade() {
+        image.topic("plant").plus(new FeatureRecord(FeatureRange.MEMORY_BOUNDS - 1));
+        var route = new MqttRoute("spBv1.0/#", TestImage.topicId("plant"), "plant", MqttRoute.Direction.BOTH, List.of(), true);
+        assertThatThrownBy(controller.addMqttRoute(route)::join).hasMessageContaining("needs level 9");
+        assertThat(commands).isZero();
+
+        image.plus(new FeatureRecord(FeatureRange.MEMORY_BOUNDS));
+        controller.addMqttRoute(route).join();
+        assertThat(MqttRouteCodec.route(MqttRouteCodec.route(routes().get(0)))).isEqualTo(route);
+        assertThat(MqttViews.of(image.get()).routes().list().get(0).publisherOrder()).isTrue();
     }
 
     private List<MqttRoute> routes() {

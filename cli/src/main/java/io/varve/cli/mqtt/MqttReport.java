@@ -44,12 +44,13 @@ final class MqttReport {
     }
 
     static String routes(List<MqttRouteListing> routes) {
-        Table table = new Table("FILTER", "DIRECTION", "TOPIC");
+        Table table = new Table("FILTER", "DIRECTION", "TOPIC", "ORDER");
         for (MqttRouteListing route : routes) {
             table.row(
                     cell(route.getFilter()),
                     direction(route),
-                    route.getTopic() + (route.getTopicDeleted() ? " (deleted)" : ""));
+                    route.getTopic() + (route.getTopicDeleted() ? " (deleted)" : ""),
+ route.getPublisherOrder() ? "publisher" : "key");
         }
         return table.render();
     }

@@ -29,9 +29,16 @@ import picocli.CommandLine.Parameters;
             "  # Store telemetry with the device as the key, without delivering it.",
             "  varve mqtt route add 'dev/{key}/telemetry/#' telemetry --direction in",
             "  # Deliver a record with the key 42 as dev/42/cmd.",
-            "  varve mqtt route add 'dev/{key}/cmd' commands --direction out"
+            "  varve mqtt route add 'dev/{key}/cmd' commands --direction out",
+            "  # Keep the order of each Sparkplug edge node's messages across their topic names.",
+            "  varve mqtt route add 'spBv1.0/#' sparkplug --order publisher"
         })
 final class RouteAdd extends MqttSubcommand {
+    enum Order {
+        KEY,
+        PUBLISHER
+    }
+
     @Parameters(
             index = "0",
             paramLabel = "FILTER",
@@ -47,6 +54,13 @@ final class RouteAdd extends MqttSubcommand {
             description =
                     "Whether devices publish to the topic (in), receive its records (out), or both (the default).")
     private MqttRoute.Direction direction = MqttRoute.Direction.BOTH;
+
+    @Option(
+            names = "--order",
+            paramLabel = "key|publisher",
+            description = "Whether the route keeps the order of each key (the default), or the order of each publisher's messages"
+                    + " across topic names.")
+    private Order order = Order.KEY;
 
     @Option(
             names = "--force",
@@ -68,8 +82,14 @@ final class RouteAdd extends MqttSubcommand {
                 .setFilter(filter)
                 .setTopic(topic)
                 .setDirection(MqttDirection.valueOf("MQTT_DIRECTION_" + direction))
+                .setPublisherOrder(order == Order.PUBLISHER)
                 .setForce(force);
         AddMqttRouteResponse answer = ask(mqtt -> mqtt.addRoute(request.build()));
+        if (request.getPublisherOrder() && !answer.getRoute().getPublisherOrder()) {
+            throw CommandFailure.usage(
+                    "the node runs an older release, and has added the route without --order",
+                    "remove the route, upgrade the cluster, and add it again");
+        }
         print(
                 answer,
                 () -> "added the route " + MqttReport.word(filter) + " for topic " + topic + ", direction "

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.bootstrap;
+import io.varve.node.health.RecentRefusals;
+import java.time.Duration;
 
 import io.varve.broker.data.PartitionWriter;
 import io.varve.metadata.image.MetadataImage;
@@ -263,6 +265,8 @@ public final class ClusterNode implements AutoCloseable {
         NodeGauges.bindChunks(metrics.registry());
         PushMetrics.bind(metrics.registry(), base.threads().push());
         NodeGauges.bindAccess(metrics.registry(), listeners::refusedConnections, base.access()::unchecked);
+        Runnable follower = metrics.refusals().follower(RecentRefusals.Kind.CONNECTIONS_PER_ADDRESS, listeners::refusedConnections, "from an address that its log names");
+        var unused = base.threads().timer().every("counting refused connections", Duration.ofSeconds(1), follower::run);
         metrics.bindProcess();
     }
 

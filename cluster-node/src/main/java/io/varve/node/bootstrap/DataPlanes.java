@@ -46,7 +46,7 @@ final class DataPlanes {
                 producerIds,
                 resources,
                 new DataLimits(memory.maxBatchBytes(), memory.chunkBudgetBytes(), memory.readBudgetBytes()),
-                new DataMetrics(metrics.times(), new RefusedBatchMetrics(metrics.registry())),
+                new DataMetrics(metrics.times(), new RefusedBatchMetrics(metrics.registry(), metrics.refusals())),
                 transactions.transactions().admissions());
         plane.budget(MemoryBudget.Kind.READ).lendTo(threads.backlogReads().cache());
         metrics.collect(new BudgetMetrics(plane.budgets()));

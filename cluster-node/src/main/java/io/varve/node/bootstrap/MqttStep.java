@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.bootstrap;
+import io.varve.pubsub.link.MqttView;
+import io.varve.broker.mqtt.device.DeviceLimits;
 
 import io.varve.broker.admin.AdminContext;
 import io.varve.broker.data.DataPlane;
@@ -75,11 +77,19 @@ final class MqttStep implements NodeStep {
         node = new NodeMqtt(
                 cores,
                 self,
+                deliveredPacketBytes(),
                 base.metadata().source()::image,
                 partition -> new PartitionCoordinatorLog(
                         partition, BufferPool.DEFAULT, System::nanoTime, PartitionCoordinatorLog.WINDOW_BYTES));
         metrics.collect(new MqttGauges(cores::status, base.config().mqtt()));
         base.peers().listener().add(new MqttLinkGrpcService(cores::receive, cores.runtime()::execute));
+    }
+
+    /** A lower {@code mqtt.max.packet.bytes} restricts only this node's clients, because other nodes may accept the default. */
+    private int deliveredPacketBytes() {
+        return Math.min(
+                Math.max(DeviceLimits.DEFAULT.packetBytes(), base.config().mqtt().devices().packetBytes()),
+                base.config().memory().maxBatchBytes() - MqttView.BATCH_OVERHEAD_BYTES);
     }
 
     /** Frames that wait for a slow node use the heap that stored state leaves free. */

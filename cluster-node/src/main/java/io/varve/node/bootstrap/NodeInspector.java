@@ -160,6 +160,7 @@ final class NodeInspector implements LocalNodeState {
                 .setTraffic(metrics.traffic())
                 .addAllLinkFailures(health.linkFailures())
                 .addAllMemoryProblems(memory.problems())
+                .addAllRefusals(metrics.refusals().notices())
                 .setMetadataAgeMs(metadataAge().orElse(Duration.ZERO).toMillis())
                 .setActiveController(base.controller().isActive());
         health.warnings()

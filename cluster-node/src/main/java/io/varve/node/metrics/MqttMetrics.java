@@ -1,5 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.metrics;
+import io.varve.broker.mqtt.device.DeviceRefusal;
+import io.varve.proto.v1.MqttMessage;
+import io.varve.node.health.RecentRefusals.Kind;
+import io.varve.node.health.RecentRefusals;
 
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.Gauge;
@@ -35,8 +39,10 @@ public final class MqttMetrics implements DeviceObserver, MqttObserver {
     private final Counter refusedSubscriptions;
     private final Counter scanBytes;
     private final Timer publishTimes;
+    private final RecentRefusals refusals;
 
-    MqttMetrics(MeterRegistry registry) {
+    MqttMetrics(MeterRegistry registry, RecentRefusals refusals) {
+        this.refusals = refusals;
         Gauge.builder("varve.mqtt.connections", connections::get)
                 .description("Open MQTT connections of this node, including those that have not sent CONNECT yet.")
                 .register(registry);
@@ -115,8 +121,31 @@ public final class MqttMetrics implements DeviceObserver, MqttObserver {
     }
 
     @Override
-    public void subscriptionsRefused(int count) {
+    public void subscriptionsRefused(int count, String clientId, String why) {
         refusedSubscriptions.increment(count);
+        refusals.report(Kind.MQTT_SUBSCRIPTION_REFUSED, count, "of the client " + clientId + ": " + why);
+    }
+
+    @Override
+    public void limitReached(String client, DeviceRefusal refusal) {
+        Kind kind = refusal.reason() == DeviceRefusal.PACKET_TOO_LARGE ? Kind.MQTT_PACKET_TOO_LARGE : Kind.MQTT_CONNECTION_REFUSED;
+        refusals.report(kind, 1, "of the client " + client + ": " + refusal.why());
+    }
+
+    @Override
+    public void publishRefused(MqttMessage message, String why) {
+        refusals.report(Kind.MQTT_PUBLISH_REFUSED, 1, describe(message, why));
+    }
+
+    @Override
+    public void notRetained(MqttMessage message, String why) {
+        refusals.report(Kind.MQTT_RETAINED_LIMIT, 1, describe(message, why));
+    }
+
+    /** The topic name comes last, because a long description is cut. */
+    private static String describe(MqttMessage message, String why) {
+        String publisher = message.getClientId().isEmpty() ? "a producer" : "the client " + message.getClientId();
+        return "of " + publisher + ": " + why + " (topic name " + message.getTopic() + ")";
     }
 
     @Override

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.metrics;
+import org.slf4j.LoggerFactory;
+import org.slf4j.Logger;
+import io.varve.node.health.RecentRefusals;
 
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.FunctionCounter;
@@ -22,17 +25,21 @@ import java.util.concurrent.TimeUnit;
 
 /** The node's registry, with the metrics of the process and the JVM in it. <i>Thread-safe.</i> */
 public final class NodeMetrics implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(RecentRefusals.class);
+
 
     private final PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
     private final JvmGcMetrics gc = new JvmGcMetrics();
     private final long startNanos = System.nanoTime();
     private final LatencyMetrics times;
+    private final RecentRefusals refusals;
     private final MqttMetrics mqtt;
 
     public NodeMetrics(int nodeId, String version) {
         registry.config().meterFilter(new ReplacedNames());
         times = new LatencyMetrics(registry);
-        mqtt = new MqttMetrics(registry);
+        refusals = new RecentRefusals(nodeId, System::nanoTime, line -> LOG.warn("{}", line));
+        mqtt = new MqttMetrics(registry, refusals);
         Gauge.builder("varve.node.info", () -> 1)
                 .description("Always 1. The labels give the node's id and version.")
                 .tags("node", Integer.toString(nodeId), "version", version)
@@ -77,6 +84,10 @@ public final class NodeMetrics implements AutoCloseable {
 
     public LatencyMetrics times() {
         return times;
+    }
+
+    public RecentRefusals refusals() {
+        return refusals;
     }
 
     public MqttMetrics mqtt() {

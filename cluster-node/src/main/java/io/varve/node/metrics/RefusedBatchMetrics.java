@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.metrics;
+import io.varve.node.health.RecentRefusals;
 
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
@@ -26,16 +27,18 @@ public final class RefusedBatchMetrics implements RefusedBatches {
     private record Kind(Path path, String reason) {}
 
     private final MeterRegistry registry;
+    private final RecentRefusals recent;
     private final LongSupplier clockNanos;
     private final Consumer<String> log;
     /** Bounded, because reasons are the names of enum constants. */
     private final Map<Kind, Tally> tallies = new ConcurrentHashMap<>();
 
-    public RefusedBatchMetrics(MeterRegistry registry) {
-        this(registry, System::nanoTime, line -> LOG.warn("{}", line));
+    public RefusedBatchMetrics(MeterRegistry registry, RecentRefusals recent) {
+        this(registry, recent, System::nanoTime, line -> LOG.warn("{}", line));
     }
 
-    RefusedBatchMetrics(MeterRegistry registry, LongSupplier clockNanos, Consumer<String> log) {
+    RefusedBatchMetrics(MeterRegistry registry, RecentRefusals recent, LongSupplier clockNanos, Consumer<String> log) {
+        this.recent = recent;
         this.registry = registry;
         this.clockNanos = clockNanos;
         this.log = log;
@@ -46,6 +49,9 @@ public final class RefusedBatchMetrics implements RefusedBatches {
 
     @Override
     public void refused(Sender sender, String reason, String detail) {
+        if (reason.endsWith("TOO_LARGE")) {
+            recent.remember(RecentRefusals.Kind.BATCH_TOO_LARGE, 1, "of the client " + sender.clientId() + " at " + sender.host() + ": " + detail);
+        }
         Tally tally = tally(sender.path(), reason);
         long unlogged = tally.add(clockNanos.getAsLong());
         if (unlogged > 0) {

@@ -75,6 +75,7 @@ function routesSection(routes, query) {
       Topic: ({ topic, topicDeleted }) =>
         topicDeleted ? state("bad", `${topic} (deleted)`) : link(topic, "topic", { topic }),
       Direction: (route) => DIRECTIONS[route.direction],
+      Order: (route) => (route.publisherOrder ? "by publisher" : "by key"),
     }),
     pager,
   ];

@@ -36,7 +36,7 @@ class MqttMetricsTest {
         mqtt.delivered(1);
         mqtt.dropped(DeviceObserver.Drop.TOO_LARGE);
         mqtt.dropped(MqttObserver.Drop.RETENTION, 40);
-        mqtt.subscriptionsRefused(3);
+        mqtt.subscriptionsRefused(3, "hub", "no ACL allows it");
         mqtt.scanned(512);
 
         assertThat(node.scrape().lines())

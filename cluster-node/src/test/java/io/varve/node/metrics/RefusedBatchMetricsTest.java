@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.metrics;
+import io.varve.node.health.RecentRefusals;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -20,7 +21,8 @@ class RefusedBatchMetricsTest {
     private final SimpleMeterRegistry registry = new SimpleMeterRegistry();
     private final AtomicLong nanos = new AtomicLong(-5);
     private final List<String> lines = new ArrayList<>();
-    private final RefusedBatchMetrics refusals = new RefusedBatchMetrics(registry, nanos::get, lines::add);
+    private final RecentRefusals recent = new RecentRefusals(1, nanos::get, lines::add);
+    private final RefusedBatchMetrics refusals = new RefusedBatchMetrics(registry, recent, nanos::get, lines::add);
 
     @Test
     void shouldCountEveryRefusalAndLogOnePerReasonAndInterval() {

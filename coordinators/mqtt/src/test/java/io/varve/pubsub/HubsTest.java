@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.pubsub;
+import org.junit.jupiter.params.provider.CsvSource;
 
 import static io.varve.pubsub.TestDevice.message;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -115,8 +116,23 @@ class HubsTest {
     }
 
     @Test
-    void shouldKeepTheOrderOfASparkplugEdgeNodeAcrossItsNames() {
-        cluster.setRoutes(new Route("spBv1.0/+/+/{key}/#", TestCluster.TOPIC, true, true, List.of()));
+    void shouldRetainTheLatestValueOfANameThatTwoPublishersWriteToDifferentPartitions() {
+        cluster.setRoutes(new Route("#", TestCluster.TOPIC, true, true, List.of(), true));
+        for (int partition = 0; partition < 2; partition++) {
+            new TestDevice(cluster, TestCluster.keyOf("writer", partition, 2)).connectTo(0)
+                    .publish(message("state", partition == 0 ? "new" : "old", 1).setRetain(true).setTimestampMs(2 - partition));
+            cluster.run(1000);
+        }
+        hub.subscribe("state", 1);
+        cluster.run(2000);
+
+        assertThat(hub.payloads()).containsExactly("new");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"spBv1.0/+/+/{key}/#, false", "spBv1.0/#, true"})
+    void shouldKeepTheOrderOfASparkplugEdgeNodeAcrossItsNames(String filter, boolean publisherOrder) {
+        cluster.setRoutes(new Route(filter, TestCluster.TOPIC, true, true, List.of(), publisherOrder));
         hub.subscribe("spBv1.0/#", 0);
         List<String> names = IntStream.range(0, 100)
                 .mapToObj(i -> i % 10 == 0 ? "spBv1.0/plant/NDATA/edge" : "spBv1.0/plant/DDATA/edge/pump-" + i)

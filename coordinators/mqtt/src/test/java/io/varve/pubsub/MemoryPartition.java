@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.pubsub;
+import io.varve.pubsub.link.MqttView;
 
 import io.varve.coordinator.CoordinatorLog;
 import io.varve.record.BatchHeader;
@@ -68,9 +69,13 @@ final class MemoryPartition implements CoordinatorLog {
         return records;
     }
 
+    long bytes() {
+        return batches.values().stream().mapToLong(ByteBuffer::remaining).sum();
+    }
+
     @Override
     public int maxBatchBytes() {
-        return 1 << 20;
+        return cluster.packetBytes + MqttView.BATCH_OVERHEAD_BYTES;
     }
 
     @Override

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.pubsub;
+import java.util.HashMap;
+import java.util.Map;
 
 import static io.varve.pubsub.TestDevice.message;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -169,13 +171,14 @@ class RecoveryTest {
         cluster.moveLeaders(0);
         cluster.run(2000);
 
-        List<Boolean> tombstones = new ArrayList<>();
+        Map<MqttRecordKey, Boolean> isDeleted = new HashMap<>();
         for (LogRecord record : cluster.shards.get(0).records()) {
-            if (MqttRecordKey.parseFrom(record.key()).getSubscriptions().equals(group)) {
-                tombstones.add(record.value() == null);
+            MqttRecordKey key = MqttRecordKey.parseFrom(record.key());
+            if (key.getSubscriptions().equals(group) || key.getConnection().equals(group)) {
+                isDeleted.put(key, record.value() == null);
             }
         }
-        assertThat(tombstones).containsExactly(false, true);
+        assertThat(isDeleted.values()).containsOnly(true);
     }
 
     @Test

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.pubsub;
+import io.varve.proto.v1.MqttMessage;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -48,6 +49,10 @@ final class TestCluster {
     private static final int STEP_MILLIS = 10;
 
     final Random random;
+
+    /** The batches of all topics are only as large as this packet size requires. */
+    final int packetBytes;
+
     final List<MemoryPartition> shards = IntStream.range(0, NODES)
             .mapToObj(node -> new MemoryPartition(this, node))
             .toList();
@@ -64,6 +69,9 @@ final class TestCluster {
     Predicate<LinkMessage> loses = message -> false;
 
     final Map<MqttObserver.Drop, Long> dropped = new EnumMap<>(MqttObserver.Drop.class);
+    /** The topic name and the limit of each message that was refused or not retained. */
+    final List<String> reported = new ArrayList<>();
+
     /** What each node's loop calls when an event has thrown. */
     final Map<Integer, Consumer<Throwable>> exceptionHandlers = new HashMap<>();
 
@@ -77,11 +85,22 @@ final class TestCluster {
         public void dropped(MqttObserver.Drop reason, long messages) {
             dropped.merge(reason, messages, Long::sum);
         }
+
+        @Override
+        public void notRetained(MqttMessage message, String why) {
+            reported.add(message.getTopic() + ": " + why);
+        }
+
+        @Override
+        public void publishRefused(MqttMessage message, String why) {
+            notRetained(message, why);
+        }
     };
 
     private final ManualLoop[] loops = new ManualLoop[NODES];
     private final Deque<Runnable> nextStep = new ArrayDeque<>();
     private Routes routes = ROUTES;
+    private boolean upgraded = true;
     private long nowMillis;
 
     TestCluster(long seed) {
@@ -89,6 +108,11 @@ final class TestCluster {
     }
 
     TestCluster(long seed, MqttLimits limits) {
+        this(seed, limits, MqttView.PACKET_BYTES_MIN);
+    }
+
+    TestCluster(long seed, MqttLimits limits, int packetBytes) {
+        this.packetBytes = packetBytes;
         this.limits = limits;
         random = new Random(seed);
         IntStream.range(0, NODES).forEach(this::start);
@@ -178,8 +202,13 @@ final class TestCluster {
         publishView();
     }
 
+    void setUpgraded(boolean next) {
+        upgraded = next;
+        publishView();
+    }
+
     private void publishView() {
-        MqttView view = new MqttView(leaders(shards), routes, Map.of(TOPIC, leaders(data)));
+        MqttView view = new MqttView(leaders(shards), routes, Map.of(TOPIC, leaders(data)), upgraded, upgraded ? packetBytes : MqttView.PACKET_BYTES_MIN);
         Arrays.stream(nodes).forEach(node -> node.viewChanged(view));
     }
 
@@ -239,7 +268,7 @@ final class TestCluster {
 
         @Override
         public int maxBatchBytes(UUID topicId) {
-            return 1 << 20;
+            return packetBytes + MqttView.BATCH_OVERHEAD_BYTES;
         }
 
         @Override

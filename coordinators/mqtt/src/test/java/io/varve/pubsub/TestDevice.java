@@ -109,10 +109,23 @@ final class TestDevice {
 
     /** Returns the reason code. */
     int subscribe(MqttSubscription.Builder options) {
+        return request(new FromDevice.Subscribe(++lastPacketId, List.of(options.build()))).get(0);
+    }
+
+    /** Subscribes with one packet, and returns the reason codes. */
+    List<Integer> subscribeAll(List<String> filters, int qos) {
+        return request(new FromDevice.Subscribe(++lastPacketId, filters.stream().map(filter -> options(filter, qos).build()).toList()));
+    }
+
+    void unsubscribe(List<String> filters) {
+        request(new FromDevice.Unsubscribe(++lastPacketId, filters));
+    }
+
+    private List<Integer> request(FromDevice packet) {
         reasons = null;
-        send(new FromDevice.Subscribe(++lastPacketId, List.of(options.build())));
+        send(packet);
         cluster.runUntil(() -> reasons != null);
-        return reasons.get(0);
+        return reasons;
     }
 
     void publish(MqttMessage.Builder message) {
@@ -158,6 +171,8 @@ final class TestDevice {
             releasing.remove(completed.packetId());
         } else if (event instanceof ToDevice.Subscribed subscribed) {
             reasons = subscribed.reasons();
+        } else if (event instanceof ToDevice.Unsubscribed unsubscribed) {
+            reasons = unsubscribed.reasons();
         } else if (event instanceof ToDevice.Deliver deliver) {
             if (deliver.qos() < 2 || unreleased.add(deliver.packetId())) {
                 received.add(deliver);

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.it.mqtt;
+import com.hivemq.client.mqtt.mqtt5.exceptions.Mqtt5PubRecException;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -195,6 +197,19 @@ class MqttClusterIT {
     }
 
     @Test
+    void shouldAddARouteWithPublisherOrderAndExplainAMessageThatItsTopicRefuses() {
+        client.admin().createTopic(NewTopic.of("plant", 6)).join();
+        awaitOutput(1, "mqtt route add spBv1.0/# plant --order publisher", 0, "added the route");
+        for (int node : nodes.ids()) {
+            awaitOutput(node, "mqtt route list", 0, "spBv1.0/# +both +plant +publisher");
+        }
+        Device edge = connect(at(2, "edge"));
+        assertThatThrownBy(() -> edge.publish("spBv1.0/large", "x".repeat(1_500_000))).isInstanceOf(Mqtt5PubRecException.class);
+
+        awaitOutput(3, "why mqtt-client/edge", 0, "(?s)MQTT_PUBLISH_REFUSED.*max.message.bytes");
+    }
+
+    @Test
     @Order(Order.DEFAULT + 1)
     void shouldKeepTheDevicesOfOtherNodesConnectedAndTheirWillsUnpublishedWhileANodeRestarts() throws Exception {
         // Each node coordinates a third of the shards, so some of these sessions are on the node that restarts.
@@ -230,6 +245,7 @@ class MqttClusterIT {
             clock.publish("alarm", "before");
             clock.publish(Device.message("settings/volume", "3").retain(true));
             clock.publish(Device.message("settings/volume", "7").retain(true));
+            clock.publish(Device.message("devices", "x".repeat(1_999_000)).retain(true));
         }
 
         nodes.runningIds().forEach(nodes::kill);
@@ -243,6 +259,8 @@ class MqttClusterIT {
         Mqtt5Publish retained = sleeper.receive();
         assertThat(Device.text(retained)).isEqualTo("settings/volume 7");
         assertThat(retained.isRetain()).isTrue();
+        sleeper.subscribe("devices");
+        assertThat(sleeper.receive().getPayloadAsBytes()).hasSize(1_999_000);
     }
 
     /** Runs a command line in this process, until it has this exit code and its output contains the pattern. */

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.mqtt;
+import java.util.Arrays;
 
 import static io.varve.mqtt.Packets.CONNECT_3;
 import static io.varve.mqtt.Packets.CONNECT_5;
@@ -192,5 +193,21 @@ class DeviceBoundsTest {
         assertThat(node.data.readBudget().usedBytes()).isBetween(500_000L, 600_000L);
         byte[] expected = Packets.bytes("30['a'" + "00".repeat(500_000) + "] D0[] 30['b']");
         clients.forEach(client -> assertThat(client.resumeReading().take()).isEqualTo(expected));
+    }
+
+    @Test
+    void shouldTakeTwoMillionBytesAsSoonAsTheClusterCanStoreThem() {
+        byte[] packet = Packets.bytes("32['a' 0001" + "00".repeat(2_000_000 - 9) + "]");
+        node.sessions.packetBytes = 1_000_000;
+        node.connect(CONNECT_3).send(Arrays.copyOf(packet, 10)).expectSilentEnd();
+        assertThat(node.limitsReached).singleElement().asString().contains("2000000 bytes", "1000000", "feature level 9");
+
+        node.sessions.packetBytes = 8_000_000;
+        node.connect(CONNECT_3).send(packet).expect("40[0001]");
+    }
+
+    @Test
+    void shouldTakeAllSubscriptionsOfAHubInOnePacket() {
+        node.connect(CONNECT_3).send("82[0001" + " 'a' 00".repeat(5000) + "]").expect("90[0001" + "00".repeat(5000) + "]");
     }
 }

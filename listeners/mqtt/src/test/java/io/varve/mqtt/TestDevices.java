@@ -26,6 +26,7 @@ final class TestDevices implements DeviceObserver, AutoCloseable {
     final TestSessions sessions = new TestSessions();
     final Queue<DeviceObserver.Disconnect> disconnects = new ConcurrentLinkedQueue<>();
     final Queue<DeviceObserver.Drop> drops = new ConcurrentLinkedQueue<>();
+    final Queue<String> limitsReached = new ConcurrentLinkedQueue<>();
     final AtomicInteger refusedSubscriptions = new AtomicInteger();
     final StateMemory memory = new StateMemory(1L << 30);
     final TestDataPlane data;
@@ -98,7 +99,12 @@ final class TestDevices implements DeviceObserver, AutoCloseable {
     }
 
     @Override
-    public void subscriptionsRefused(int count) {
+    public void limitReached(String client, DeviceRefusal refusal) {
+        limitsReached.add(refusal.why());
+    }
+
+    @Override
+    public void subscriptionsRefused(int count, String clientId, String why) {
         refusedSubscriptions.addAndGet(count);
     }
 

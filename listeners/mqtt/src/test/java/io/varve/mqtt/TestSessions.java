@@ -23,6 +23,7 @@ final class TestSessions implements DeviceSessions {
     final Deque<Session> opened = new ConcurrentLinkedDeque<>();
     volatile CompletableFuture<Void> ready = CompletableFuture.completedFuture(null);
     volatile boolean accepting = true;
+    volatile int packetBytes = Integer.MAX_VALUE;
     volatile Routes routes = route("#");
 
     static Routes route(String filter) {
@@ -32,6 +33,11 @@ final class TestSessions implements DeviceSessions {
     @Override
     public CompletableFuture<Void> ready() {
         return ready;
+    }
+
+    @Override
+    public int packetBytes() {
+        return packetBytes;
     }
 
     @Override

@@ -40,7 +40,8 @@ public record FeatureRange(int min, int max) {
     /** From here on nodes ask each other for their history. */
     public static final int HISTORY = 8;
 
-    /** From here on the controller validates new partitions against the memory of the nodes, and a lack of memory is a health problem. */
+    /** From here on the controller validates new partitions against the memory of the nodes, and a lack of memory is a health problem.
+     * MQTT gains pages of subscriptions, packets above 1,000,000 bytes, reservations for retained messages, and routes with publisher order. */
     public static final int MEMORY_BOUNDS = 9;
 
     /** What this software understands. */

@@ -11,13 +11,19 @@ import java.util.UUID;
  * @param filter a topic filter, in which one level may be {@link MqttFilters#KEY}; it identifies the route
  * @param topicId the topic may have been deleted, and a new one of the same name does not inherit the route
  * @param startOffsets where delivery starts, by partition number; later partitions start at 0
+ * @param publisherOrder whether the publisher's client id chooses the partition, instead of the key
  */
-public record MqttRoute(String filter, UUID topicId, String topicName, Direction direction, List<Long> startOffsets) {
+public record MqttRoute(String filter, UUID topicId, String topicName, Direction direction, List<Long> startOffsets, boolean publisherOrder) {
     /** The filter of the route that takes every name, including those that begin with {@code $}. */
     public static final String EVERYTHING = "#";
 
     public MqttRoute {
         startOffsets = List.copyOf(startOffsets);
+    }
+
+    /** Creates a route that keeps the order of each key. */
+    public MqttRoute(String filter, UUID topicId, String topicName, Direction direction, List<Long> startOffsets) {
+        this(filter, topicId, topicName, direction, startOffsets, false);
     }
 
     /** The way that messages take, as seen from the topic. */

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.metadata.machine;
+import io.varve.metadata.command.CommandBody.AddMqttRoute;
 
 import io.varve.metadata.access.AclEntry;
 import io.varve.metadata.command.CommandBody;
@@ -45,6 +46,9 @@ public final class FeatureLevels {
                 || body instanceof SetBrokerDuty
                 || body instanceof UnregisterBroker
                 || (body instanceof ElectLeaders election && election.stays());
+        if (body instanceof AddMqttRoute add && add.route().publisherOrder()) {
+            return below(image, FeatureRange.MEMORY_BOUNDS);
+        }
         if (needsMqtt(body)) {
             return mqttRefusal(image);
         }

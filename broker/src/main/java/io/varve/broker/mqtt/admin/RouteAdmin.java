@@ -39,6 +39,9 @@ record RouteAdmin(AdminContext context, PartitionQueries offsets, AuditLog audit
         if (request.getTopic().isEmpty()) {
             throw AdminErrors.invalid("a route needs the name of a topic, but the name is empty");
         }
+        if (request.getPublisherOrder() && !direction.inward()) {
+            throw AdminErrors.invalid("a route with the direction out has no publishers whose order it could keep");
+        }
         // Devices need no permission on the topic, so the caller must have those that the route passes on to them.
         if (direction.inward()) {
             caller.require(Operation.OPERATION_WRITE, Resource.RESOURCE_TOPIC, request.getTopic());
@@ -58,7 +61,7 @@ record RouteAdmin(AdminContext context, PartitionQueries offsets, AuditLog audit
         }
         CompletableFuture<List<Long>> starts =
                 direction.outward() ? endOffsets(caller, topic) : CompletableFuture.completedFuture(List.of());
-        return starts.thenApply(found -> new MqttRoute(request.getFilter(), topic.id(), topic.name(), direction, found))
+        return starts.thenApply(found -> new MqttRoute(request.getFilter(), topic.id(), topic.name(), direction, found, request.getPublisherOrder()))
                 .thenComposeAsync(route -> submit(caller, route), context.calls());
     }
 
@@ -68,7 +71,7 @@ record RouteAdmin(AdminContext context, PartitionQueries offsets, AuditLog audit
             audit.changed(
                     caller,
                     "added MQTT route " + route.filter() + " for topic " + route.topicName() + ", direction "
-                            + direction);
+                            + direction + (route.publisherOrder() ? ", publisher order" : ""));
             return AddMqttRouteResponse.newBuilder()
                     .setRoute(listing(context.image().get(), route))
                     .build();
@@ -152,6 +155,7 @@ record RouteAdmin(AdminContext context, PartitionQueries offsets, AuditLog audit
                             case OUT -> MqttDirection.MQTT_DIRECTION_OUT;
                             case BOTH -> MqttDirection.MQTT_DIRECTION_BOTH;
                         })
+                .setPublisherOrder(route.publisherOrder())
                 .setTopicDeleted(image.topic(route.topicId()).isEmpty())
                 .build();
     }

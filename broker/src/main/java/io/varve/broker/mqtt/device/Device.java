@@ -29,7 +29,6 @@ import org.slf4j.LoggerFactory;
  * {@link #flush}. <i>Confined to the connection's event loop.</i>
  */
 public final class Device {
-    private static final Logger LOG = LoggerFactory.getLogger(Device.class);
     private static final int UNANSWERED_BYTES_MAX = 1 << 20;
 
     /** The same while the produce budget is above its soft limit. */
@@ -159,16 +158,9 @@ public final class Device {
         return denied;
     }
 
-    /** Counts and logs a SUBACK's refusals, which many clients ignore. */
+    /** Reports a SUBACK's refusals, which many clients ignore. */
     public void subscriptionsRefused(int count, String why) {
-        devices.observer().subscriptionsRefused(count);
-        if (devices.mayLogRefusal()) {
-            LOG.warn(
-                    "refused {} subscriptions of the MQTT client \"{}\": {}",
-                    count,
-                    ClientText.escaped(clientId(), 100),
-                    why);
-        }
+        devices.observer().subscriptionsRefused(count, clientId(), why);
     }
 
     public void unsubscribe(int packetId, List<String> filters) {

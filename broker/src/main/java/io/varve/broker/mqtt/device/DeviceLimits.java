@@ -23,5 +23,5 @@ public record DeviceLimits(
         long sessionExpirySeconds,
         List<String> origins) {
     /** The limits for a heap of 256 MiB. */
-    public static final DeviceLimits DEFAULT = new DeviceLimits(20_000, 1_000_000, 64, 16, 0, 7 * 24 * 3600, List.of());
+    public static final DeviceLimits DEFAULT = new DeviceLimits(20_000, 2_000_000, 64, 16, 0, 7 * 24 * 3600, List.of());
 }

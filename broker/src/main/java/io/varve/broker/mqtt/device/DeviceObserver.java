@@ -43,5 +43,8 @@ public interface DeviceObserver {
     default void dropped(Drop reason) {}
 
     /** A SUBACK has refused this many subscriptions, for any reason. */
-    default void subscriptionsRefused(int count) {}
+    default void subscriptionsRefused(int count, String clientId, String why) {}
+
+    /** A connection was refused or ended at a limit. The client is named by its id or, before it has one, by its address. */
+    default void limitReached(String client, DeviceRefusal refusal) {}
 }

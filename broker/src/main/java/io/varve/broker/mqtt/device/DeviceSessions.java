@@ -12,4 +12,7 @@ public interface DeviceSessions extends DeviceGateway {
 
     /** Returns the newest routes that this node knows. */
     Routes routes();
+
+    /** Returns the largest packet that the cluster can store and deliver now. */
+    int packetBytes();
 }

@@ -38,7 +38,6 @@ public final class Devices {
     /** Connections may exceed a full share by this fraction of the pool, so that devices can return to their sessions. */
     private static final int OVERDRAFT_DIVISOR = 16;
 
-    private static final long LOG_INTERVAL_NANOS = Duration.ofSeconds(10).toNanos();
 
     final DeviceSessions sessions;
     final Supplier<MetadataImage> image;
@@ -54,7 +53,6 @@ public final class Devices {
     private final DeviceBuffers input;
     private final DeviceBuffers output;
     private final AtomicInteger sockets = new AtomicInteger();
-    private final AtomicLong refusalLoggedNanos = new AtomicLong(System.nanoTime() - LOG_INTERVAL_NANOS);
 
     public Devices(
             DeviceLimits limits,
@@ -88,6 +86,11 @@ public final class Devices {
 
     public DeviceLimits limits() {
         return limits;
+    }
+
+    /** Returns the largest packet that a client may send now. It is below the setting if the cluster cannot store that much. */
+    public int packetBytes() {
+        return Math.min(limits.packetBytes(), sessions.packetBytes());
     }
 
     public DeviceObserver observer() {
@@ -133,13 +136,6 @@ public final class Devices {
                     "the node has reached its limit of " + limits.connections()
                             + " MQTT connections: use another node, or raise mqtt.max.connections");
         }
-    }
-
-    /** Returns true at most once in each interval. */
-    boolean mayLogRefusal() {
-        long now = System.nanoTime();
-        long last = refusalLoggedNanos.get();
-        return now - last >= LOG_INTERVAL_NANOS && refusalLoggedNanos.compareAndSet(last, now);
     }
 
     private long overdraftBytes() {

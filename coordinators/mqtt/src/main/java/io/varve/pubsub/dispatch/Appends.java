@@ -43,6 +43,10 @@ final class Appends {
             responder.retry("the nodes' metadata differs");
             return;
         }
+        if (request.getBatch().size() > cores.view().recordBytes()) { // This node would not deliver the record yet.
+            responder.retry("the nodes' limits on the packet size differ");
+            return;
+        }
         // M5: a request that was overtaken by its repetition is void, and a lane has one request at a time.
         Fence fence = fences.computeIfAbsent(new LaneKey(shard, partition), unused -> new Fence());
         if (fence.shardEpoch == request.getShardEpoch() && responder.id() <= fence.lastId) {

@@ -72,9 +72,10 @@ public final class Dispatcher {
         read.advance(null);
     }
 
-    /** Ends all reads if the routes or a leader have changed, since cached pages may no longer be what the log says. */
+    /** Ends all reads if the routes, the size limit or a leader have changed, since cached pages may no longer be what the log says. */
     public void viewChanged(MqttView before) {
         if (before.routes().version() != cores.view().routes().version()
+                || before.packetBytes() != cores.view().packetBytes()
                 || !before.topics().equals(cores.view().topics())) {
             pages.clear();
             List.copyOf(reads).forEach(Read::finish);
@@ -210,7 +211,7 @@ public final class Dispatcher {
         private boolean isWanted(Page.Item item) {
             return switch (request.getKind()) {
                 case KIND_FETCH -> skipFetchedBelow(item.offset) && request.getOffsets(fetched) == item.offset;
-                case KIND_SCAN -> !scanned.match(item.name).isEmpty();
+                case KIND_SCAN -> request.getAllNames() || !scanned.match(item.name).isEmpty();
                 default ->
                     filters.matches(shard, item) || (item.retain && cores.view().shardOf(item.name) == shard);
             };

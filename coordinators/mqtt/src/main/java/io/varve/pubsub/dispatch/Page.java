@@ -22,9 +22,6 @@ import org.jspecify.annotations.Nullable;
 public final class Page {
     private static final int DECOMPRESSED_BYTES_MAX = 16 << 20;
 
-    /** The largest message that is delivered. It fits into a frame, and into a batch of the shard if it is retained. */
-    private static final int MESSAGE_BYTES_MAX = 1_020_000;
-
     /** M11: a page ends early when it takes this much memory, which well-compressed batches can reach. */
     private static final int BYTES_MAX = 4 << 20;
 
@@ -87,18 +84,18 @@ public final class Page {
         this.endOffset = endOffset;
     }
 
-    /** Returns a parser that keeps the records which these routes deliver. */
-    static DataLogs.Parser messages(int partition, long offset, List<Route> outward) {
+    /** Returns a parser that keeps the records which these routes deliver, up to a size. */
+    static DataLogs.Parser messages(int partition, long offset, List<Route> outward, int recordBytesMax) {
         return (batches, endOffset) -> {
             Page page = new Page(offset, endOffset);
-            page.parse(batches, record -> page.add(record, MqttRecords.nameOf(record, partition, outward)));
+            page.parse(batches, record -> page.add(record, MqttRecords.nameOf(record, partition, outward), recordBytesMax));
             return page;
         };
     }
 
-    private void add(KeyCursor record, @Nullable String name) {
+    private void add(KeyCursor record, @Nullable String name, int bytesMax) {
         int size = record.recordEnd() - record.recordAt() + HEADER_OVERHEAD_BYTES * record.headerCount();
-        if (name == null || size > MESSAGE_BYTES_MAX) {
+        if (name == null || size > bytesMax) {
             invalid++;
             return;
         }

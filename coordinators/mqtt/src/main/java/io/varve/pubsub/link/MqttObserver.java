@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.pubsub.link;
+import io.varve.proto.v1.MqttMessage;
 
 /** Receives what the cores count (M11), on their loop. */
 public interface MqttObserver {
@@ -24,6 +25,12 @@ public interface MqttObserver {
     }
 
     default void dropped(Drop reason, long messages) {}
+
+    /** A publish was refused at a limit. */
+    default void publishRefused(MqttMessage message, String why) {}
+
+    /** A retained message has met a limit. It was refused, or it was delivered without being retained. */
+    default void notRetained(MqttMessage message, String why) {}
 
     /** A dispatcher has examined records for a session with a long backlog. */
     default void scanned(long bytes) {}

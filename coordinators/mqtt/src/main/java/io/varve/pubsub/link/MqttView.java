@@ -15,9 +15,25 @@ import java.util.UUID;
  *
  * @param shards the leaders of {@code __mqtt_state}, by partition number; empty if the topic does not exist
  * @param topics the leaders of every routed topic that exists, by partition number
+ * @param upgraded whether the cluster has feature level 9, which adds pages of subscriptions, reservations for retained messages and larger packets
+ * @param packetBytes the largest packet that the cluster can store and deliver
  */
-public record MqttView(List<Leader> shards, Routes routes, Map<UUID, List<Leader>> topics) {
-    public static final MqttView EMPTY = new MqttView(List.of(), Routes.NONE, Map.of());
+public record MqttView(
+        List<Leader> shards, Routes routes, Map<UUID, List<Leader>> topics, boolean upgraded, int packetBytes) {
+    /** The packet size that every feature level supports. */
+    public static final int PACKET_BYTES_MIN = 1_000_000;
+
+    /** What a batch needs besides a packet's bytes, in a data topic or as a retained message. */
+    public static final int BATCH_OVERHEAD_BYTES = (1 << 20) - PACKET_BYTES_MIN;
+
+    public static final MqttView EMPTY = new MqttView(List.of(), Routes.NONE, Map.of(), false, PACKET_BYTES_MIN);
+
+    private static final int RECORD_OVERHEAD_BYTES = 20_000;
+
+    /** Returns the size of the largest record that is delivered. */
+    public int recordBytes() {
+        return packetBytes + RECORD_OVERHEAD_BYTES;
+    }
 
     /** @param nodeId -1 if the partition has no leader */
     public record Leader(int nodeId, int epoch) {

@@ -16,14 +16,16 @@ public final class Route {
     private final boolean inward;
     private final boolean outward;
     private final List<Long> startOffsets;
+    private final boolean publisherOrder;
 
     /**
      * @param pattern a topic filter, in which one level may be {@link MqttFilters#KEY}
      * @param inward whether devices may publish to it
      * @param outward whether its records are delivered to devices
      * @param startOffsets where delivery starts, by partition number; later partitions start at 0
+     * @param publisherOrder whether the publisher's client id chooses the partition, instead of the key
      */
-    public Route(String pattern, UUID topicId, boolean inward, boolean outward, List<Long> startOffsets) {
+    public Route(String pattern, UUID topicId, boolean inward, boolean outward, List<Long> startOffsets, boolean publisherOrder) {
         String[] levels = MqttFilters.levels(pattern);
         this.keyLevel = Arrays.asList(levels).indexOf(MqttFilters.KEY);
         if (keyLevel >= 0) {
@@ -34,6 +36,16 @@ public final class Route {
         this.inward = inward;
         this.outward = outward;
         this.startOffsets = List.copyOf(startOffsets);
+        this.publisherOrder = publisherOrder;
+    }
+
+    /** Creates a route that keeps the order of each key. */
+    public Route(String pattern, UUID topicId, boolean inward, boolean outward, List<Long> startOffsets) {
+        this(pattern, topicId, inward, outward, startOffsets, false);
+    }
+
+    public boolean publisherOrder() {
+        return publisherOrder;
     }
 
     public UUID topicId() {
@@ -96,6 +108,7 @@ public final class Route {
                 && topicId.equals(that.topicId)
                 && inward == that.inward
                 && outward == that.outward
+ && publisherOrder == that.publisherOrder
                 && startOffsets.equals(that.startOffsets);
     }
 

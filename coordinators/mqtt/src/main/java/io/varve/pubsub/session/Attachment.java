@@ -22,6 +22,7 @@ final class Attachment {
     final String address;
     final int receiveMaximum;
     final boolean repeated;
+    final boolean takesRefusals;
     final Deque<Outcome> outcomes = new ArrayDeque<>(1);
 
     /** The packet ids that the device has been given and has not finished, with the sizes of their messages. */
@@ -49,6 +50,7 @@ final class Attachment {
         this.number = number;
         this.session = session;
         this.repeated = attach.getRepeatedAttach();
+        this.takesRefusals = attach.getTakesRefusals();
         this.address = attach.getAddress();
         this.receiveMaximum = Math.max(1, attach.getReceiveMaximum());
         attach.getOpenPacketIdsList().forEach(id -> sent.put(id, 0));

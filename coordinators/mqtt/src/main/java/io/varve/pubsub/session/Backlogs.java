@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.pubsub.session;
+import io.varve.proto.MqttFilters;
 
 import static java.util.Objects.requireNonNull;
 
@@ -23,6 +24,7 @@ import org.jspecify.annotations.Nullable;
 final class Backlogs {
     private static final int PENDING_MAX = 1000;
     private static final int FETCH_MAX = 256;
+    private static final int SCAN_FILTERS_MAX = 64;
 
     /** The most scans and fetches that a shard has in flight. */
     private static final int READS_MAX = 16;
@@ -105,7 +107,6 @@ final class Backlogs {
         session.scans.clear();
         session.qosZero.clear();
         session.marks.clear();
-        session.retained.clear();
         session.generation++;
     }
 
@@ -118,12 +119,16 @@ final class Backlogs {
             session.qosZero.scanEnded(partition);
             session.marks.computeIfPresent(partition, (unused, offset) -> Math.min(offset, endOffset));
             session.scans.computeIfPresent(partition, (unused, offset) -> Math.min(offset, endOffset));
+            boolean isLowered = false;
             for (Session.Subscription subscription : session.subscriptions.values()) {
                 long start = subscription.starts().get(partition);
                 if (start > endOffset && start != Long.MAX_VALUE) {
                     subscription.starts().set(partition, endOffset);
-                    session.subscriptionsChanged = true;
+                    isLowered = true;
                 }
+            }
+            if (isLowered) { // The subscriptions of one SUBSCRIBE share their offsets.
+                session.pages.changedAll();
             }
             shard.writer.changed(session);
         }
@@ -201,15 +206,33 @@ final class Backlogs {
                 .setKind(ReadMessages.Kind.KIND_SCAN)
                 .setMaxMessages(Math.min(FETCH_MAX, room(session)))
                 .setQosZeroOffset(qosZeroOffset(session, partition));
-        session.subscriptions.values().stream()
-                .filter(session::matchesItself)
-                .forEach(one -> read.addFilters(one.filter()));
+        addFilters(session, read);
         int generation = session.generation;
         read(session, new Ref(partition, requireNonNull(session.scans.get(partition))), read, response -> {
             if (generation == session.generation) {
                 scanned(session, partition, response);
             }
         });
+    }
+
+    /** The shard matches the result again, so a session with many subscriptions scans with a few wider filters. */
+    private void addFilters(Session session, ReadMessages.Builder read) {
+        Stream<String> filters = session.subscriptions.values().stream().filter(session::matchesItself).map(Session.Subscription::filter);
+        if (session.subscriptions.size() <= SCAN_FILTERS_MAX || !shard.cores.view().upgraded()) {
+            filters.forEach(read::addFilters);
+            return;
+        }
+        if (session.wideFilters == null) {
+            session.wideFilters = filters.map(filter -> filter.equals("#") ? filter : MqttFilters.levels(filter)[0] + "/#")
+                    .distinct()
+                    .limit(SCAN_FILTERS_MAX + 1)
+                    .toList();
+        }
+        if (session.wideFilters.size() > SCAN_FILTERS_MAX) {
+            read.setAllNames(true);
+        } else {
+            read.addAllFilters(session.wideFilters);
+        }
     }
 
     private void scanned(Session session, DataPartition partition, LinkResponse response) {

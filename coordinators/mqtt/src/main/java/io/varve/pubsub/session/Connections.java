@@ -103,7 +103,7 @@ final class Connections {
         if (isNew && shard.nodeSum(one -> one.sessions.size()) > limits.sessions()) {
             return "the coordinator has reached its limit of " + limits.sessions() + " sessions";
         }
-        if (attach.hasWill() && shard.isFull()) {
+        if (attach.hasWill() && shard.isFull(0)) {
             return "the coordinator's subscriptions and wills have reached mqtt.max.session.bytes, which is "
                     + limits.sessionBytes();
         }

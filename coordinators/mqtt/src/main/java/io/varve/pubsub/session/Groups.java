@@ -97,7 +97,7 @@ final class Groups {
         }
         member.verifyMillis = shard.cores.steadyMillis() + VERIFY_MILLIS;
         group.members.put(member.clientId, member);
-        session.subscriptionsChanged = true;
+        session.pages.changedAll();
         if (group.creating == null) {
             shard.writer.commit(session, responder::ok);
         } else {
@@ -223,7 +223,7 @@ final class Groups {
                             && session.group == group
                             && group.members.remove(member.clientId, member)) {
                         takeBack(session, group, member, Set.of());
-                        session.subscriptionsChanged = true;
+                        session.pages.changedAll();
                         shard.writer.changed(session);
                         if (group.members.isEmpty()) {
                             shard.connections.end(session);

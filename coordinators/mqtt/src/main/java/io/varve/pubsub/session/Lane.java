@@ -39,6 +39,7 @@ final class Lane {
     /**
      * @param intent null unless the message is appended exactly once
      * @param from the connection that published it, if any
+     * @param admission null unless the message waits for room among the retained messages
      * @param done receives the reason code
      */
     record Item(
@@ -46,6 +47,7 @@ final class Lane {
             String key,
             @Nullable Intent intent,
             @Nullable Attachment from,
+            @Nullable RetainedAdmission admission,
             long deadlineMillis,
             IntConsumer done) {}
 
@@ -106,6 +108,8 @@ final class Lane {
     private boolean finishUnsent(Item item) {
         if (item.intent() != null && item.intent().appended) {
             finish(item, ReasonCodes.SUCCESS);
+        } else if (item.admission() != null && item.admission().isRefused()) {
+            finish(item, ReasonCodes.QUOTA_EXCEEDED);
         } else if ((item.from() != null && item.from().abandoned)
                 || shard.cores.steadyMillis() >= item.deadlineMillis()) {
             if (item.message().getQos() == 0) {
@@ -150,8 +154,9 @@ final class Lane {
     }
 
     private void append() {
+        int batchBytesMax = shard.host.logs().maxBatchBytes(partition.topicId());
         BatchBuilder batch =
-                new BatchBuilder(BatchCodec.NONE, shard.host.logs().maxBatchBytes(partition.topicId()), (int) Math.min(
+                new BatchBuilder(BatchCodec.NONE, batchBytesMax, (int) Math.min(
                         BATCH_BYTES, queue.size() * (queue.element().message().getSerializedSize() + 96L)));
         List<Item> sent = new ArrayList<>();
         Map<String, Attachment> closed = new HashMap<>(); // the batch's connections that have ended, by client id
@@ -163,8 +168,12 @@ final class Lane {
                 queue.remove();
             } else if (intent != null && (!intent.committed || intent.uncertain)) {
                 break;
+            } else if (item.admission() != null && item.admission().isPending(shard.cores.steadyMillis())) {
+                break;
             } else if (!closed.isEmpty() && closed.getOrDefault(message.getClientId(), item.from()) != item.from()) {
                 break; // I48: a repeated batch would put the older connection's records after the newer one's.
+            } else if (!sent.isEmpty() && message.getSerializedSize() > BATCH_BYTES) {
+                break; // Together they could exceed what the dispatcher accepts.
             } else if (batch.tryAppend(
                     message.getTimestampMs(),
                     item.key().getBytes(UTF_8),
@@ -178,6 +187,8 @@ final class Lane {
                     intent.uncertain = true;
                 }
             } else if (sent.isEmpty()) {
+                shard.cores.observer().publishRefused(message, "its payload has " + message.getPayload().size()
+                        + " bytes, and max.message.bytes of its route's topic admits a batch of " + batchBytesMax);
                 finish(queue.remove(), ReasonCodes.QUOTA_EXCEEDED);
             } else {
                 break;

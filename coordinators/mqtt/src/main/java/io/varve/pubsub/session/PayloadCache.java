@@ -15,6 +15,7 @@ public final class PayloadCache {
     private final Map<Ref, MqttMessage> messages = new LinkedHashMap<>();
     private final MqttMemory memory;
     private long bytes;
+    private int newestBytes;
 
     public PayloadCache(MqttMemory memory) {
         this.memory = memory;
@@ -29,12 +30,14 @@ public final class PayloadCache {
         MqttMessage replaced = messages.remove(ref);
         messages.put(ref, message);
         bytes += sizeOf(message) - (replaced == null ? 0 : sizeOf(replaced));
+        newestBytes = sizeOf(message);
         trim();
     }
 
-    /** Evicts the oldest messages until the cache has the size that it may have now. */
+    /** Evicts the oldest messages until the cache has the size that it may have now. The newest is exempt, because one large message must not evict
+     * those that were fetched with it. */
     public void trim() {
-        long maxBytes = Math.max(memory.cacheBytes(), MqttMemory.CACHE_BYTES_MIN);
+        long maxBytes = Math.max(memory.cacheBytes(), MqttMemory.CACHE_BYTES_MIN) + newestBytes;
         for (Iterator<MqttMessage> oldest = messages.values().iterator();
                 bytes > maxBytes && messages.size() > 1;
                 oldest.remove()) {

@@ -40,7 +40,8 @@ final class Publishes {
 
     /** Returns null if no route takes the name. A message with an intent stays in the intent's partition. */
     @Nullable
-    Target target(String name, @Nullable Intent intent) {
+    Target target(MqttMessage message, @Nullable Intent intent) {
+        String name = message.getTopic();
         Route route = shard.cores.view().routes().first(name);
         int partitions = route == null ? 0 : shard.cores.view().partitionCount(route.topicId());
         if (route == null || !route.inward() || partitions == 0) {
@@ -49,7 +50,7 @@ final class Publishes {
         String key = route.keyOf(name);
         DataPartition partition = intent != null && intent.partition != null
                 ? intent.partition
-                : new DataPartition(route.topicId(), Murmur2.partitionOf(key.getBytes(UTF_8), partitions));
+                : new DataPartition(route.topicId(), Murmur2.partitionOf((route.publisherOrder() ? message.getClientId() : key).getBytes(UTF_8), partitions));
         return new Target(lanes.computeIfAbsent(partition, unused -> new Lane(shard, partition)), key);
     }
 
@@ -63,15 +64,12 @@ final class Publishes {
         Attachment.Outcome outcome = new Attachment.Outcome();
         from.outcomes.add(outcome);
         Intent known = message.getQos() == 2 ? session.intents.get(packetId) : null;
-        Target target = target(message.getTopic(), known);
+        Target target = target(message, known);
         if (known != null && known.appended) {
             settle(from, outcome, ReasonCodes.SUCCESS);
         } else if (target == null) {
             refuse(from, outcome, packetId, known, ReasonCodes.TOPIC_NAME_INVALID);
-        } else if (known == null
-                && ((message.getQos() == 2 && !hasRoomForIntent(session))
-                        || shard.nodeSum(one -> one.appendBytes)
-                                >= shard.cores.memory().appendBytes())) {
+        } else if (known == null && !admit(session, message)) {
             if (message.getQos() == 0) {
                 shard.cores.observer().dropped(MqttObserver.Drop.UNAVAILABLE, 1); // M11
             }
@@ -81,9 +79,10 @@ final class Publishes {
             if (intent != null && intent.from == null) {
                 prepare(intent, target.lane(), then -> shard.writer.commit(session, then));
             }
+            RetainedAdmission admission = known == null ? RetainedAdmission.ask(shard, from, message) : null;
             target.lane()
                     .add(new Lane.Item(
-                            message, target.key(), intent, from, shard.cores.steadyMillis() + RETRY_MILLIS, reason -> {
+                            message, target.key(), intent, from, admission, shard.cores.steadyMillis() + RETRY_MILLIS, reason -> {
                                 if (reason == Lane.TIMED_OUT && message.getQos() > 0) {
                                     shard.connections.drop(
                                             from,
@@ -96,6 +95,21 @@ final class Publishes {
                                 }
                             }));
         }
+    }
+
+    /** M11: returns whether the node has room for a new publish, and reports the limit if it has not. */
+    private boolean admit(Session session, MqttMessage message) {
+        String why;
+        if (message.getQos() == 2 && !hasRoomForIntent(session)) {
+            why = "its session has " + session.intents.size() + " unreleased messages of QoS 2, and the limit is " + INTENTS_MAX
+                    + ", or less while memory is short";
+        } else if (shard.nodeSum(one -> one.appendBytes) >= shard.cores.memory().appendBytes()) {
+            why = "the messages that wait to be appended have reached the limit of " + shard.cores.memory().appendBytes() + " bytes";
+        } else {
+            return true;
+        }
+        shard.cores.observer().publishRefused(message, why);
+        return false;
     }
 
     /** M11: a session can always have one, so that clients that never release theirs do not stop the others. */

@@ -46,7 +46,7 @@ final class RetainedMessages {
 
     private record Query(Offsets ends, Runnable answer, Responder responder, long deadlineMillis) {}
 
-    long bytes;
+    final RetainedQuota quota;
     private final Shard shard;
     private final TreeMap<String, LoggedMessage> messages = new TreeMap<>();
     private final Set<String> changed = new LinkedHashSet<>();
@@ -56,6 +56,7 @@ final class RetainedMessages {
 
     RetainedMessages(Shard shard) {
         this.shard = shard;
+        this.quota = new RetainedQuota(shard);
     }
 
     int count() {
@@ -82,9 +83,7 @@ final class RetainedMessages {
     }
 
     void load(String name, @Nullable LoggedMessage message) {
-        LoggedMessage replaced = message == null ? messages.remove(name) : messages.put(name, message);
-        bytes += (message == null ? 0 : HeapSizes.ofRetained(message))
-                - (replaced == null ? 0 : HeapSizes.ofRetained(replaced));
+        quota.replaced(message == null ? messages.remove(name) : messages.put(name, message), message);
     }
 
     void offer(LoggedMessage logged) {
@@ -92,20 +91,30 @@ final class RetainedMessages {
         if (!message.getRetain() || shard.cores.view().shardOf(message.getTopic()) != shard.number) {
             return;
         }
-        boolean isNew = !messages.containsKey(message.getTopic());
-        load(message.getTopic(), null); // Even past a limit, the old value must not stay.
-        changed.add(message.getTopic());
-        if (message.getPayload().isEmpty()) {
+        if (isOutdated(logged)) {
             return;
         }
-        MqttLimits limits = shard.cores.limits();
-        if (shard.nodeSum(one -> one.retained.count()) >= limits.retainedMessages()
-                || shard.nodeSum(one -> one.retained.bytes) + HeapSizes.ofRetained(logged) > limits.retainedBytes()
-                || (isNew && !shard.admit(HeapSizes.RETAINED_BYTES + HeapSizes.ofRetained(logged)))) {
+        boolean deletes = message.getPayload().isEmpty();
+        String limit = deletes ? null : quota.admit(logged);
+        if (limit != null) {
             shard.cores.observer().dropped(MqttObserver.Drop.RETAINED_LIMIT, 1);
+            shard.cores.observer().notRetained(message, limit);
         } else {
-            load(message.getTopic(), logged);
+            load(message.getTopic(), deletes ? null : logged);
+            changed.add(message.getTopic());
         }
+    }
+
+    /** A route with publisher order spreads one name over several partitions, so the time of receipt decides between them. */
+    private boolean isOutdated(LoggedMessage logged) {
+        LoggedMessage stored = messages.get(logged.getMessage().getTopic());
+        if (stored == null
+                || stored.getPosition().getPartition() == logged.getPosition().getPartition()
+                || stored.getMessage().getTimestampMs() <= logged.getMessage().getTimestampMs()) {
+            return false;
+        }
+        Route route = shard.cores.view().routes().first(logged.getMessage().getTopic());
+        return route != null && route.publisherOrder();
     }
 
     List<Entry> takeChanges() {
@@ -187,7 +196,7 @@ final class RetainedMessages {
 
     /** Asks for the next page of the session's first cursor. */
     void ask(Attachment to) {
-        RetainedCursor cursor = to.session.retained.get(0);
+        RetainedCursor cursor = to.session.retained.values().iterator().next();
         if (to.askingRetained || !shard.deliveries.canSend(to, 0) || !shard.deliveries.canSend(to, 1)) {
             return;
         }
@@ -205,7 +214,7 @@ final class RetainedMessages {
                 .setMaxMessages(Math.min(PAGE_MESSAGES, shard.deliveries.freeSlots(to)));
         shard.callShard(cursor.getShard(), LinkRequest.newBuilder().setRetained(read), response -> {
             to.askingRetained = false;
-            if (to.isCurrent() && Calls.isOk(response) && to.session.retained.indexOf(cursor) == 0) {
+            if (to.isCurrent() && Calls.isOk(response) && cursor.equals(to.session.retained.get(cursor.getFilter()))) {
                 deliver(to, cursor, response);
             }
             shard.deliveries.wake(to.session);
@@ -242,22 +251,18 @@ final class RetainedMessages {
             if (!isOwn && (route == null || route.outward())) { // Nothing updates the value of an inward route's name.
                 shard.deliveries.deliver(to, Ref.of(one.getPosition()), match, true, null);
             }
-            session.retained.set(
-                    0, cursor.toBuilder().setAfter(one.getMessage().getTopic()).build());
+            session.pages.moveCursor(cursor.toBuilder().setAfter(one.getMessage().getTopic()).build());
         }
         if (!page.getContinueAfter().isEmpty()) {
-            session.retained.set(
-                    0, cursor.toBuilder().setAfter(page.getContinueAfter()).build());
+            session.pages.moveCursor(cursor.toBuilder().setAfter(page.getContinueAfter()).build());
         } else if (MqttFilters.hasWildcard(cursor.getFilter())
                 && cursor.getShard() + 1 < shard.cores.view().shards().size()) {
-            session.retained.set(
-                    0,
-                    cursor.toBuilder()
+            session.pages.moveCursor(cursor.toBuilder()
                             .setShard(cursor.getShard() + 1)
                             .clearAfter()
                             .build());
         } else {
-            session.retained.remove(0);
+            session.pages.endCursor(cursor.getFilter());
         }
     }
 }

@@ -27,8 +27,11 @@ final class Session {
     /** Comparing a name with this many filters is faster than a search in the shard's trie. */
     private static final int COMPARED_SUBSCRIPTIONS_MAX = 4;
 
-    /** @param starts the first offsets that can match (M7) */
-    record Subscription(MqttSubscription options, Offsets starts) {
+    /**
+     * @param starts the first offsets that can match (M7)
+     * @param page the record that stores it, or {@link SubscriptionPages#NONE}
+     */
+    record Subscription(MqttSubscription options, Offsets starts, int page) {
         String filter() {
             return MqttFilters.unshared(options.getFilter());
         }
@@ -60,7 +63,11 @@ final class Session {
     private final FilterTrie<Session> filters;
 
     final String clientId;
+
+    /** Only {@link #pages} changes it. */
     final Map<String, Subscription> subscriptions = new LinkedHashMap<>(2);
+
+    final SubscriptionPages pages = new SubscriptionPages(this);
     final Map<Integer, InFlight> inFlight = new LinkedHashMap<>(2);
     final Deque<Pending> pending = new ArrayDeque<>(1);
 
@@ -72,7 +79,9 @@ final class Session {
 
     final QosZeroBacklog qosZero = new QosZeroBacklog();
     final Map<Integer, Intent> intents = new TreeMap<>();
-    final List<RetainedCursor> retained = new ArrayList<>(0);
+
+    /** The subscriptions that are still getting their retained messages, by filter. */
+    final Map<String, RetainedCursor> retained = new LinkedHashMap<>(2);
 
     /** The ids of finished QoS 2 deliveries whose removal is not committed (M10). */
     final Set<Integer> cooling = new TreeSet<>();
@@ -89,7 +98,7 @@ final class Session {
 
     Subscriptions.@Nullable Request subscribing;
     /** The value of {@link #heapBytes} that the shard's sum contains. */
-    int countedBytes;
+    long countedBytes;
 
     /** The same for {@link HeapSizes#ofDeliveries}. */
     int countedDeliveryBytes;
@@ -105,14 +114,16 @@ final class Session {
     /** Rises when the subscriptions change, which voids the scans in flight. */
     int generation;
 
+    /** The filters that scans use instead of many subscriptions, as of this generation; null until a scan needs them. */
+    @Nullable
+    List<String> wideFilters;
+
     boolean reading; // a scan or a fetch is in flight
 
     // What the log has, or will have when the writes in flight commit.
     @Nullable
     StoredConnection writtenConnection;
 
-    boolean subscriptionsChanged;
-    boolean subscriptionsWritten;
     ByteString writtenDelivery = ByteString.EMPTY; // serialized, because the parsed form is several times larger
     boolean deliveryWritten;
 
@@ -127,14 +138,9 @@ final class Session {
         return group != null || !MqttFilters.isShared(subscription.options().getFilter());
     }
 
-    /** Estimates the heap of the will and the subscriptions, whose filters are also in the tries of the shard and of a dispatcher. */
-    int heapBytes() {
-        int bytes = connection != null && connection.hasWill() ? HeapSizes.of(connection.getWill()) : 0;
-        for (Subscription one : subscriptions.values()) {
-            bytes += HeapSizes.ofFilter(one.options().getFilter())
-                    + Long.BYTES * one.starts().size();
-        }
-        return bytes;
+    /** Estimates the heap of the will and the subscriptions. */
+    long heapBytes() {
+        return pages.heapBytes + (connection != null && connection.hasWill() ? HeapSizes.of(connection.getWill()) : 0);
     }
 
     /** M9: returns the offset from which a match of QoS 0 is delivered. What is below it may have been delivered before. */

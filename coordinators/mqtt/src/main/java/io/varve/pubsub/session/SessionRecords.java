@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.pubsub.session;
+import io.varve.proto.coordinator.v1.SubscriptionPageKey;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
@@ -24,7 +25,11 @@ import org.jspecify.annotations.Nullable;
 
 /** Converts between a shard's state and the records of {@code __mqtt_state}. */
 final class SessionRecords {
-    private static final int VERSION = 1;
+    /** The format version of a page above 0. All other records keep version 1, which every release reads. */
+    private static final int PAGE_VERSION = 2;
+
+    /** Changed pages up to this size are written atomically with the session's other records. */
+    private static final int ATOMIC_PAGE_BYTES = 128 << 10;
 
     /** A session stores this many pending matches, and then positions to scan from. */
     static final int STORED_PENDING_MAX = 32;
@@ -37,16 +42,16 @@ final class SessionRecords {
     static Entry entry(MqttRecordKey.Builder key, MqttRecord.@Nullable Builder value) {
         return new Stored(
                 key.build().toByteArray(),
-                value == null ? null : value.setVersion(VERSION).build().toByteArray());
+                value == null ? null : value.setVersion(key.hasSubscriptionPage() ? PAGE_VERSION : 1).build().toByteArray());
     }
 
     static void load(Shard shard, ByteBuffer keyBytes, @Nullable ByteBuffer valueBytes)
             throws InvalidProtocolBufferException {
         MqttRecordKey key = MqttRecordKey.parseFrom(keyBytes);
         MqttRecord value = valueBytes == null ? MqttRecord.getDefaultInstance() : MqttRecord.parseFrom(valueBytes);
-        if (value.getVersion() > VERSION) {
+        if (value.getVersion() > PAGE_VERSION) {
             throw new IllegalStateException("the record has format version " + value.getVersion()
-                    + ", and this node reads up to version " + VERSION);
+                    + ", and this node reads up to version " + PAGE_VERSION);
         }
         switch (key.getKeyCase()) {
             case CONNECTION -> {
@@ -58,6 +63,8 @@ final class SessionRecords {
                 }
             }
             case SUBSCRIPTIONS -> loadSubscriptions(shard.session(key.getSubscriptions()), value);
+            case SUBSCRIPTION_PAGE ->
+                shard.session(key.getSubscriptionPage().getClientId()).pages.load(key.getSubscriptionPage().getPage(), value.hasSubscriptions() ? value.getSubscriptions() : null);
             case DELIVERY -> {
                 Session session = shard.session(key.getDelivery());
                 session.writtenDelivery = value.getDelivery().toByteString();
@@ -71,13 +78,7 @@ final class SessionRecords {
     }
 
     private static void loadSubscriptions(Session session, MqttRecord value) {
-        session.subscriptions.clear();
-        session.subscriptionsWritten = value.hasSubscriptions();
-        for (StoredSubscription one : value.getSubscriptions().getSubscriptionsList()) {
-            session.subscriptions.put(
-                    one.getSubscription().getFilter(),
-                    new Session.Subscription(one.getSubscription(), Offsets.of(one.getStartsList())));
-        }
+        session.pages.load(0, value.hasSubscriptions() ? value.getSubscriptions() : null);
         session.group =
                 session.subscriptions.isEmpty() || value.getSubscriptions().getMembersCount() == 0
                         ? null
@@ -106,25 +107,22 @@ final class SessionRecords {
         stored.getScansList().forEach(at -> session.scans.put(partitionOf.apply(at), at.getOffset()));
         stored.getMarksList().forEach(at -> session.marks.put(partitionOf.apply(at), at.getOffset()));
         stored.getIntentsList().forEach(intent -> session.intents.put(intent.getPacketId(), Intent.of(intent)));
-        session.retained.addAll(stored.getRetainedList());
+        stored.getRetainedList().forEach(cursor -> session.retained.put(cursor.getFilter(), cursor));
         session.lastPacketId = stored.getLastPacketId();
         session.writtenDelivery =
                 stored.toBuilder().clearMarks().clearLastPacketId().build().toByteString();
     }
 
-    /** Adds the records of the session's parts that have changed. */
-    static void addChanges(Session session, Offsets storedPositions, List<Entry> entries) {
+    /**
+     * Adds the records of the session's parts that have changed.
+     *
+     * @param entries receives those that must be written atomically
+     * @param later receives the pages that do not fit among them. Their SUBSCRIBE or UNSUBSCRIBE is repeated if they are lost.
+     */
+    static void addChanges(Session session, Offsets storedPositions, List<Entry> entries, List<Entry> later) {
         String id = session.clientId;
         StoredConnection connection = session.connection;
-        if (session.subscriptionsChanged && (session.subscriptionsWritten || !session.subscriptions.isEmpty())) {
-            session.subscriptionsWritten = !session.subscriptions.isEmpty();
-            entries.add(entry(
-                    MqttRecordKey.newBuilder().setSubscriptions(id),
-                    session.subscriptionsWritten
-                            ? MqttRecord.newBuilder().setSubscriptions(subscriptions(session))
-                            : null));
-        }
-        session.subscriptionsChanged = false;
+        addPages(session, entries, later);
 
         session.marks.entrySet().removeIf(mark -> mark.getValue() <= storedPositions.get(mark.getKey()));
         StoredDelivery delivery = delivery(session);
@@ -147,24 +145,22 @@ final class SessionRecords {
         }
     }
 
-    static StoredSubscriptions subscriptions(Session session) {
-        StoredSubscriptions.Builder all = StoredSubscriptions.newBuilder();
-        for (Session.Subscription one : session.subscriptions.values()) {
-            if (session.subscribing == null
-                    || !session.subscribing.added.contains(one.options().getFilter())) {
-                all.addSubscriptions(StoredSubscription.newBuilder()
-                        .setSubscription(one.options())
-                        .addAllStarts(one.starts().encode()));
-            }
-        }
-        return session.group == null
-                ? all.build()
-                : all.addAllMembers(session.group.members.keySet()).build();
+    private static void addPages(Session session, List<Entry> entries, List<Entry> later) {
+        long[] bytes = {0};
+        session.pages.takeChanges((number, page) -> {
+            MqttRecordKey.Builder key = number == 0
+                    ? MqttRecordKey.newBuilder().setSubscriptions(session.clientId)
+                    : MqttRecordKey.newBuilder().setSubscriptionPage(SubscriptionPageKey.newBuilder().setClientId(session.clientId).setPage(number));
+            Entry entry = entry(key, page == null ? null : MqttRecord.newBuilder().setSubscriptions(page));
+            bytes[0] += ShardWriter.sizeOf(entry);
+            // A session ends with all its pages at once.
+            (number == 0 || bytes[0] <= ATOMIC_PAGE_BYTES || session.subscriptions.isEmpty() ? entries : later).add(entry);
+        });
     }
 
     /** Leaves out the marks and the last packet id, whose changes alone need no write. */
     private static StoredDelivery delivery(Session session) {
-        StoredDelivery.Builder stored = StoredDelivery.newBuilder().addAllRetained(session.retained);
+        StoredDelivery.Builder stored = StoredDelivery.newBuilder().addAllRetained(session.pages.firstCursors());
         session.inFlight.forEach((packetId, one) -> {
             if (one.share == null) {
                 stored.addInFlight(StoredInFlight.newBuilder()

@@ -19,6 +19,9 @@ import java.util.function.Consumer;
 
 /** Describes existing sessions for operators. */
 final class SessionReports {
+    /** A description lists the oldest subscriptions, up to this size. */
+    private static final int DESCRIBED_BYTES_MAX = 1 << 20;
+
     private SessionReports() {}
 
     static MqttSessionListing listing(Session session) {
@@ -59,7 +62,14 @@ final class SessionReports {
                 .setSubscriptionLimit(session.subscriptionLimit)
                 .setLastDisconnect(stored.getLastDisconnect())
                 .setReceiveMaximum(session.attachment == null ? 0 : session.attachment.receiveMaximum);
-        session.subscriptions.values().forEach(one -> description.addSubscriptions(one.options()));
+        int bytes = 0;
+        for (Session.Subscription one : session.subscriptions.values()) {
+            bytes += one.options().getSerializedSize();
+            if (bytes > DESCRIBED_BYTES_MAX) {
+                break;
+            }
+            description.addSubscriptions(one.options());
+        }
         if (stored.hasWill()) {
             MqttMessage will = stored.getWill();
             description.setWill(MqttWill.newBuilder()

@@ -205,6 +205,8 @@ public final class Shard implements StateMachine {
             memberships.verify(request.getShare(), responder);
         } else if (request.hasShare()) {
             groups.handle(request.getShare(), responder);
+        } else if (request.hasReserve()) {
+            retained.quota.reserve(request.getReserve(), responder);
         } else if (request.hasAdmin()) {
             admin.handle(request.getAdmin(), responder);
         } else {
@@ -219,6 +221,7 @@ public final class Shard implements StateMachine {
                 .forEach(this::close);
         connections.tick();
         subscriptions.tick();
+        retained.quota.tick();
         groups.tick();
         memberships.tick();
     }
@@ -247,7 +250,7 @@ public final class Shard implements StateMachine {
 
     /** Updates the shard's sum after a session's will or subscriptions have changed. */
     void recount(Session session) {
-        int bytes = session.heapBytes();
+        long bytes = session.heapBytes();
         sessionBytes += bytes - session.countedBytes;
         session.countedBytes = bytes;
     }
@@ -272,8 +275,8 @@ public final class Shard implements StateMachine {
                 + wills.heapBytes
                 + HeapSizes.PENDING_BYTES * pendingOffsets
                 + HeapSizes.INTENT_BYTES * intents
-                + retained.bytes
-                + (long) HeapSizes.RETAINED_BYTES * retained.count();
+                + retained.quota.bytes
+                + (long) HeapSizes.RETAINED_BYTES * retained.quota.names;
     }
 
     /** M11: returns whether the node's memory has room for new state of a client, and counts a refusal if it has not. */
@@ -282,8 +285,8 @@ public final class Shard implements StateMachine {
     }
 
     /** M11: returns whether the node's subscriptions and wills have used up their heap. */
-    boolean isFull() {
-        return nodeSum(one -> one.sessionBytes + one.wills.heapBytes)
+    boolean isFull(long uncountedBytes) {
+        return nodeSum(one -> one.sessionBytes + one.wills.heapBytes) + uncountedBytes
                 >= cores.limits().sessionBytes();
     }
 

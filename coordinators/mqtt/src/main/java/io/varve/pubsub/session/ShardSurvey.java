@@ -61,7 +61,7 @@ final class ShardSurvey {
         }
         finished = true;
         totals.setRetained(shard.retained.count())
-                .setRetainedBytes(shard.retained.bytes)
+                .setRetainedBytes(shard.retained.quota.bytes)
                 .setDispatchLagMs(shard.feeds.all().stream()
                         .mapToLong(feed -> feed.lagMillis)
                         .max()

@@ -88,8 +88,10 @@ final class ShardWriter {
 
     private void addSession(Session session, List<Runnable> then) {
         List<Entry> entries = new ArrayList<>(shard.wills.takeChanges(session.clientId));
-        SessionRecords.addChanges(session, storedPositions, entries);
+        List<Entry> later = new ArrayList<>(0);
+        SessionRecords.addChanges(session, storedPositions, entries, later);
         add(entries);
+        later.forEach(entry -> add(List.of(entry)));
         if (!session.cooling.isEmpty()) {
             Set<Integer> freed = Set.copyOf(session.cooling);
             then.add(() -> session.cooling.removeAll(freed));
@@ -118,14 +120,18 @@ final class ShardWriter {
     private void add(List<Entry> atomic) {
         int bytes = 0;
         for (Entry entry : atomic) {
-            byte[] value = entry.value();
-            bytes += entry.key().length + (value == null ? 0 : value.length) + 64;
+            bytes += sizeOf(entry);
         }
         if (batchBytes + bytes > SHARED_BATCH_BYTES) {
             submit();
         }
         batch.addAll(atomic);
         batchBytes += bytes;
+    }
+
+    static int sizeOf(Entry entry) {
+        byte[] value = entry.value();
+        return entry.key().length + (value == null ? 0 : value.length) + 64;
     }
 
     private void submit() {

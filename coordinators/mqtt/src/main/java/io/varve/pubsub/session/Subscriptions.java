@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.pubsub.session;
+import java.util.LinkedHashMap;
+import java.util.Map;
 
 import io.varve.proto.MqttFilters;
 import io.varve.proto.coordinator.v1.RetainedCursor;
@@ -20,12 +22,6 @@ import java.util.function.Consumer;
 /** Handles SUBSCRIBE and UNSUBSCRIBE. */
 final class Subscriptions {
     private static final long TIMEOUT_MILLIS = 10_000;
-
-    /** With its other parts, a session must fit into one batch. */
-    private static final int STORED_BYTES_MAX = 256 << 10;
-
-    /** The same for the positions of the subscriptions whose retained messages are still being sent. */
-    private static final int CURSOR_BYTES_MAX = 384 << 10;
 
     private final Shard shard;
     private final Set<Request> requests = new LinkedHashSet<>(); // in the order of their deadlines
@@ -60,12 +56,13 @@ final class Subscriptions {
         long addedBytes = 0; // The shard counts them after the loop.
         for (MqttSubscription options : wanted) {
             Session.Subscription before = session.subscriptions.get(options.getFilter());
-            Session.Subscription next =
-                    new Session.Subscription(options, before == null ? request.ends : before.starts());
-            int bytes = HeapSizes.ofFilter(options.getFilter());
+            Session.Subscription next = before == null
+                    ? new Session.Subscription(options, request.ends, SubscriptionPages.NONE)
+                    : new Session.Subscription(options, before.starts(), before.page());
+            int bytes = HeapSizes.ofFilter(options.getFilter()) + Long.BYTES * shard.feeds.all().size();
             if (shard.cores.view().routes().isInwardOnly(next.filter())) {
                 request.reasons.add(ReasonCodes.UNSPECIFIED_ERROR);
-            } else if (before == null && !admit(session, addedBytes + bytes)) {
+            } else if (before == null && !admit(session, addedBytes, bytes)) {
                 request.reasons.add(ReasonCodes.QUOTA_EXCEEDED);
             } else {
                 addedBytes += before == null ? bytes : 0;
@@ -82,13 +79,13 @@ final class Subscriptions {
     }
 
     /** M11: returns whether the session may have one more subscription, and records the limit if it may not. */
-    private boolean admit(Session session, long bytes) {
+    private boolean admit(Session session, long uncountedBytes, int bytes) {
         MqttLimits limits = shard.cores.limits();
         if (session.subscriptions.size() >= limits.subscriptionsPerSession()) {
             refused(session, 1, "mqtt.max.subscriptions, which is " + limits.subscriptionsPerSession());
-        } else if (shard.isFull()) {
+        } else if (shard.isFull(uncountedBytes)) {
             refused(session, 1, "mqtt.max.session.bytes, which is " + limits.sessionBytes());
-        } else if (!shard.admit(bytes)) {
+        } else if (!shard.admit(uncountedBytes + bytes)) {
             refused(session, 1, "the node's state memory, which follows VARVE_MEMORY");
         } else {
             return true;
@@ -117,7 +114,8 @@ final class Subscriptions {
     void removeAll(Session session) {
         abort(session);
         List.copyOf(session.subscriptions.keySet()).forEach(filter -> remove(session, filter));
-        changed(session); // Also without subscriptions: an interrupted SUBSCRIBE may have left an empty record.
+        session.pages.changedAll(); // Release 0.3 left an empty record after an interrupted SUBSCRIBE.
+        changed(session);
     }
 
     /** Undoes the session's SUBSCRIBE that is not complete, if there is one. */
@@ -129,7 +127,7 @@ final class Subscriptions {
 
     /** The caller must call {@link #changed} afterwards. */
     private boolean remove(Session session, String filter) {
-        Session.Subscription removed = session.subscriptions.remove(filter);
+        Session.Subscription removed = session.pages.remove(filter);
         if (removed == null) {
             return false;
         }
@@ -138,14 +136,13 @@ final class Subscriptions {
         } else {
             shard.memberships.release(filter, session.clientId);
         }
-        session.retained.removeIf(cursor -> cursor.getFilter().equals(filter));
         return true;
     }
 
     private void changed(Session session) {
         shard.recount(session);
         session.generation++;
-        session.subscriptionsChanged = true;
+        session.wideFilters = null;
     }
 
     void tick() {
@@ -156,7 +153,7 @@ final class Subscriptions {
 
     /** One SUBSCRIBE that waits for offsets and groups. Its new subscriptions match already, but are not stored. */
     final class Request {
-        final Set<String> added = new LinkedHashSet<>();
+        private final Set<String> added = new LinkedHashSet<>();
         private final Session session;
         private final Consumer<List<Integer>> done;
         private final Offsets ends = new Offsets();
@@ -190,7 +187,7 @@ final class Subscriptions {
                     withRetained.add(options.getFilter());
                 }
             }
-            session.subscriptions.put(options.getFilter(), new Session.Subscription(options, subscription.starts()));
+            session.pages.put(new Session.Subscription(options, subscription.starts(), subscription.page()));
             reasons.add(options.getQos());
         }
 
@@ -213,30 +210,26 @@ final class Subscriptions {
                 return;
             }
             session.subscribing = null;
-            List<RetainedCursor> cursors = new ArrayList<>(session.retained);
-            cursors.removeIf(cursor -> withRetained.contains(cursor.getFilter()));
+            Map<String, RetainedCursor> cursors = new LinkedHashMap<>();
             var encodedEnds = ends.encode();
             for (String filter : withRetained) {
                 int first =
                         MqttFilters.hasWildcard(filter) ? 0 : shard.cores.view().shardOf(filter);
-                cursors.add(RetainedCursor.newBuilder()
+                cursors.put(filter, RetainedCursor.newBuilder()
                         .setFilter(filter)
                         .addAllEnds(encodedEnds)
                         .setShard(first)
                         .build());
             }
-            if (SessionRecords.subscriptions(session).getSerializedSize() > STORED_BYTES_MAX
-                    || cursors.stream()
-                                    .mapToLong(RetainedCursor::getSerializedSize)
-                                    .sum()
-                            > CURSOR_BYTES_MAX) {
-                refused(session, reasons.size(), "the " + STORED_BYTES_MAX + " bytes that store one session's filters");
+            boolean upgraded = shard.cores.view().upgraded();
+            if (session.pages.store(added, cursors, upgraded)) {
+                finish();
+            } else {
+                refused(session, reasons.size(), upgraded
+                        ? "the 32 MiB that store one session's filters and their offsets"
+                        : "the 256 KiB that store one session's filters until varve cluster upgrade is run");
                 fail(ReasonCodes.QUOTA_EXCEEDED);
-                return;
             }
-            session.retained.clear();
-            session.retained.addAll(cursors);
-            finish();
         }
 
         private void fail(int reason) {

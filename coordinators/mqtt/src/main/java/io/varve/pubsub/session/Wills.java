@@ -84,7 +84,7 @@ final class Wills {
     private void start(Will will) {
         byClient.computeIfAbsent(will.message.getClientId(), unused -> new OfClient()).due++;
         heapBytes += HeapSizes.of(will.message);
-        Publishes.Target target = shard.publishes.target(will.message.getTopic(), will.intent);
+        Publishes.Target target = shard.publishes.target(will.message, will.intent);
         if (target == null) {
             finish(will, ReasonCodes.TOPIC_NAME_INVALID);
             return;
@@ -92,7 +92,7 @@ final class Wills {
         shard.publishes.prepare(will.intent, target.lane(), then -> commit(will, then));
         target.lane()
                 .add(new Lane.Item(
-                        will.message, target.key(), will.intent, null, Long.MAX_VALUE, reason -> finish(will, reason)));
+                        will.message, target.key(), will.intent, null, null, Long.MAX_VALUE, reason -> finish(will, reason)));
     }
 
     private void finish(Will will, int reason) {

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.pubsub.dispatch;
+import io.varve.pubsub.link.MqttView;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -79,6 +80,6 @@ class PageTest {
     }
 
     private Page parse(long offset) {
-        return Page.messages(0, offset, ROUTES).parse(log.duplicate().flip(), endOffset);
+        return Page.messages(0, offset, ROUTES, MqttView.EMPTY.recordBytes()).parse(log.duplicate().flip(), endOffset);
     }
 }

@@ -30,6 +30,7 @@ final class DeviceChoices {
         AttachConnection.Builder connect = AttachConnection.newBuilder()
                 .setClientId(setup.clientId())
                 .setPrincipal("device")
+                .setTakesRefusals(setup.clientId().hashCode() % 2 == 0)
                 .setCleanStart(!setup.isLasting() && random.chance(0.3))
                 .setExpirySeconds(setup.isLasting() ? LASTING_SECONDS : random.nextInt(4))
                 .setReceiveMaximum(random.pick(List.of(1, 3, 10, 20, 100)));

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.simulation.node;
+import io.varve.pubsub.link.MqttView;
 
 import io.varve.broker.data.AppendGate;
 import io.varve.broker.data.PartitionCoordinatorLog;
@@ -77,6 +78,7 @@ final class SimMqtt {
         this.mqtt = new NodeMqtt(
                 cores,
                 node.nodeId(),
+                MqttView.PACKET_BYTES_MIN,
                 node.replicas()::heard,
                 partition ->
                         new PartitionCoordinatorLog(partition, ReplicaWatch.HEAP, node.loop()::nowNanos, READ_BYTES));

@@ -36,6 +36,8 @@ public final class ConnectionCore implements Device.Listener {
     /** How long a socket stays open for the client to read the last packets. */
     private static final long LINGER_NANOS = 2 * Turns.SECOND;
 
+    private static final String CLUSTER_LIMIT = " (more needs feature level 9, and room in max.message.bytes of __mqtt_state)";
+
     private static final Runnable NOTHING = () -> {};
 
     private enum State {
@@ -285,7 +287,8 @@ public final class ConnectionCore implements Device.Listener {
             if (header.type() == MqttMessageType.CONNECT) {
                 throw DeviceRefusal.protocolError("the client sent a second CONNECT");
             }
-            header.checkSize(devices.limits().packetBytes(), " (mqtt.max.packet.bytes)");
+            int limit = devices.packetBytes();
+            header.checkSize(limit, limit == devices.limits().packetBytes() ? " (mqtt.max.packet.bytes)" : CLUSTER_LIMIT);
         }
         return header;
     }
@@ -352,7 +355,7 @@ public final class ConnectionCore implements Device.Listener {
                     client,
                     terms.writer,
                     () -> evict(Disconnect.SLOW_SUBSCRIBER, "unsent messages (read.budget.bytes)"));
-            terms.accept(conversation.outbox.buffer(), accepted.sessionPresent());
+            terms.accept(conversation.outbox.buffer(), accepted.sessionPresent(), devices.packetBytes());
             enter(State.CONNECTED);
             client.connected();
         }
@@ -397,7 +400,9 @@ public final class ConnectionCore implements Device.Listener {
         if (hasEnded()) {
             return;
         }
-        if (kind != Disconnect.SHUTDOWN) {
+        if (kind == Disconnect.LIMIT) {
+            devices.observer().limitReached(device == null ? wire.remoteAddress().getHostString() : device.clientId(), refusal);
+        } else if (kind != Disconnect.SHUTDOWN) {
             SocketServer.logRefusal(
                     wire.remoteAddress(),
                     refusal.why()

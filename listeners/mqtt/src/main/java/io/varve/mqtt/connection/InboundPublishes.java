@@ -98,7 +98,7 @@ final class InboundPublishes {
                 "the client may not publish to this topic: it is read-only, or no ACL allows it";
             case ReasonCodes.TOPIC_NAME_INVALID -> "no route takes publishes to this topic: see varve mqtt route list";
             case ReasonCodes.QUOTA_EXCEEDED ->
-                "the message is too large for its topic, or too many messages wait to be stored";
+                "the message would exceed a limit, which varve why mqtt names";
             default -> "the message could not be stored";
         };
         if (reason != ReasonCodes.SUCCESS && !writer.isV5() && answer.qos() > 0) {

@@ -80,6 +80,7 @@ final class Negotiation {
                 session.getExpirySeconds() > limits.sessionExpirySeconds() ? limits.sessionExpirySeconds() : -1);
         session.setClientId(assignedId.isEmpty() ? session.getClientId() : assignedId)
                 .setExpirySeconds(Math.min(session.getExpirySeconds(), limits.sessionExpirySeconds()))
+                .setTakesRefusals(writer.isV5())
                 .setReceiveMaximum(Math.min(session.getReceiveMaximum(), limits.inFlight()));
         if (session.hasWill()) {
             session.getWillBuilder().setClientId(session.getClientId());
@@ -88,8 +89,8 @@ final class Negotiation {
     }
 
     /** Writes the CONNACK. MQTT 3.1 has no Session Present flag. */
-    void accept(ByteBuf out, boolean sessionPresent) {
-        writer.accept(out, sessionPresent && version != MqttVersion.MQTT_3_1, limits, requireNonNull(overrides));
+    void accept(ByteBuf out, boolean sessionPresent, int packetBytes) {
+        writer.accept(out, sessionPresent && version != MqttVersion.MQTT_3_1, limits, packetBytes, requireNonNull(overrides));
         overrides = null;
     }
 

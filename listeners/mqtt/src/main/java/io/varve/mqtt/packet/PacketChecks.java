@@ -16,7 +16,10 @@ import java.util.Set;
  */
 final class PacketChecks {
     /** A property or filter of a few bytes becomes objects of over a hundred, so their number is limited too. */
-    private static final int ITEMS_MAX = 1_000;
+    static final int PROPERTIES_MAX = 1_000;
+
+    /** Some clients repeat all their subscriptions in one packet when they reconnect. */
+    private static final int FILTERS_MAX = 20_000;
 
     private static final int DUP = 8;
     private static final Set<Integer> PUBLISH_REASONS = Set.of(0, 0x10, 0x80, 0x83, 0x87, 0x90, 0x91, 0x97, 0x99);
@@ -51,10 +54,10 @@ final class PacketChecks {
         new PacketChecks(new Fields(packet, start + header.headerBytes(), packet.writerIndex()), v5).body(header);
     }
 
-    static void checkCount(int count, String items) {
-        if (count > ITEMS_MAX) {
+    static void checkCount(int count, int max, String items) {
+        if (count > max) {
             throw new DeviceRefusal(
-                    DeviceRefusal.PACKET_TOO_LARGE, "the packet has more than " + ITEMS_MAX + " " + items);
+                    DeviceRefusal.PACKET_TOO_LARGE, "the packet has more than " + max + " " + items);
         }
     }
 
@@ -144,7 +147,7 @@ final class PacketChecks {
             throw protocolError(place + " has no topic filter");
         }
         for (int count = 1; fields.hasMore(); count++) {
-            checkCount(count, "topic filters");
+            checkCount(count, FILTERS_MAX, "topic filters");
             fields.text();
             int options = place == Property.Place.SUBSCRIBE ? fields.oneByte() : 0;
             if ((options & (v5 ? 0xC0 : 0xFC)) != 0) {

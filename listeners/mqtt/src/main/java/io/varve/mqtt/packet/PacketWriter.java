@@ -52,7 +52,7 @@ public final class PacketWriter {
         return v5;
     }
 
-    public void accept(ByteBuf out, boolean sessionPresent, DeviceLimits limits, Overrides overrides) {
+    public void accept(ByteBuf out, boolean sessionPresent, DeviceLimits limits, int packetBytes, Overrides overrides) {
         if (!v5) {
             header(out, MqttMessageType.CONNACK, 2).writeBoolean(sessionPresent).writeByte(0);
             return;
@@ -69,7 +69,7 @@ public final class PacketWriter {
             if (overrides.expirySeconds() >= 0) {
                 properties.writeByte(Property.SESSION_EXPIRY.id).writeInt((int) overrides.expirySeconds());
             }
-            properties.writeByte(Property.MAXIMUM_PACKET_SIZE.id).writeInt(limits.packetBytes());
+            properties.writeByte(Property.MAXIMUM_PACKET_SIZE.id).writeInt(packetBytes);
             properties.writeByte(Property.RECEIVE_MAXIMUM.id).writeShort(limits.inFlight());
             header(out, MqttMessageType.CONNACK, 2 + prefixed(properties.readableBytes()))
                     .writeBoolean(sessionPresent)

@@ -80,7 +80,7 @@ enum Property {
     static void checkAll(Fields fields, Place place) {
         long seen = 0;
         for (int count = 1; fields.hasMore(); count++) {
-            PacketChecks.checkCount(count, "properties");
+            PacketChecks.checkCount(count, PacketChecks.PROPERTIES_MAX, "properties");
             int id = fields.variableInteger();
             Property property = BY_ID.get(id);
             if (property == null) {
