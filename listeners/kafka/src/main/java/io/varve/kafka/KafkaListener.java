@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.kafka;
+import io.varve.broker.data.MemoryBudget;
 
 import io.varve.broker.Broker;
 import io.varve.broker.listener.CallObserver;
@@ -72,6 +73,7 @@ import org.apache.kafka.common.protocol.ApiKeys;
 /** A way in for programs that speak Kafka's protocol. *Thread-safe.* */
 public final class KafkaListener implements ClientListener {
     private static final int FRAME_BYTES_MIN = 16 << 20;
+    private static final int KAFKA_FRAME_BYTES = 100 << 20;
     private static final int BATCHES_PER_REQUEST = 4;
     private static final long PARTIAL_BYTES_MAX = 32 << 20;
     private static final Duration FRAME_TIMEOUT = Duration.ofSeconds(60);
@@ -101,10 +103,12 @@ public final class KafkaListener implements ClientListener {
         Apis apis = apis(broker, policy.name(), sessions);
         int frameBytesMax = (int)
                 Math.min(Integer.MAX_VALUE, Math.max(FRAME_BYTES_MIN, (long) maxBatchBytes * BATCHES_PER_REQUEST));
+        // Clients fill a Produce request up to Kafka's limit. It is charged to the budget, and not to the partial frames.
+        int produceBytesMax = (int) Math.min(KAFKA_FRAME_BYTES, broker.data().budget(MemoryBudget.Kind.PRODUCE).limitBytes());
         FrameServer server = FrameServer.start(
                 loops,
                 socket,
-                new FrameLimits(frameBytesMax, Math.max(PARTIAL_BYTES_MAX, frameBytesMax), FRAME_TIMEOUT),
+                new FrameLimits(Math.max(frameBytesMax, produceBytesMax), Math.max(PARTIAL_BYTES_MAX, frameBytesMax), FRAME_TIMEOUT),
                 connection ->
                         new KafkaConnection(connection, apis, policy, broker.authentication(), broker.data(), traffic));
         return new KafkaListener(server, sessions);

@@ -219,6 +219,17 @@ class FetchTest {
     }
 
     @Test
+    void shouldServeOlderRecordsToAConsumerThatClaimsTheCurrentEpoch() throws IOException {
+        start();
+        node.fill(0, 3, 1_000);
+        node.reelect(0);
+        FetchRequestData request = fetch(NAME, 2);
+        first(request).setCurrentLeaderEpoch(TestDataPlane.EPOCH + 1).setLastFetchedEpoch(TestDataPlane.EPOCH + 1);
+
+        await().untilAsserted(() -> assertThat(offsets(ask(request))).containsExactly(2L));
+    }
+
+    @Test
     void shouldNotSendWhatWasReadAheadAfterThePermissionIsGone() throws IOException {
         start();
         node.fill(0, 3, 1_000);

@@ -100,6 +100,13 @@ class ProduceTest {
     }
 
     @Test
+    void shouldAnswerARequestThatFitsTheBudgetButExceedsFourBatches() throws IOException {
+        start();
+
+        assertThat(client.ask(VERSION, sized(17 << 20)).errorCounts()).containsOnlyKeys(Errors.MESSAGE_TOO_LARGE);
+    }
+
+    @Test
     void shouldCloseTheConnectionToReportAFailureWithoutAcks() throws IOException {
         start();
         node.diskFull = "the disk is full";
