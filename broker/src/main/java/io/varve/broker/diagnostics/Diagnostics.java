@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.broker.diagnostics;
-import io.varve.broker.security.ClientText;
 
 import io.varve.broker.admin.AdminContext;
 import io.varve.broker.admin.AdminErrors;
@@ -13,6 +12,7 @@ import io.varve.broker.mqtt.admin.MqttAdmin;
 import io.varve.broker.queue.admin.QueueAdmin;
 import io.varve.broker.security.AccessControl;
 import io.varve.broker.security.Caller;
+import io.varve.broker.security.ClientText;
 import io.varve.broker.transaction.TransactionOperations;
 import io.varve.metadata.machine.FeatureLevels;
 import io.varve.proto.Uuids;
@@ -155,7 +155,8 @@ public final class Diagnostics {
         String named = "the client " + ClientText.escaped(clientId, Integer.MAX_VALUE) + ":";
         return own.toBuilder()
                 .addAllNotices(NodeProblems.refusals(cluster).stream()
-                        .filter(refusal -> refusal.getReason().startsWith("MQTT_") && (clientId.isEmpty() || refusal.getMessage().contains(named)))
+                        .filter(refusal -> refusal.getReason().startsWith("MQTT_")
+                                && (clientId.isEmpty() || refusal.getMessage().contains(named)))
                         .toList())
                 .build();
     }

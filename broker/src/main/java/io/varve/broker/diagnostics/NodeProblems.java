@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.broker.diagnostics;
-import io.varve.broker.admin.ClusterSnapshot;
-import java.util.List;
 
+import io.varve.broker.admin.ClusterSnapshot;
 import io.varve.broker.data.MemoryBudget;
 import io.varve.broker.inspection.NodeSurvey;
 import io.varve.proto.v1.ClusterProblem;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 

@@ -1,8 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.broker.mqtt;
-import io.varve.metadata.image.MqttRoute;
-import java.util.concurrent.TimeUnit;
-import java.util.TreeMap;
 
 import io.varve.broker.admin.AdminContext;
 import io.varve.broker.coordinator.InternalTopicCreator;
@@ -13,13 +10,16 @@ import io.varve.metadata.Controller;
 import io.varve.metadata.NewTopicSpec;
 import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.MetadataImage;
+import io.varve.metadata.image.MqttRoute;
 import io.varve.metadata.image.TopicImage;
 import io.varve.metadata.topic.TopicConfigCatalog;
 import io.varve.proto.v1.ErrorReason;
 import io.varve.pubsub.MqttNode;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /** Creates the state topic, the default topic and the default route when the first device connects. No method blocks. <i>Thread-safe.</i> */
@@ -88,15 +88,21 @@ public final class MqttSetup {
                         .flatMap(route -> now.topic(route.topicId()))
                         .filter(topic -> topic.name().equals(DEFAULT_TOPIC)
                                 && !topic.configs().containsKey(TopicConfigCatalog.MAX_MESSAGE_BYTES)
-                                && TopicConfigCatalog.number(topic, TopicConfigCatalog.MAX_MESSAGE_BYTES) < stateTopic.maxBatchBytes())
+                                && TopicConfigCatalog.number(topic, TopicConfigCatalog.MAX_MESSAGE_BYTES)
+                                        < stateTopic.maxBatchBytes())
                         .isPresent();
-        return isDue ? sharedRaise().copy().completeOnTimeout(null, 1, TimeUnit.SECONDS) : CompletableFuture.completedFuture(null);
+        return isDue
+                ? sharedRaise().copy().completeOnTimeout(null, 1, TimeUnit.SECONDS)
+                : CompletableFuture.completedFuture(null);
     }
 
     private synchronized CompletableFuture<Void> sharedRaise() {
         if (raise.isDone()) {
-            var change = Map.of(TopicConfigCatalog.MAX_MESSAGE_BYTES, Optional.of(Integer.toString(stateTopic.maxBatchBytes())));
-            raise = controller.alterConfigs(DEFAULT_TOPIC, new TreeMap<>(change), false).handle((result, failure) -> null);
+            var change = Map.of(
+                    TopicConfigCatalog.MAX_MESSAGE_BYTES, Optional.of(Integer.toString(stateTopic.maxBatchBytes())));
+            raise = controller
+                    .alterConfigs(DEFAULT_TOPIC, new TreeMap<>(change), false)
+                    .handle((result, failure) -> null);
         }
         return raise;
     }

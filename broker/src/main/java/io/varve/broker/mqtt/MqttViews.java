@@ -1,13 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.broker.mqtt;
-import io.varve.metadata.topic.TopicConfigCatalog;
-import io.varve.metadata.image.FeatureRange;
-import java.util.Optional;
 
+import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.MqttRoute;
 import io.varve.metadata.image.PartitionImage;
 import io.varve.metadata.image.TopicImage;
+import io.varve.metadata.topic.TopicConfigCatalog;
 import io.varve.pubsub.MqttNode;
 import io.varve.pubsub.link.MqttView;
 import io.varve.pubsub.link.MqttView.Leader;
@@ -17,6 +16,7 @@ import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.UUID;
 
 /** Extracts what the MQTT cores need from a metadata image. It is pure, and the simulator uses it too. */
@@ -40,14 +40,15 @@ public final class MqttViews {
         Optional<TopicImage> state = image.topic(MqttNode.STATE_TOPIC);
         boolean upgraded = state.isPresent() && image.featureLevel() >= FeatureRange.MEMORY_BOUNDS;
         long retainableBytes = upgraded
-                ? TopicConfigCatalog.number(state.get(), TopicConfigCatalog.MAX_MESSAGE_BYTES) - MqttView.BATCH_OVERHEAD_BYTES
+                ? TopicConfigCatalog.number(state.get(), TopicConfigCatalog.MAX_MESSAGE_BYTES)
+                        - MqttView.BATCH_OVERHEAD_BYTES
                 : 0;
         return new MqttView(
                 state.map(MqttViews::leaders).orElse(List.of()),
                 new Routes(image.mqttRoutes().version(), routes),
                 Collections.unmodifiableMap(topics),
- upgraded,
- (int) Math.max(MqttView.PACKET_BYTES_MIN, Math.min(packetBytesMax, retainableBytes)));
+                upgraded,
+                (int) Math.max(MqttView.PACKET_BYTES_MIN, Math.min(packetBytesMax, retainableBytes)));
     }
 
     private static Route route(MqttRoute route) {
@@ -56,7 +57,8 @@ public final class MqttViews {
                 route.topicId(),
                 route.direction().inward(),
                 route.direction().outward(),
-                route.startOffsets(), route.publisherOrder());
+                route.startOffsets(),
+                route.publisherOrder());
     }
 
     private static List<Leader> leaders(TopicImage topic) {

@@ -32,7 +32,12 @@ public final class NodeMqtt {
      * @param packetBytesMax the largest packet that this node's settings allow it to deliver
      * @param logs wraps a shard's partition that this node leads
      */
-    public NodeMqtt(MqttNode cores, int self, int packetBytesMax, Supplier<MetadataImage> image, Function<Partition, CoordinatorLog> logs) {
+    public NodeMqtt(
+            MqttNode cores,
+            int self,
+            int packetBytesMax,
+            Supplier<MetadataImage> image,
+            Function<Partition, CoordinatorLog> logs) {
         this.cores = cores;
         this.packetBytesMax = packetBytesMax;
         this.image = image;

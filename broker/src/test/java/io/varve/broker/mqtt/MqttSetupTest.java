@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.broker.mqtt;
-import io.varve.metadata.image.MqttRouteCodec;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -18,6 +17,7 @@ import io.varve.metadata.command.MetadataCommand;
 import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.MetadataRecord.FeatureRecord;
 import io.varve.metadata.image.MqttRoute;
+import io.varve.metadata.image.MqttRouteCodec;
 import io.varve.proto.v1.ErrorReason;
 import io.varve.pubsub.MqttNode;
 import java.util.List;
@@ -140,14 +140,16 @@ class MqttSetupTest {
     @Test
     void shouldAddARouteWithPublisherOrderOnlyAfterTheUpgrade() {
         image.topic("plant").plus(new FeatureRecord(FeatureRange.MEMORY_BOUNDS - 1));
-        var route = new MqttRoute("spBv1.0/#", TestImage.topicId("plant"), "plant", MqttRoute.Direction.BOTH, List.of(), true);
+        var route = new MqttRoute(
+                "spBv1.0/#", TestImage.topicId("plant"), "plant", MqttRoute.Direction.BOTH, List.of(), true);
         assertThatThrownBy(controller.addMqttRoute(route)::join).hasMessageContaining("needs level 9");
         assertThat(commands).isZero();
 
         image.plus(new FeatureRecord(FeatureRange.MEMORY_BOUNDS));
         controller.addMqttRoute(route).join();
         assertThat(MqttRouteCodec.route(MqttRouteCodec.route(routes().get(0)))).isEqualTo(route);
-        assertThat(MqttViews.of(image.get()).routes().list().get(0).publisherOrder()).isTrue();
+        assertThat(MqttViews.of(image.get()).routes().list().get(0).publisherOrder())
+                .isTrue();
     }
 
     private List<MqttRoute> routes() {

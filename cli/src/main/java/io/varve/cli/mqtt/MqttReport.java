@@ -50,7 +50,7 @@ final class MqttReport {
                     cell(route.getFilter()),
                     direction(route),
                     route.getTopic() + (route.getTopicDeleted() ? " (deleted)" : ""),
- route.getPublisherOrder() ? "publisher" : "key");
+                    route.getPublisherOrder() ? "publisher" : "key");
         }
         return table.render();
     }

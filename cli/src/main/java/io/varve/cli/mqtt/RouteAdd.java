@@ -58,8 +58,9 @@ final class RouteAdd extends MqttSubcommand {
     @Option(
             names = "--order",
             paramLabel = "key|publisher",
-            description = "Whether the route keeps the order of each key (the default), or the order of each publisher's messages"
-                    + " across topic names.")
+            description =
+                    "Whether the route keeps the order of each key (the default), or the order of each publisher's messages"
+                            + " across topic names.")
     private Order order = Order.KEY;
 
     @Option(

@@ -1,7 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.bootstrap;
-import io.varve.node.health.RecentRefusals;
-import java.time.Duration;
 
 import io.varve.broker.data.PartitionWriter;
 import io.varve.metadata.image.MetadataImage;
@@ -13,6 +11,7 @@ import io.varve.node.config.HostPort;
 import io.varve.node.config.LoadedConfig;
 import io.varve.node.config.NodeConfig;
 import io.varve.node.health.NodeHealth;
+import io.varve.node.health.RecentRefusals;
 import io.varve.node.metrics.CallMetrics;
 import io.varve.node.metrics.GroupMetrics;
 import io.varve.node.metrics.NodeGauges;
@@ -28,6 +27,7 @@ import io.varve.storage.file.FileStore;
 import io.varve.storage.file.RealFiles;
 import io.varve.storage.file.TimedFiles;
 import io.varve.transport.BufferPool;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
@@ -265,7 +265,11 @@ public final class ClusterNode implements AutoCloseable {
         NodeGauges.bindChunks(metrics.registry());
         PushMetrics.bind(metrics.registry(), base.threads().push());
         NodeGauges.bindAccess(metrics.registry(), listeners::refusedConnections, base.access()::unchecked);
-        Runnable follower = metrics.refusals().follower(RecentRefusals.Kind.CONNECTIONS_PER_ADDRESS, listeners::refusedConnections, "from an address that its log names");
+        Runnable follower = metrics.refusals()
+                .follower(
+                        RecentRefusals.Kind.CONNECTIONS_PER_ADDRESS,
+                        listeners::refusedConnections,
+                        "from an address that its log names");
         var unused = base.threads().timer().every("counting refused connections", Duration.ofSeconds(1), follower::run);
         metrics.bindProcess();
     }

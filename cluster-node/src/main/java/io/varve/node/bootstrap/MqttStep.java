@@ -1,7 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.bootstrap;
-import io.varve.pubsub.link.MqttView;
-import io.varve.broker.mqtt.device.DeviceLimits;
 
 import io.varve.broker.admin.AdminContext;
 import io.varve.broker.data.DataPlane;
@@ -12,6 +10,7 @@ import io.varve.broker.mqtt.MqttSettings;
 import io.varve.broker.mqtt.MqttSetup;
 import io.varve.broker.mqtt.NodeMqtt;
 import io.varve.broker.mqtt.PartitionLogs;
+import io.varve.broker.mqtt.device.DeviceLimits;
 import io.varve.broker.mqtt.device.Devices;
 import io.varve.loop.BoundedPool;
 import io.varve.loop.LoopThread;
@@ -22,6 +21,7 @@ import io.varve.node.peer.GrpcMqttNetwork;
 import io.varve.node.peer.MqttLinkGrpcService;
 import io.varve.node.peer.PeerChannels;
 import io.varve.pubsub.MqttNode;
+import io.varve.pubsub.link.MqttView;
 import io.varve.transport.BufferPool;
 import java.security.SecureRandom;
 import java.util.Objects;
@@ -88,7 +88,9 @@ final class MqttStep implements NodeStep {
     /** A lower {@code mqtt.max.packet.bytes} restricts only this node's clients, because other nodes may accept the default. */
     private int deliveredPacketBytes() {
         return Math.min(
-                Math.max(DeviceLimits.DEFAULT.packetBytes(), base.config().mqtt().devices().packetBytes()),
+                Math.max(
+                        DeviceLimits.DEFAULT.packetBytes(),
+                        base.config().mqtt().devices().packetBytes()),
                 base.config().memory().maxBatchBytes() - MqttView.BATCH_OVERHEAD_BYTES);
     }
 

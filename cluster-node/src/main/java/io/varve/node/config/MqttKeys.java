@@ -95,10 +95,11 @@ final class MqttKeys {
     private static final SettingKey<Long> PACKET = bytes(
                     "mqtt.max.packet.bytes",
                     DEVICES.packetBytes(),
-                    1024, 64 * MIB,
+                    1024,
+                    64 * MIB,
                     "The size of the largest packet that an MQTT client may send. A larger packet closes the"
                             + " connection. It can be raised up to max.batch.bytes, on every node alike and"
- + " together with the heap. Below feature level 9, the limit is at most 1000000.")
+                            + " together with the heap. Below feature level 9, the limit is at most 1000000.")
             .withDefaultNote(DEVICES.packetBytes() + ", or max.batch.bytes if that is less");
     private static final SettingKey<Integer> IN_FLIGHT = whole(
             "mqtt.max.in.flight",

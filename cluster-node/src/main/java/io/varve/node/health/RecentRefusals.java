@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.health;
-import java.util.concurrent.atomic.AtomicLong;
 
 import io.varve.broker.security.ClientText;
 import io.varve.proto.v1.ClusterProblem;
@@ -9,6 +8,7 @@ import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
@@ -24,13 +24,18 @@ public final class RecentRefusals {
 
     /** A constant's name is the reason of its notice. */
     public enum Kind {
-        BATCH_TOO_LARGE("record batches", "raise the topic's max.message.bytes, or make the client send smaller batches"),
-        CONNECTIONS_PER_ADDRESS("connections", "raise connections.per.address if many clients share a gateway or a load balancer"),
+        BATCH_TOO_LARGE(
+                "record batches", "raise the topic's max.message.bytes, or make the client send smaller batches"),
+        CONNECTIONS_PER_ADDRESS(
+                "connections", "raise connections.per.address if many clients share a gateway or a load balancer"),
         MQTT_PACKET_TOO_LARGE("MQTT packets", "raise the limit that the message names, on every node"),
         MQTT_CONNECTION_REFUSED("MQTT connections", "raise the limit that the message names, or add nodes"),
-        MQTT_SUBSCRIPTION_REFUSED("MQTT subscriptions", "`varve why mqtt-client/ID` names a limit, and `varve acl denied` an ACL"),
+        MQTT_SUBSCRIPTION_REFUSED(
+                "MQTT subscriptions", "`varve why mqtt-client/ID` names a limit, and `varve acl denied` an ACL"),
         MQTT_PUBLISH_REFUSED("MQTT publishes", "raise the limit that the message names, or slow the publishers down"),
-        MQTT_RETAINED_LIMIT("retained MQTT messages", "raise the limit that the message names, or run `varve mqtt retained delete`");
+        MQTT_RETAINED_LIMIT(
+                "retained MQTT messages",
+                "raise the limit that the message names, or run `varve mqtt retained delete`");
 
         private final String things;
         private final String nextStep;

@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.metrics;
-import io.varve.broker.mqtt.device.DeviceRefusal;
-import io.varve.proto.v1.MqttMessage;
-import io.varve.node.health.RecentRefusals.Kind;
-import io.varve.node.health.RecentRefusals;
 
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Timer;
 import io.varve.broker.mqtt.device.DeviceObserver;
+import io.varve.broker.mqtt.device.DeviceRefusal;
+import io.varve.node.health.RecentRefusals;
+import io.varve.node.health.RecentRefusals.Kind;
+import io.varve.proto.v1.MqttMessage;
 import io.varve.proto.v1.MqttTraffic;
 import io.varve.pubsub.link.MqttObserver;
 import java.util.Arrays;
@@ -128,7 +128,9 @@ public final class MqttMetrics implements DeviceObserver, MqttObserver {
 
     @Override
     public void limitReached(String client, DeviceRefusal refusal) {
-        Kind kind = refusal.reason() == DeviceRefusal.PACKET_TOO_LARGE ? Kind.MQTT_PACKET_TOO_LARGE : Kind.MQTT_CONNECTION_REFUSED;
+        Kind kind = refusal.reason() == DeviceRefusal.PACKET_TOO_LARGE
+                ? Kind.MQTT_PACKET_TOO_LARGE
+                : Kind.MQTT_CONNECTION_REFUSED;
         refusals.report(kind, 1, "of the client " + client + ": " + refusal.why());
     }
 

@@ -1,8 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.metrics;
-import org.slf4j.LoggerFactory;
-import org.slf4j.Logger;
-import io.varve.node.health.RecentRefusals;
 
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.FunctionCounter;
@@ -18,15 +15,17 @@ import io.micrometer.core.instrument.binder.system.UptimeMetrics;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.prometheus.metrics.model.registry.MultiCollector;
+import io.varve.node.health.RecentRefusals;
 import io.varve.proto.v1.NodeTraffic;
 import io.varve.transport.BufferPool;
 import java.lang.management.ManagementFactory;
 import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** The node's registry, with the metrics of the process and the JVM in it. <i>Thread-safe.</i> */
 public final class NodeMetrics implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(RecentRefusals.class);
-
 
     private final PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
     private final JvmGcMetrics gc = new JvmGcMetrics();

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.metrics;
-import io.varve.node.health.RecentRefusals;
 
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.varve.broker.data.RefusedBatches;
 import io.varve.broker.data.RefusedBatches.Sender;
 import io.varve.broker.security.ClientText;
+import io.varve.node.health.RecentRefusals;
 import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -50,7 +50,10 @@ public final class RefusedBatchMetrics implements RefusedBatches {
     @Override
     public void refused(Sender sender, String reason, String detail) {
         if (reason.endsWith("TOO_LARGE")) {
-            recent.remember(RecentRefusals.Kind.BATCH_TOO_LARGE, 1, "of the client " + sender.clientId() + " at " + sender.host() + ": " + detail);
+            recent.remember(
+                    RecentRefusals.Kind.BATCH_TOO_LARGE,
+                    1,
+                    "of the client " + sender.clientId() + " at " + sender.host() + ": " + detail);
         }
         Tally tally = tally(sender.path(), reason);
         long unlogged = tally.add(clockNanos.getAsLong());

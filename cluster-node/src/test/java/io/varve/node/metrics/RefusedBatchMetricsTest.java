@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.metrics;
-import io.varve.node.health.RecentRefusals;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.varve.broker.data.RefusedBatches.Path;
 import io.varve.broker.data.RefusedBatches.Sender;
+import io.varve.node.health.RecentRefusals;
 import io.varve.proto.v1.Error;
 import io.varve.proto.v1.ErrorReason;
 import io.varve.proto.v1.Outcome;

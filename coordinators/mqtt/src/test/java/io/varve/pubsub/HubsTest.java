@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.pubsub;
-import org.junit.jupiter.params.provider.CsvSource;
 
 import static io.varve.pubsub.TestDevice.message;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -14,6 +13,7 @@ import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** One subscriber receives the messages of many devices. */
@@ -119,8 +119,11 @@ class HubsTest {
     void shouldRetainTheLatestValueOfANameThatTwoPublishersWriteToDifferentPartitions() {
         cluster.setRoutes(new Route("#", TestCluster.TOPIC, true, true, List.of(), true));
         for (int partition = 0; partition < 2; partition++) {
-            new TestDevice(cluster, TestCluster.keyOf("writer", partition, 2)).connectTo(0)
-                    .publish(message("state", partition == 0 ? "new" : "old", 1).setRetain(true).setTimestampMs(2 - partition));
+            new TestDevice(cluster, TestCluster.keyOf("writer", partition, 2))
+                    .connectTo(0)
+                    .publish(message("state", partition == 0 ? "new" : "old", 1)
+                            .setRetain(true)
+                            .setTimestampMs(2 - partition));
             cluster.run(1000);
         }
         hub.subscribe("state", 1);

@@ -4,22 +4,11 @@ package io.varve.pubsub;
 import static io.varve.pubsub.TestDevice.message;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.varve.proto.coordinator.v1.MqttRecord;
-import io.varve.pubsub.device.FromDevice;
 import io.varve.pubsub.device.ReasonCodes;
 import io.varve.pubsub.link.MqttLimits;
-import io.varve.pubsub.link.MqttObserver.Drop;
-import io.varve.pubsub.link.MqttStatus;
-import io.varve.pubsub.route.Route;
-import io.varve.record.LogRecord;
-import com.google.protobuf.InvalidProtocolBufferException;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** The cluster takes packets that are larger than its smallest caches. */
 class LargeMessagesTest {
@@ -31,7 +20,8 @@ class LargeMessagesTest {
 
     @Test
     void shouldKeepARetainedMessageOfTwoMegabytesThroughAFailover() {
-        publisher.publish(message("zigbee2mqtt/bridge/devices", "x".repeat(2_000_000), 1).setRetain(true));
+        publisher.publish(
+                message("zigbee2mqtt/bridge/devices", "x".repeat(2_000_000), 1).setRetain(true));
         cluster.run(3000);
         cluster.data.forEach(partition -> partition.logStartOffset = partition.committedOffset);
         IntStream.range(0, TestCluster.NODES).forEach(cluster::moveLeaders);
@@ -75,6 +65,8 @@ class LargeMessagesTest {
     }
 
     private List<Integer> payloadSizes() {
-        return hub.received.stream().map(one -> one.message().getPayload().size()).toList();
+        return hub.received.stream()
+                .map(one -> one.message().getPayload().size())
+                .toList();
     }
 }

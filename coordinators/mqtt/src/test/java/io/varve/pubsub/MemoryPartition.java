@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.pubsub;
-import io.varve.pubsub.link.MqttView;
 
 import io.varve.coordinator.CoordinatorLog;
+import io.varve.pubsub.link.MqttView;
 import io.varve.record.BatchHeader;
 import io.varve.record.BatchReader;
 import io.varve.record.LogRecord;

@@ -1,7 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.pubsub;
-import java.util.HashMap;
-import java.util.Map;
 
 import static io.varve.pubsub.TestDevice.message;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -16,7 +14,9 @@ import io.varve.pubsub.device.FromDevice;
 import io.varve.pubsub.link.MqttStatus;
 import io.varve.record.LogRecord;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Predicate;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;

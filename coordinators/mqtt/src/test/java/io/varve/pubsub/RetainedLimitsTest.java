@@ -4,16 +4,9 @@ package io.varve.pubsub;
 import static io.varve.pubsub.TestDevice.message;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.varve.proto.coordinator.v1.MqttRecord;
-import io.varve.pubsub.device.FromDevice;
 import io.varve.pubsub.device.ReasonCodes;
 import io.varve.pubsub.link.MqttLimits;
 import io.varve.pubsub.link.MqttObserver.Drop;
-import io.varve.pubsub.link.MqttStatus;
-import io.varve.pubsub.route.Route;
-import io.varve.record.LogRecord;
-import com.google.protobuf.InvalidProtocolBufferException;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
@@ -24,7 +17,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** A node may retain two messages and 10,000 bytes. The names belong to another node's shard than the publisher. */
 class RetainedLimitsTest {
     private static final MqttLimits LIMITS = new MqttLimits(10, 10, 2, 10_000, 0, 1 << 20, 1 << 20, 1 << 20);
-    private static final List<String> NAMES = IntStream.range(0, 4).mapToObj(i -> TestCluster.keyOf("name" + i + "-", 1, TestCluster.NODES)).toList();
+    private static final List<String> NAMES = IntStream.range(0, 4)
+            .mapToObj(i -> TestCluster.keyOf("name" + i + "-", 1, TestCluster.NODES))
+            .toList();
 
     private final TestCluster cluster = new TestCluster(1, LIMITS);
     private final TestDevice publisher = new TestDevice(cluster, TestCluster.keyOf("publisher", 0, TestCluster.NODES));

@@ -33,8 +33,12 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class ShardAdminTest {
-    private static final MqttView HASHING =
-            new MqttView(Collections.nCopies(TestCluster.NODES, MqttView.Leader.NONE), Routes.NONE, Map.of(), true, MqttView.PACKET_BYTES_MIN);
+    private static final MqttView HASHING = new MqttView(
+            Collections.nCopies(TestCluster.NODES, MqttView.Leader.NONE),
+            Routes.NONE,
+            Map.of(),
+            true,
+            MqttView.PACKET_BYTES_MIN);
 
     private final TestCluster cluster = new TestCluster(1);
     private final TestDevice publisher = new TestDevice(cluster, "publisher").connectTo(0);

@@ -52,7 +52,11 @@ class StaleRequestsTest {
 
     StaleRequestsTest() {
         cores.setView(new MqttView(
-                List.of(new Leader(1, 5)), TestCluster.ROUTES, Map.of(TestCluster.TOPIC, List.of(new Leader(0, 1))), true, MqttView.PACKET_BYTES_MIN));
+                List.of(new Leader(1, 5)),
+                TestCluster.ROUTES,
+                Map.of(TestCluster.TOPIC, List.of(new Leader(0, 1))),
+                true,
+                MqttView.PACKET_BYTES_MIN));
     }
 
     @Test

@@ -4,18 +4,12 @@ package io.varve.pubsub;
 import static io.varve.pubsub.TestDevice.message;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.varve.proto.coordinator.v1.MqttRecord;
-import io.varve.pubsub.device.FromDevice;
-import io.varve.pubsub.device.ReasonCodes;
-import io.varve.pubsub.link.MqttLimits;
-import io.varve.pubsub.link.MqttObserver.Drop;
-import io.varve.pubsub.link.MqttStatus;
-import io.varve.pubsub.route.Route;
-import io.varve.record.LogRecord;
 import com.google.protobuf.InvalidProtocolBufferException;
-import java.util.ArrayList;
+import io.varve.proto.coordinator.v1.MqttRecord;
+import io.varve.pubsub.device.ReasonCodes;
+import io.varve.pubsub.link.MqttStatus;
+import io.varve.record.LogRecord;
 import java.util.List;
-import java.util.Map;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -30,7 +24,8 @@ class SubscriptionPagesTest {
     @Test
     void shouldSendEveryRetainedMessageOfOneLargeSubscribeAcrossAFailover() {
         List<String> names = names(0, 7000);
-        List<String> retained = IntStream.range(0, 70).mapToObj(i -> names.get(100 * i)).toList();
+        List<String> retained =
+                IntStream.range(0, 70).mapToObj(i -> names.get(100 * i)).toList();
         retained.forEach(name -> publisher.publish(message(name, name, 1).setRetain(true)));
         cluster.run(2000);
 
@@ -86,7 +81,8 @@ class SubscriptionPagesTest {
     @ParameterizedTest
     @ValueSource(strings = {"home/%d", "%d/state"})
     void shouldScanABacklogWithoutSendingEveryFilter(String pattern) {
-        List<String> names = IntStream.range(0, 200).mapToObj(pattern::formatted).toList();
+        List<String> names =
+                IntStream.range(0, 200).mapToObj(pattern::formatted).toList();
         hub.subscribeAll(names, 1);
         cluster.run(10_000);
         hub.close(true);
@@ -115,7 +111,9 @@ class SubscriptionPagesTest {
     }
 
     private static List<String> names(int from, int to) {
-        return IntStream.range(from, to).mapToObj(i -> "zigbee2mqtt/sensor " + i + " in the living room on the first floor/state").toList();
+        return IntStream.range(from, to)
+                .mapToObj(i -> "zigbee2mqtt/sensor " + i + " in the living room on the first floor/state")
+                .toList();
     }
 
     private long storedBytes() {

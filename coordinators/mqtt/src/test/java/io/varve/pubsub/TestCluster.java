@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.pubsub;
-import io.varve.proto.v1.MqttMessage;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -8,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.varve.coordinator.ManualLoop;
 import io.varve.memory.StateMemory;
 import io.varve.proto.internal.v1.LinkMessage;
+import io.varve.proto.v1.MqttMessage;
 import io.varve.pubsub.dispatch.DataLogs;
 import io.varve.pubsub.dispatch.Page;
 import io.varve.pubsub.link.MqttLimits;
@@ -208,7 +208,12 @@ final class TestCluster {
     }
 
     private void publishView() {
-        MqttView view = new MqttView(leaders(shards), routes, Map.of(TOPIC, leaders(data)), upgraded, upgraded ? packetBytes : MqttView.PACKET_BYTES_MIN);
+        MqttView view = new MqttView(
+                leaders(shards),
+                routes,
+                Map.of(TOPIC, leaders(data)),
+                upgraded,
+                upgraded ? packetBytes : MqttView.PACKET_BYTES_MIN);
         Arrays.stream(nodes).forEach(node -> node.viewChanged(view));
     }
 

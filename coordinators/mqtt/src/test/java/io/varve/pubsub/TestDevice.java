@@ -109,12 +109,15 @@ final class TestDevice {
 
     /** Returns the reason code. */
     int subscribe(MqttSubscription.Builder options) {
-        return request(new FromDevice.Subscribe(++lastPacketId, List.of(options.build()))).get(0);
+        return request(new FromDevice.Subscribe(++lastPacketId, List.of(options.build())))
+                .get(0);
     }
 
     /** Subscribes with one packet, and returns the reason codes. */
     List<Integer> subscribeAll(List<String> filters, int qos) {
-        return request(new FromDevice.Subscribe(++lastPacketId, filters.stream().map(filter -> options(filter, qos).build()).toList()));
+        return request(new FromDevice.Subscribe(
+                ++lastPacketId,
+                filters.stream().map(filter -> options(filter, qos).build()).toList()));
     }
 
     void unsubscribe(List<String> filters) {

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.it.mqtt;
-import com.hivemq.client.mqtt.mqtt5.exceptions.Mqtt5PubRecException;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import com.hivemq.client.mqtt.mqtt5.Mqtt5ClientBuilder;
+import com.hivemq.client.mqtt.mqtt5.exceptions.Mqtt5PubRecException;
 import com.hivemq.client.mqtt.mqtt5.message.publish.Mqtt5Publish;
 import io.varve.cli.Console;
 import io.varve.cli.VarveCommand;
@@ -204,7 +204,8 @@ class MqttClusterIT {
             awaitOutput(node, "mqtt route list", 0, "spBv1.0/# +both +plant +publisher");
         }
         Device edge = connect(at(2, "edge"));
-        assertThatThrownBy(() -> edge.publish("spBv1.0/large", "x".repeat(1_500_000))).isInstanceOf(Mqtt5PubRecException.class);
+        assertThatThrownBy(() -> edge.publish("spBv1.0/large", "x".repeat(1_500_000)))
+                .isInstanceOf(Mqtt5PubRecException.class);
 
         awaitOutput(3, "why mqtt-client/edge", 0, "(?s)MQTT_PUBLISH_REFUSED.*max.message.bytes");
     }

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.kafka;
-import io.varve.broker.data.MemoryBudget;
 
 import io.varve.broker.Broker;
+import io.varve.broker.data.MemoryBudget;
 import io.varve.broker.listener.CallObserver;
 import io.varve.broker.listener.ClientListener;
 import io.varve.broker.listener.ListenerPolicy;
@@ -103,12 +103,18 @@ public final class KafkaListener implements ClientListener {
         Apis apis = apis(broker, policy.name(), sessions);
         int frameBytesMax = (int)
                 Math.min(Integer.MAX_VALUE, Math.max(FRAME_BYTES_MIN, (long) maxBatchBytes * BATCHES_PER_REQUEST));
-        // Clients fill a Produce request up to Kafka's limit. It is charged to the budget, and not to the partial frames.
-        int produceBytesMax = (int) Math.min(KAFKA_FRAME_BYTES, broker.data().budget(MemoryBudget.Kind.PRODUCE).limitBytes());
+        // Clients fill a Produce request up to Kafka's limit. It is charged to the budget, and not to the partial
+        // frames.
+        int produceBytesMax = (int) Math.min(
+                KAFKA_FRAME_BYTES,
+                broker.data().budget(MemoryBudget.Kind.PRODUCE).limitBytes());
         FrameServer server = FrameServer.start(
                 loops,
                 socket,
-                new FrameLimits(Math.max(frameBytesMax, produceBytesMax), Math.max(PARTIAL_BYTES_MAX, frameBytesMax), FRAME_TIMEOUT),
+                new FrameLimits(
+                        Math.max(frameBytesMax, produceBytesMax),
+                        Math.max(PARTIAL_BYTES_MAX, frameBytesMax),
+                        FRAME_TIMEOUT),
                 connection ->
                         new KafkaConnection(connection, apis, policy, broker.authentication(), broker.data(), traffic));
         return new KafkaListener(server, sessions);

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.mqtt;
-import java.util.Arrays;
 
 import static io.varve.mqtt.Packets.CONNECT_3;
 import static io.varve.mqtt.Packets.CONNECT_5;
@@ -17,6 +16,7 @@ import io.varve.pubsub.device.FromDevice;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -200,7 +200,10 @@ class DeviceBoundsTest {
         byte[] packet = Packets.bytes("32['a' 0001" + "00".repeat(2_000_000 - 9) + "]");
         node.sessions.packetBytes = 1_000_000;
         node.connect(CONNECT_3).send(Arrays.copyOf(packet, 10)).expectSilentEnd();
-        assertThat(node.limitsReached).singleElement().asString().contains("2000000 bytes", "1000000", "feature level 9");
+        assertThat(node.limitsReached)
+                .singleElement()
+                .asString()
+                .contains("2000000 bytes", "1000000", "feature level 9");
 
         node.sessions.packetBytes = 8_000_000;
         node.connect(CONNECT_3).send(packet).expect("40[0001]");
@@ -208,6 +211,8 @@ class DeviceBoundsTest {
 
     @Test
     void shouldTakeAllSubscriptionsOfAHubInOnePacket() {
-        node.connect(CONNECT_3).send("82[0001" + " 'a' 00".repeat(5000) + "]").expect("90[0001" + "00".repeat(5000) + "]");
+        node.connect(CONNECT_3)
+                .send("82[0001" + " 'a' 00".repeat(5000) + "]")
+                .expect("90[0001" + "00".repeat(5000) + "]");
     }
 }

@@ -13,7 +13,13 @@ import java.util.UUID;
  * @param startOffsets where delivery starts, by partition number; later partitions start at 0
  * @param publisherOrder whether the publisher's client id chooses the partition, instead of the key
  */
-public record MqttRoute(String filter, UUID topicId, String topicName, Direction direction, List<Long> startOffsets, boolean publisherOrder) {
+public record MqttRoute(
+        String filter,
+        UUID topicId,
+        String topicName,
+        Direction direction,
+        List<Long> startOffsets,
+        boolean publisherOrder) {
     /** The filter of the route that takes every name, including those that begin with {@code $}. */
     public static final String EVERYTHING = "#";
 

@@ -42,7 +42,8 @@ public final class MqttRouteCodec {
                 .setTopicName(route.topicName())
                 .setInward(route.direction().inward())
                 .setOutward(route.direction().outward())
-                .addAllStartOffsets(route.startOffsets()).setPublisherOrder(route.publisherOrder())
+                .addAllStartOffsets(route.startOffsets())
+                .setPublisherOrder(route.publisherOrder())
                 .build();
     }
 
@@ -52,7 +53,8 @@ public final class MqttRouteCodec {
                 Uuids.fromBytes(in.getTopicId()),
                 in.getTopicName(),
                 direction(in.getInward(), in.getOutward()),
-                in.getStartOffsetsList(), in.getPublisherOrder());
+                in.getStartOffsetsList(),
+                in.getPublisherOrder());
     }
 
     private static Direction direction(boolean inward, boolean outward) {

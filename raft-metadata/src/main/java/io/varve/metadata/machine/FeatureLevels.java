@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.metadata.machine;
-import io.varve.metadata.command.CommandBody.AddMqttRoute;
 
 import io.varve.metadata.access.AclEntry;
 import io.varve.metadata.command.CommandBody;
 import io.varve.metadata.command.CommandBody.AcknowledgeDataLoss;
+import io.varve.metadata.command.CommandBody.AddMqttRoute;
 import io.varve.metadata.command.CommandBody.AlterGroupConfigs;
 import io.varve.metadata.command.CommandBody.AlterReassignments;
 import io.varve.metadata.command.CommandBody.ChangeRules;

@@ -61,7 +61,8 @@ record RouteAdmin(AdminContext context, PartitionQueries offsets, AuditLog audit
         }
         CompletableFuture<List<Long>> starts =
                 direction.outward() ? endOffsets(caller, topic) : CompletableFuture.completedFuture(List.of());
-        return starts.thenApply(found -> new MqttRoute(request.getFilter(), topic.id(), topic.name(), direction, found, request.getPublisherOrder()))
+        return starts.thenApply(found -> new MqttRoute(
+                        request.getFilter(), topic.id(), topic.name(), direction, found, request.getPublisherOrder()))
                 .thenComposeAsync(route -> submit(caller, route), context.calls());
     }
 

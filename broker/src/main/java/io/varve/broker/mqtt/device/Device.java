@@ -5,7 +5,6 @@ import static java.util.Objects.requireNonNull;
 
 import io.varve.broker.data.MemoryBudget;
 import io.varve.broker.security.Caller;
-import io.varve.broker.security.ClientText;
 import io.varve.metadata.access.SecurityImage;
 import io.varve.proto.internal.v1.AttachConnection;
 import io.varve.proto.v1.MqttMessage;
@@ -21,8 +20,6 @@ import java.util.BitSet;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * One authenticated client's way to its session, which applies its ACLs, its quotas and the produce budget. Packets are collected until

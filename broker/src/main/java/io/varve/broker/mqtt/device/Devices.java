@@ -23,7 +23,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -37,7 +36,6 @@ public final class Devices {
 
     /** Connections may exceed a full share by this fraction of the pool, so that devices can return to their sessions. */
     private static final int OVERDRAFT_DIVISOR = 16;
-
 
     final DeviceSessions sessions;
     final Supplier<MetadataImage> image;

@@ -211,7 +211,8 @@ public final class Dispatcher {
         private boolean isWanted(Page.Item item) {
             return switch (request.getKind()) {
                 case KIND_FETCH -> skipFetchedBelow(item.offset) && request.getOffsets(fetched) == item.offset;
-                case KIND_SCAN -> request.getAllNames() || !scanned.match(item.name).isEmpty();
+                case KIND_SCAN ->
+                    request.getAllNames() || !scanned.match(item.name).isEmpty();
                 default ->
                     filters.matches(shard, item) || (item.retain && cores.view().shardOf(item.name) == shard);
             };

@@ -88,7 +88,9 @@ public final class Page {
     static DataLogs.Parser messages(int partition, long offset, List<Route> outward, int recordBytesMax) {
         return (batches, endOffset) -> {
             Page page = new Page(offset, endOffset);
-            page.parse(batches, record -> page.add(record, MqttRecords.nameOf(record, partition, outward), recordBytesMax));
+            page.parse(
+                    batches,
+                    record -> page.add(record, MqttRecords.nameOf(record, partition, outward), recordBytesMax));
             return page;
         };
     }

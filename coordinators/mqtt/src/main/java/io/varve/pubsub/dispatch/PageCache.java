@@ -58,7 +58,8 @@ final class PageCache {
                 leaderEpoch,
                 offset,
                 true,
-                Page.messages(partition.partition(), offset, outward, cores.view().recordBytes()),
+                Page.messages(
+                        partition.partition(), offset, outward, cores.view().recordBytes()),
                 page -> cores.loop().post(() -> {
                     if (loads.get(key) == waiters) {
                         loads.remove(key);

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.pubsub.link;
+
 import io.varve.proto.v1.MqttMessage;
 
 /** Receives what the cores count (M11), on their loop. */

@@ -25,7 +25,13 @@ public final class Route {
      * @param startOffsets where delivery starts, by partition number; later partitions start at 0
      * @param publisherOrder whether the publisher's client id chooses the partition, instead of the key
      */
-    public Route(String pattern, UUID topicId, boolean inward, boolean outward, List<Long> startOffsets, boolean publisherOrder) {
+    public Route(
+            String pattern,
+            UUID topicId,
+            boolean inward,
+            boolean outward,
+            List<Long> startOffsets,
+            boolean publisherOrder) {
         String[] levels = MqttFilters.levels(pattern);
         this.keyLevel = Arrays.asList(levels).indexOf(MqttFilters.KEY);
         if (keyLevel >= 0) {
@@ -108,7 +114,7 @@ public final class Route {
                 && topicId.equals(that.topicId)
                 && inward == that.inward
                 && outward == that.outward
- && publisherOrder == that.publisherOrder
+                && publisherOrder == that.publisherOrder
                 && startOffsets.equals(that.startOffsets);
     }
 

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.pubsub.session;
-import io.varve.proto.MqttFilters;
 
 import static java.util.Objects.requireNonNull;
 
+import io.varve.proto.MqttFilters;
 import io.varve.proto.coordinator.v1.LoggedMessage;
 import io.varve.proto.internal.v1.LinkResponse;
 import io.varve.proto.internal.v1.ReadMessages;
@@ -217,13 +217,17 @@ final class Backlogs {
 
     /** The shard matches the result again, so a session with many subscriptions scans with a few wider filters. */
     private void addFilters(Session session, ReadMessages.Builder read) {
-        Stream<String> filters = session.subscriptions.values().stream().filter(session::matchesItself).map(Session.Subscription::filter);
-        if (session.subscriptions.size() <= SCAN_FILTERS_MAX || !shard.cores.view().upgraded()) {
+        Stream<String> filters = session.subscriptions.values().stream()
+                .filter(session::matchesItself)
+                .map(Session.Subscription::filter);
+        if (session.subscriptions.size() <= SCAN_FILTERS_MAX
+                || !shard.cores.view().upgraded()) {
             filters.forEach(read::addFilters);
             return;
         }
         if (session.wideFilters == null) {
-            session.wideFilters = filters.map(filter -> filter.equals("#") ? filter : MqttFilters.levels(filter)[0] + "/#")
+            session.wideFilters = filters.map(
+                            filter -> filter.equals("#") ? filter : MqttFilters.levels(filter)[0] + "/#")
                     .distinct()
                     .limit(SCAN_FILTERS_MAX + 1)
                     .toList();

@@ -155,9 +155,8 @@ final class Lane {
 
     private void append() {
         int batchBytesMax = shard.host.logs().maxBatchBytes(partition.topicId());
-        BatchBuilder batch =
-                new BatchBuilder(BatchCodec.NONE, batchBytesMax, (int) Math.min(
-                        BATCH_BYTES, queue.size() * (queue.element().message().getSerializedSize() + 96L)));
+        BatchBuilder batch = new BatchBuilder(BatchCodec.NONE, batchBytesMax, (int)
+                Math.min(BATCH_BYTES, queue.size() * (queue.element().message().getSerializedSize() + 96L)));
         List<Item> sent = new ArrayList<>();
         Map<String, Attachment> closed = new HashMap<>(); // the batch's connections that have ended, by client id
         while (!queue.isEmpty() && batch.estimatedSizeBytes() < BATCH_BYTES) {
@@ -187,8 +186,13 @@ final class Lane {
                     intent.uncertain = true;
                 }
             } else if (sent.isEmpty()) {
-                shard.cores.observer().publishRefused(message, "its payload has " + message.getPayload().size()
-                        + " bytes, and max.message.bytes of its route's topic admits a batch of " + batchBytesMax);
+                shard.cores
+                        .observer()
+                        .publishRefused(
+                                message,
+                                "its payload has " + message.getPayload().size()
+                                        + " bytes, and max.message.bytes of its route's topic admits a batch of "
+                                        + batchBytesMax);
                 finish(queue.remove(), ReasonCodes.QUOTA_EXCEEDED);
             } else {
                 break;

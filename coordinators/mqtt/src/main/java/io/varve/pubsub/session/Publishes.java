@@ -50,7 +50,10 @@ final class Publishes {
         String key = route.keyOf(name);
         DataPartition partition = intent != null && intent.partition != null
                 ? intent.partition
-                : new DataPartition(route.topicId(), Murmur2.partitionOf((route.publisherOrder() ? message.getClientId() : key).getBytes(UTF_8), partitions));
+                : new DataPartition(
+                        route.topicId(),
+                        Murmur2.partitionOf(
+                                (route.publisherOrder() ? message.getClientId() : key).getBytes(UTF_8), partitions));
         return new Target(lanes.computeIfAbsent(partition, unused -> new Lane(shard, partition)), key);
     }
 
@@ -82,7 +85,13 @@ final class Publishes {
             RetainedAdmission admission = known == null ? RetainedAdmission.ask(shard, from, message) : null;
             target.lane()
                     .add(new Lane.Item(
-                            message, target.key(), intent, from, admission, shard.cores.steadyMillis() + RETRY_MILLIS, reason -> {
+                            message,
+                            target.key(),
+                            intent,
+                            from,
+                            admission,
+                            shard.cores.steadyMillis() + RETRY_MILLIS,
+                            reason -> {
                                 if (reason == Lane.TIMED_OUT && message.getQos() > 0) {
                                     shard.connections.drop(
                                             from,
@@ -101,10 +110,11 @@ final class Publishes {
     private boolean admit(Session session, MqttMessage message) {
         String why;
         if (message.getQos() == 2 && !hasRoomForIntent(session)) {
-            why = "its session has " + session.intents.size() + " unreleased messages of QoS 2, and the limit is " + INTENTS_MAX
-                    + ", or less while memory is short";
+            why = "its session has " + session.intents.size() + " unreleased messages of QoS 2, and the limit is "
+                    + INTENTS_MAX + ", or less while memory is short";
         } else if (shard.nodeSum(one -> one.appendBytes) >= shard.cores.memory().appendBytes()) {
-            why = "the messages that wait to be appended have reached the limit of " + shard.cores.memory().appendBytes() + " bytes";
+            why = "the messages that wait to be appended have reached the limit of "
+                    + shard.cores.memory().appendBytes() + " bytes";
         } else {
             return true;
         }

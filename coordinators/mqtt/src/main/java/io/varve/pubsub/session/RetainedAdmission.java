@@ -29,7 +29,10 @@ final class RetainedAdmission {
 
     /** Returns null if the message needs no room, or if its client could not be told of a refusal. */
     static @Nullable RetainedAdmission ask(Shard shard, Attachment from, MqttMessage message) {
-        if (!message.getRetain() || message.getQos() == 0 || message.getPayload().isEmpty() || !from.takesRefusals) {
+        if (!message.getRetain()
+                || message.getQos() == 0
+                || message.getPayload().isEmpty()
+                || !from.takesRefusals) {
             return null;
         }
         Route route = shard.cores.view().routes().first(message.getTopic());
@@ -39,14 +42,19 @@ final class RetainedAdmission {
         RetainedAdmission admission = new RetainedAdmission(shard.cores.steadyMillis() + WAIT_MILLIS);
         ReserveRetained.Builder request = ReserveRetained.newBuilder()
                 .setName(message.getTopic())
-                .setBytes(POSITION_BYTES + HeapSizes.ofRetained(LoggedMessage.newBuilder().setMessage(message).build()));
-        shard.callShard(shard.cores.view().shardOf(message.getTopic()), LinkRequest.newBuilder().setReserve(request), response -> {
-            if (!admission.decided && response.getStatus() == LinkResponse.Status.STATUS_REFUSED) {
-                admission.refused = true;
-                shard.cores.observer().notRetained(message, response.getWhy());
-            }
-            admission.decided = true;
-        });
+                .setBytes(POSITION_BYTES
+                        + HeapSizes.ofRetained(
+                                LoggedMessage.newBuilder().setMessage(message).build()));
+        shard.callShard(
+                shard.cores.view().shardOf(message.getTopic()),
+                LinkRequest.newBuilder().setReserve(request),
+                response -> {
+                    if (!admission.decided && response.getStatus() == LinkResponse.Status.STATUS_REFUSED) {
+                        admission.refused = true;
+                        shard.cores.observer().notRetained(message, response.getWhy());
+                    }
+                    admission.decided = true;
+                });
         return admission;
     }
 

@@ -15,7 +15,6 @@ import io.varve.proto.internal.v1.ReadRetained;
 import io.varve.proto.v1.MqttMessage;
 import io.varve.proto.v1.MqttSubscription;
 import io.varve.pubsub.link.Calls;
-import io.varve.pubsub.link.MqttLimits;
 import io.varve.pubsub.link.MqttObserver;
 import io.varve.pubsub.link.Responder;
 import io.varve.pubsub.route.Route;
@@ -251,16 +250,18 @@ final class RetainedMessages {
             if (!isOwn && (route == null || route.outward())) { // Nothing updates the value of an inward route's name.
                 shard.deliveries.deliver(to, Ref.of(one.getPosition()), match, true, null);
             }
-            session.pages.moveCursor(cursor.toBuilder().setAfter(one.getMessage().getTopic()).build());
+            session.pages.moveCursor(
+                    cursor.toBuilder().setAfter(one.getMessage().getTopic()).build());
         }
         if (!page.getContinueAfter().isEmpty()) {
-            session.pages.moveCursor(cursor.toBuilder().setAfter(page.getContinueAfter()).build());
+            session.pages.moveCursor(
+                    cursor.toBuilder().setAfter(page.getContinueAfter()).build());
         } else if (MqttFilters.hasWildcard(cursor.getFilter())
                 && cursor.getShard() + 1 < shard.cores.view().shards().size()) {
             session.pages.moveCursor(cursor.toBuilder()
-                            .setShard(cursor.getShard() + 1)
-                            .clearAfter()
-                            .build());
+                    .setShard(cursor.getShard() + 1)
+                    .clearAfter()
+                    .build());
         } else {
             session.pages.endCursor(cursor.getFilter());
         }

@@ -61,7 +61,8 @@ final class RetainedQuota {
 
     void tick() {
         while (!reservations.isEmpty()) {
-            Map.Entry<String, Reservation> oldest = reservations.entrySet().iterator().next();
+            Map.Entry<String, Reservation> oldest =
+                    reservations.entrySet().iterator().next();
             if (oldest.getValue().deadlineMillis() > shard.cores.steadyMillis()) {
                 return;
             }

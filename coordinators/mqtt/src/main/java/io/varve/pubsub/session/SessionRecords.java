@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.pubsub.session;
-import io.varve.proto.coordinator.v1.SubscriptionPageKey;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
@@ -11,8 +10,7 @@ import io.varve.proto.coordinator.v1.MqttRecordKey;
 import io.varve.proto.coordinator.v1.StoredConnection;
 import io.varve.proto.coordinator.v1.StoredDelivery;
 import io.varve.proto.coordinator.v1.StoredInFlight;
-import io.varve.proto.coordinator.v1.StoredSubscription;
-import io.varve.proto.coordinator.v1.StoredSubscriptions;
+import io.varve.proto.coordinator.v1.SubscriptionPageKey;
 import io.varve.pubsub.route.DataPartition;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -42,7 +40,11 @@ final class SessionRecords {
     static Entry entry(MqttRecordKey.Builder key, MqttRecord.@Nullable Builder value) {
         return new Stored(
                 key.build().toByteArray(),
-                value == null ? null : value.setVersion(key.hasSubscriptionPage() ? PAGE_VERSION : 1).build().toByteArray());
+                value == null
+                        ? null
+                        : value.setVersion(key.hasSubscriptionPage() ? PAGE_VERSION : 1)
+                                .build()
+                                .toByteArray());
     }
 
     static void load(Shard shard, ByteBuffer keyBytes, @Nullable ByteBuffer valueBytes)
@@ -64,7 +66,11 @@ final class SessionRecords {
             }
             case SUBSCRIPTIONS -> loadSubscriptions(shard.session(key.getSubscriptions()), value);
             case SUBSCRIPTION_PAGE ->
-                shard.session(key.getSubscriptionPage().getClientId()).pages.load(key.getSubscriptionPage().getPage(), value.hasSubscriptions() ? value.getSubscriptions() : null);
+                shard.session(key.getSubscriptionPage().getClientId())
+                        .pages
+                        .load(
+                                key.getSubscriptionPage().getPage(),
+                                value.hasSubscriptions() ? value.getSubscriptions() : null);
             case DELIVERY -> {
                 Session session = shard.session(key.getDelivery());
                 session.writtenDelivery = value.getDelivery().toByteString();
@@ -150,11 +156,16 @@ final class SessionRecords {
         session.pages.takeChanges((number, page) -> {
             MqttRecordKey.Builder key = number == 0
                     ? MqttRecordKey.newBuilder().setSubscriptions(session.clientId)
-                    : MqttRecordKey.newBuilder().setSubscriptionPage(SubscriptionPageKey.newBuilder().setClientId(session.clientId).setPage(number));
-            Entry entry = entry(key, page == null ? null : MqttRecord.newBuilder().setSubscriptions(page));
+                    : MqttRecordKey.newBuilder()
+                            .setSubscriptionPage(SubscriptionPageKey.newBuilder()
+                                    .setClientId(session.clientId)
+                                    .setPage(number));
+            Entry entry =
+                    entry(key, page == null ? null : MqttRecord.newBuilder().setSubscriptions(page));
             bytes[0] += ShardWriter.sizeOf(entry);
             // A session ends with all its pages at once.
-            (number == 0 || bytes[0] <= ATOMIC_PAGE_BYTES || session.subscriptions.isEmpty() ? entries : later).add(entry);
+            (number == 0 || bytes[0] <= ATOMIC_PAGE_BYTES || session.subscriptions.isEmpty() ? entries : later)
+                    .add(entry);
         });
     }
 

@@ -186,8 +186,12 @@ final class SubscriptionPages {
         List.copyOf(page.filters).forEach(this::remove);
         if (stored != null) {
             for (StoredSubscription one : stored.getSubscriptionsList()) {
-                remove(one.getSubscription().getFilter()); // A filter is in one page at a time, and the later record decides.
-                add(number, new Subscription(one.getSubscription(), Offsets.of(one.getStartsList()), NONE), one.getSerializedSize());
+                remove(one.getSubscription()
+                        .getFilter()); // A filter is in one page at a time, and the later record decides.
+                add(
+                        number,
+                        new Subscription(one.getSubscription(), Offsets.of(one.getStartsList()), NONE),
+                        one.getSerializedSize());
             }
             stored.getRetainedList().forEach(cursor -> session.retained.put(cursor.getFilter(), cursor));
         }
@@ -220,6 +224,8 @@ final class SubscriptionPages {
     /** The offsets count once they are known. */
     private static int heapOf(Subscription subscription) {
         return HeapSizes.ofFilter(subscription.options().getFilter())
-                + (subscription.page() == NONE ? 0 : Long.BYTES * subscription.starts().size());
+                + (subscription.page() == NONE
+                        ? 0
+                        : Long.BYTES * subscription.starts().size());
     }
 }

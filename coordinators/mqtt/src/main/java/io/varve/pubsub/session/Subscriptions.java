@@ -1,7 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.pubsub.session;
-import java.util.LinkedHashMap;
-import java.util.Map;
 
 import io.varve.proto.MqttFilters;
 import io.varve.proto.coordinator.v1.RetainedCursor;
@@ -13,8 +11,10 @@ import io.varve.pubsub.link.Calls;
 import io.varve.pubsub.link.MqttLimits;
 import java.util.ArrayList;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import java.util.function.Consumer;
@@ -59,7 +59,8 @@ final class Subscriptions {
             Session.Subscription next = before == null
                     ? new Session.Subscription(options, request.ends, SubscriptionPages.NONE)
                     : new Session.Subscription(options, before.starts(), before.page());
-            int bytes = HeapSizes.ofFilter(options.getFilter()) + Long.BYTES * shard.feeds.all().size();
+            int bytes = HeapSizes.ofFilter(options.getFilter())
+                    + Long.BYTES * shard.feeds.all().size();
             if (shard.cores.view().routes().isInwardOnly(next.filter())) {
                 request.reasons.add(ReasonCodes.UNSPECIFIED_ERROR);
             } else if (before == null && !admit(session, addedBytes, bytes)) {
@@ -215,19 +216,24 @@ final class Subscriptions {
             for (String filter : withRetained) {
                 int first =
                         MqttFilters.hasWildcard(filter) ? 0 : shard.cores.view().shardOf(filter);
-                cursors.put(filter, RetainedCursor.newBuilder()
-                        .setFilter(filter)
-                        .addAllEnds(encodedEnds)
-                        .setShard(first)
-                        .build());
+                cursors.put(
+                        filter,
+                        RetainedCursor.newBuilder()
+                                .setFilter(filter)
+                                .addAllEnds(encodedEnds)
+                                .setShard(first)
+                                .build());
             }
             boolean upgraded = shard.cores.view().upgraded();
             if (session.pages.store(added, cursors, upgraded)) {
                 finish();
             } else {
-                refused(session, reasons.size(), upgraded
-                        ? "the 32 MiB that store one session's filters and their offsets"
-                        : "the 256 KiB that store one session's filters until varve cluster upgrade is run");
+                refused(
+                        session,
+                        reasons.size(),
+                        upgraded
+                                ? "the 32 MiB that store one session's filters and their offsets"
+                                : "the 256 KiB that store one session's filters until varve cluster upgrade is run");
                 fail(ReasonCodes.QUOTA_EXCEEDED);
             }
         }

@@ -92,7 +92,13 @@ final class Wills {
         shard.publishes.prepare(will.intent, target.lane(), then -> commit(will, then));
         target.lane()
                 .add(new Lane.Item(
-                        will.message, target.key(), will.intent, null, null, Long.MAX_VALUE, reason -> finish(will, reason)));
+                        will.message,
+                        target.key(),
+                        will.intent,
+                        null,
+                        null,
+                        Long.MAX_VALUE,
+                        reason -> finish(will, reason)));
     }
 
     private void finish(Will will, int reason) {

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.pubsub.dispatch;
-import io.varve.pubsub.link.MqttView;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.varve.proto.coordinator.v1.LogPosition;
 import io.varve.proto.coordinator.v1.LoggedMessage;
+import io.varve.pubsub.link.MqttView;
 import io.varve.pubsub.route.Route;
 import io.varve.record.BatchBuilder;
 import io.varve.record.BatchCodec;
@@ -80,6 +80,7 @@ class PageTest {
     }
 
     private Page parse(long offset) {
-        return Page.messages(0, offset, ROUTES, MqttView.EMPTY.recordBytes()).parse(log.duplicate().flip(), endOffset);
+        return Page.messages(0, offset, ROUTES, MqttView.EMPTY.recordBytes())
+                .parse(log.duplicate().flip(), endOffset);
     }
 }

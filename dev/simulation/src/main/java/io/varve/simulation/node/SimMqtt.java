@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.simulation.node;
-import io.varve.pubsub.link.MqttView;
 
 import io.varve.broker.data.AppendGate;
 import io.varve.broker.data.PartitionCoordinatorLog;
@@ -18,6 +17,7 @@ import io.varve.pubsub.device.FromDevice;
 import io.varve.pubsub.device.ReasonCodes;
 import io.varve.pubsub.device.ToDevice;
 import io.varve.pubsub.link.MqttLimits;
+import io.varve.pubsub.link.MqttView;
 import io.varve.simulation.check.MqttChecks;
 import io.varve.simulation.check.MqttConnection;
 import io.varve.simulation.client.DeviceSocket;

@@ -65,15 +65,11 @@ final class FetchPosition implements ReadHandle.Listener {
         this.leaderEpoch = wanted.currentLeaderEpoch();
         this.isolation = isolation;
         this.nextOffset = wanted.fetchOffset();
-        // Some clients send the current epoch whatever they have read. Kafka accepts that, and no record of this epoch was truncated (P32).
+        // Some clients send the current epoch whatever they have read. Kafka accepts that, and no record of this epoch
+        // was truncated (P32).
         int lastReadEpoch = wanted.lastFetchedEpoch() == leaderEpoch ? 0 : wanted.lastFetchedEpoch();
         ReadRequest request = new ReadRequest(
-                nextOffset,
-                Math.max(0, lastReadEpoch),
-                Math.max(0, leaderEpoch),
-                creditBytes,
-                windowBytes,
-                isolation);
+                nextOffset, Math.max(0, lastReadEpoch), Math.max(0, leaderEpoch), creditBytes, windowBytes, isolation);
         this.handle = connection.reads().open(topic, wanted.partition(), request, new ConsumerRack(rack, true), this);
     }
 

@@ -36,7 +36,8 @@ public final class ConnectionCore implements Device.Listener {
     /** How long a socket stays open for the client to read the last packets. */
     private static final long LINGER_NANOS = 2 * Turns.SECOND;
 
-    private static final String CLUSTER_LIMIT = " (more needs feature level 9, and room in max.message.bytes of __mqtt_state)";
+    private static final String CLUSTER_LIMIT =
+            " (more needs feature level 9, and room in max.message.bytes of __mqtt_state)";
 
     private static final Runnable NOTHING = () -> {};
 
@@ -288,7 +289,8 @@ public final class ConnectionCore implements Device.Listener {
                 throw DeviceRefusal.protocolError("the client sent a second CONNECT");
             }
             int limit = devices.packetBytes();
-            header.checkSize(limit, limit == devices.limits().packetBytes() ? " (mqtt.max.packet.bytes)" : CLUSTER_LIMIT);
+            header.checkSize(
+                    limit, limit == devices.limits().packetBytes() ? " (mqtt.max.packet.bytes)" : CLUSTER_LIMIT);
         }
         return header;
     }
@@ -401,7 +403,8 @@ public final class ConnectionCore implements Device.Listener {
             return;
         }
         if (kind == Disconnect.LIMIT) {
-            devices.observer().limitReached(device == null ? wire.remoteAddress().getHostString() : device.clientId(), refusal);
+            devices.observer()
+                    .limitReached(device == null ? wire.remoteAddress().getHostString() : device.clientId(), refusal);
         } else if (kind != Disconnect.SHUTDOWN) {
             SocketServer.logRefusal(
                     wire.remoteAddress(),

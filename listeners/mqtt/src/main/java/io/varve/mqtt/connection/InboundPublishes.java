@@ -97,8 +97,7 @@ final class InboundPublishes {
             case ReasonCodes.NOT_AUTHORIZED ->
                 "the client may not publish to this topic: it is read-only, or no ACL allows it";
             case ReasonCodes.TOPIC_NAME_INVALID -> "no route takes publishes to this topic: see varve mqtt route list";
-            case ReasonCodes.QUOTA_EXCEEDED ->
-                "the message would exceed a limit, which varve why mqtt names";
+            case ReasonCodes.QUOTA_EXCEEDED -> "the message would exceed a limit, which varve why mqtt names";
             default -> "the message could not be stored";
         };
         if (reason != ReasonCodes.SUCCESS && !writer.isV5() && answer.qos() > 0) {

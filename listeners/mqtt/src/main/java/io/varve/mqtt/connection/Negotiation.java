@@ -90,7 +90,8 @@ final class Negotiation {
 
     /** Writes the CONNACK. MQTT 3.1 has no Session Present flag. */
     void accept(ByteBuf out, boolean sessionPresent, int packetBytes) {
-        writer.accept(out, sessionPresent && version != MqttVersion.MQTT_3_1, limits, packetBytes, requireNonNull(overrides));
+        writer.accept(
+                out, sessionPresent && version != MqttVersion.MQTT_3_1, limits, packetBytes, requireNonNull(overrides));
         overrides = null;
     }
 

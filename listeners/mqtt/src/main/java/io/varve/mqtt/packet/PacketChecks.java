@@ -56,8 +56,7 @@ final class PacketChecks {
 
     static void checkCount(int count, int max, String items) {
         if (count > max) {
-            throw new DeviceRefusal(
-                    DeviceRefusal.PACKET_TOO_LARGE, "the packet has more than " + max + " " + items);
+            throw new DeviceRefusal(DeviceRefusal.PACKET_TOO_LARGE, "the packet has more than " + max + " " + items);
         }
     }
 
