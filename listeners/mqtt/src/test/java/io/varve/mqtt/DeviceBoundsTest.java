@@ -31,6 +31,9 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** M11: what clients can make a node hold is bounded, and other clients are still served. */
 class DeviceBoundsTest {
+    private static final DeviceLimits FOUR_PACKETS_IN_HALF_A_BUDGET =
+            new DeviceLimits(20_000, 1_000_000, 64, 16, 0, 3600, List.of());
+
     private TestDevices node;
 
     @BeforeEach
@@ -122,6 +125,7 @@ class DeviceBoundsTest {
 
     @Test
     void shouldLetLargePacketsTakeTurnsAndServeSmallOnesMeanwhile() {
+        node.limit(FOUR_PACKETS_IN_HALF_A_BUDGET);
         byte[] packet = Packets.bytes("32['a' 0001" + "00".repeat(900_000) + "]");
         Map<TestClient, ByteBuffer> unsent = new LinkedHashMap<>();
         IntStream.range(0, 12).forEach(i -> unsent.put(node.connect(CONNECT_3), ByteBuffer.wrap(packet)));
@@ -142,6 +146,7 @@ class DeviceBoundsTest {
 
     @Test
     void shouldReadOrdinaryPacketsWhileStalledLargeOnesHoldAllReservations() {
+        node.limit(FOUR_PACKETS_IN_HALF_A_BUDGET);
         for (int i = 0; i < 8; i++) {
             node.connect(CONNECT_3).send("30 FCFF1F").send(new byte[300_000]); // of exactly 512 KiB
         }
@@ -165,6 +170,7 @@ class DeviceBoundsTest {
 
     @Test
     void shouldEvictTheSubscriberThatHasNotReadForLongest() {
+        node.limit(FOUR_PACKETS_IN_HALF_A_BUDGET);
         List<TestClient> stalled = new ArrayList<>();
         for (int i = 0; i < 8; i++) {
             stalled.add(node.connect(CONNECT_3).stopReading());

@@ -102,8 +102,10 @@ class ProduceTest {
     @Test
     void shouldAnswerARequestThatFitsTheBudgetButExceedsFourBatches() throws IOException {
         start();
+        ByteBuffer large = MemoryRecords.withRecords(Compression.NONE, new SimpleRecord(new byte[17 << 20]))
+                .buffer();
 
-        assertThat(client.ask(VERSION, sized(17 << 20)).errorCounts()).containsOnlyKeys(Errors.MESSAGE_TOO_LARGE);
+        assertThat(client.ask(VERSION, produce(NAME, large)).errorCounts()).containsOnlyKeys(Errors.MESSAGE_TOO_LARGE);
     }
 
     @Test
