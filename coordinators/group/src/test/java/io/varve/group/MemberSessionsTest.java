@@ -3,16 +3,14 @@ package io.varve.group;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.varve.coordinator.CoordinatorLog;
 import io.varve.coordinator.ManualLoop;
+import io.varve.coordinator.MemoryCoordinatorLog;
 import io.varve.coordinator.core.TopicsView;
 import io.varve.proto.ErrorReasons;
 import io.varve.proto.v1.Error;
 import io.varve.proto.v1.GroupSubscription;
 import io.varve.proto.v1.HeartbeatRequest;
 import io.varve.proto.v1.HeartbeatResponse;
-import io.varve.record.BatchHeader;
-import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -47,7 +45,7 @@ class MemberSessionsTest {
     @BeforeEach
     void lead() {
         groups.runtime().topicsChanged(new TopicsView(1, Map.of(ORDERS.id(), ORDERS), Map.of(ORDERS.name(), ORDERS)));
-        groups.runtime().onLeading(GroupSettings.partitionOf(GROUP), 1, new OpenLog());
+        groups.runtime().onLeading(GroupSettings.partitionOf(GROUP), 1, new MemoryCoordinatorLog(1 << 20));
         settle();
     }
 
@@ -156,36 +154,5 @@ class MemberSessionsTest {
 
     private void settle() {
         loop.runUntilIdle();
-    }
-
-    private static final class OpenLog implements CoordinatorLog {
-        private long end;
-
-        @Override
-        public int maxBatchBytes() {
-            return 1 << 20;
-        }
-
-        @Override
-        public long startOffset() {
-            return 0;
-        }
-
-        @Override
-        public long endOffset() {
-            return end;
-        }
-
-        @Override
-        public AutoCloseable load(int epoch, Loading loading) {
-            throw new AssertionError("there is nothing to load");
-        }
-
-        @Override
-        public void append(int epoch, ByteBuffer batch, Appending appending) {
-            long base = end;
-            end += BatchHeader.recordCount(batch, 0);
-            appending.onAppended(base);
-        }
     }
 }

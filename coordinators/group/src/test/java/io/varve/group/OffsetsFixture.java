@@ -4,6 +4,7 @@ package io.varve.group;
 import static org.assertj.core.api.Assertions.fail;
 
 import io.varve.coordinator.ManualLoop;
+import io.varve.coordinator.MemoryCoordinatorLog;
 import io.varve.coordinator.core.CoordinatorException;
 import io.varve.coordinator.core.Done;
 import io.varve.coordinator.core.TopicsView;
@@ -32,7 +33,7 @@ abstract class OffsetsFixture {
     static final long PRODUCER = 7;
 
     final ManualLoop loop = new ManualLoop();
-    final MemoryLog log = new MemoryLog();
+    final MemoryCoordinatorLog log = new MemoryCoordinatorLog(4096);
     final GroupCoordinator groups = new GroupCoordinator(GroupSettings.DEFAULT, loop, (doing, cause) -> {
         throw new AssertionError(doing, cause);
     });

@@ -81,9 +81,9 @@ class StableFetchTest extends OffsetsFixture {
 
     private void endHeldWrite(boolean isCommitted) {
         log.isHolding = false;
-        if (!log.held.isEmpty() && isCommitted) {
+        if (!log.pending.isEmpty() && isCommitted) {
             log.release();
-        } else if (!log.held.isEmpty()) {
+        } else if (!log.pending.isEmpty()) {
             log.refuse();
         }
         loop.runUntilIdle();

@@ -132,7 +132,7 @@ class TransactionalOffsetsTest extends OffsetsFixture {
 
         log.isHolding = true;
         commit(PRODUCER, 0, 11);
-        log.held.remove().appending().onUnknown("lost");
+        log.pending.remove().appending().onUnknown("lost");
         log.isHolding = false;
         loop.runUntilIdle();
         loop.advance(1000);

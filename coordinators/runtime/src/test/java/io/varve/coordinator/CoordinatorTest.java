@@ -34,10 +34,11 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 class CoordinatorTest {
+    private static final int MAX_BATCH_BYTES = 1000;
     private static final int SHARD = 1;
 
     private final ManualLoop loop = new ManualLoop();
-    private final ScriptedLog log = new ScriptedLog();
+    private final MemoryCoordinatorLog log = MemoryCoordinatorLog.holding(MAX_BATCH_BYTES);
     private final List<KeyValueMachine> machines = new ArrayList<>();
     private final List<Error> isolations = new ArrayList<>();
     private final List<Throwable> failures = new ArrayList<>();
@@ -172,7 +173,7 @@ class CoordinatorTest {
         put("a", "1");
         commit();
         var unknown = put("b", "2");
-        ScriptedLog.Pending pending = log.pending.remove();
+        MemoryCoordinatorLog.Pending pending = log.pending.remove();
         log.store(pending.batch());
         pending.appending().onUnknown("the ISR shrank");
         loop.runUntilIdle();
@@ -201,7 +202,7 @@ class CoordinatorTest {
         log.readable = false;
         lead(2);
         loop.advance(499);
-        assertThat(log.loads).isEqualTo(1);
+        assertThat(log.readers).hasSize(1);
 
         log.readable = true;
         loop.advance(1);
@@ -305,7 +306,7 @@ class CoordinatorTest {
 
     @Test
     void shouldSplitALargeStepUnlessItIsAtomic() {
-        String large = "x".repeat(ScriptedLog.MAX_BATCH_BYTES / 2);
+        String large = "x".repeat(MAX_BATCH_BYTES / 2);
         List<Put> puts = List.of(new Put("a", large), new Put("b", large));
         assertFailed(write(machine -> Step.of(puts, Done.DONE)), ERROR_REASON_MESSAGE_TOO_LARGE);
 
@@ -393,7 +394,7 @@ class CoordinatorTest {
         loop.runUntilIdle();
         assertThat(machine().topics).isEqualTo(view);
 
-        coordinator.onLeading(SHARD + 1, 1, new ScriptedLog());
+        coordinator.onLeading(SHARD + 1, 1, MemoryCoordinatorLog.holding(MAX_BATCH_BYTES));
         loop.runUntilIdle();
         assertThat(machines).extracting(machine -> machine.topics).containsExactly(view, view);
     }
@@ -432,8 +433,7 @@ class CoordinatorTest {
     }
 
     private void commit() {
-        ScriptedLog.Pending pending = log.pending.remove();
-        pending.appending().onAppended(log.store(pending.batch()));
+        log.commit();
         loop.runUntilIdle();
     }
 
@@ -444,7 +444,7 @@ class CoordinatorTest {
 
     private static ByteBuffer batch(String key) {
         Put put = new Put(key, "");
-        BatchBuilder builder = new BatchBuilder(BatchCodec.NONE, ScriptedLog.MAX_BATCH_BYTES);
+        BatchBuilder builder = new BatchBuilder(BatchCodec.NONE, MAX_BATCH_BYTES);
         builder.tryAppend(1, put.key(), put.value(), List.of());
         return builder.build();
     }

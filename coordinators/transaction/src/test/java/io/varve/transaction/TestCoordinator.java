@@ -3,8 +3,8 @@ package io.varve.transaction;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.varve.coordinator.CoordinatorLog;
 import io.varve.coordinator.ManualLoop;
+import io.varve.coordinator.MemoryCoordinatorLog;
 import io.varve.coordinator.core.CoordinatorException;
 import io.varve.coordinator.core.TopicsView;
 import io.varve.memory.StateMemory;
@@ -14,12 +14,10 @@ import io.varve.proto.internal.v1.WriteMarkersRequest;
 import io.varve.proto.internal.v1.WriteMarkersResponse;
 import io.varve.proto.v1.Error;
 import io.varve.proto.v1.TransactionDescription;
-import io.varve.record.BatchHeader;
 import io.varve.record.CoordinatorPosition;
 import io.varve.transaction.machine.PartitionId;
 import io.varve.transaction.machine.ProducerIdAndEpoch;
 import io.varve.transaction.machine.TransactionSettings;
-import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -52,7 +50,7 @@ final class TestCoordinator implements MarkerPort {
     }
 
     final ManualLoop loop = new ManualLoop();
-    final Log log = new Log();
+    final MemoryCoordinatorLog log = MemoryCoordinatorLog.holding(1 << 20);
     final Map<PartitionId, MarkerPort.Leader> leaders =
             new HashMap<>(Map.of(FIRST, new MarkerPort.Leader(1, 5), SECOND, new MarkerPort.Leader(1, 6)));
     final Deque<Sent> unanswered = new ArrayDeque<>();
@@ -93,8 +91,7 @@ final class TestCoordinator implements MarkerPort {
 
     /** Loads the shard after an unclean recovery that has kept only the records below this offset. */
     void recoverUncleanly(long endOffset) {
-        log.batches.removeIf(batch -> BatchHeader.nextOffset(batch, 0) > endOffset);
-        log.endOffset = endOffset;
+        log.truncateTo(endOffset);
         uncleanEpoch = epoch + 1;
         failOver();
     }
@@ -108,8 +105,7 @@ final class TestCoordinator implements MarkerPort {
         loop.runUntilIdle();
         while ((commitsWrites && !log.pending.isEmpty()) || (commitsMarkers && !unanswered.isEmpty())) {
             if (commitsWrites && !log.pending.isEmpty()) {
-                Log.Pending write = log.pending.remove();
-                write.appending().onAppended(log.store(write.batch()));
+                log.commit();
             } else {
                 unanswered.remove().answer(null);
             }
@@ -159,51 +155,5 @@ final class TestCoordinator implements MarkerPort {
         markers.addAll(request.getMarkersList());
         unanswered.add(sent);
         return sent.response();
-    }
-
-    static final class Log implements CoordinatorLog {
-        record Pending(ByteBuffer batch, Appending appending) {}
-
-        final Deque<Pending> pending = new ArrayDeque<>();
-        private final List<ByteBuffer> batches = new ArrayList<>();
-        private long endOffset;
-
-        long store(ByteBuffer batch) {
-            long base = endOffset;
-            BatchHeader.assign(batch, 0, base, 1);
-            endOffset = BatchHeader.nextOffset(batch, 0);
-            batches.add(batch);
-            return base;
-        }
-
-        @Override
-        public int maxBatchBytes() {
-            return 1 << 20;
-        }
-
-        @Override
-        public long startOffset() {
-            return 0;
-        }
-
-        @Override
-        public long endOffset() {
-            return endOffset;
-        }
-
-        @Override
-        public AutoCloseable load(int epoch, Loading loading) {
-            deliver(0, loading);
-            return () -> {};
-        }
-
-        private void deliver(int index, Loading loading) {
-            loading.onBatches(batches.get(index).duplicate(), () -> deliver(index + 1, loading));
-        }
-
-        @Override
-        public void append(int epoch, ByteBuffer batch, Appending appending) {
-            pending.add(new Pending(batch, appending));
-        }
     }
 }

@@ -97,7 +97,7 @@ class ControllerPropertyTest {
 
     private static final class Run implements BrokerPort {
         final Random random;
-        final IdealLog log;
+        final FaultyQuorum log;
         final List<Node> nodes = new ArrayList<>();
         final ArrayDeque<Runnable> events = new ArrayDeque<>();
         boolean faults = true;
@@ -106,7 +106,7 @@ class ControllerPropertyTest {
 
         Run(int seed) {
             random = new Random(seed);
-            log = new IdealLog(random, this);
+            log = new FaultyQuorum(random, this);
             for (int id = 1; id <= NODES; id++) {
                 nodes.add(new Node(id));
             }

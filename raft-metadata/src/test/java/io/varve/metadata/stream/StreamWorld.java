@@ -28,7 +28,7 @@ final class StreamWorld {
 
     private final long seed;
     final Random random;
-    final IdealLog log = new IdealLog();
+    final RandomHistory log = new RandomHistory();
     final List<Voter> voters = new ArrayList<>();
     final List<Node> nodes = new ArrayList<>();
     private final PriorityQueue<Event> events =

@@ -117,7 +117,7 @@ class QueueStatesTest {
         states.settle();
         assertThat(List.of(write, reset, described)).noneMatch(CompletableFuture::isDone);
 
-        states.pending.remove().appending().onRefused("too few replicas");
+        states.log.pending.remove().appending().onRefused("too few replicas");
         states.commits = true;
 
         assertThat(states.refusal(write).getRetriable()).isTrue();

@@ -3,20 +3,16 @@ package io.varve.queue.state;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.varve.coordinator.CoordinatorLog;
 import io.varve.coordinator.ManualLoop;
+import io.varve.coordinator.MemoryCoordinatorLog;
 import io.varve.coordinator.core.CoordinatorException;
 import io.varve.coordinator.core.TopicsView;
 import io.varve.memory.StateMemory;
 import io.varve.proto.v1.Error;
 import io.varve.queue.QueueCoordinator;
-import io.varve.record.BatchHeader;
 import io.varve.record.BatchReader;
 import io.varve.record.LogRecord;
 import java.nio.ByteBuffer;
-import java.util.ArrayDeque;
-import java.util.ArrayList;
-import java.util.Deque;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -25,22 +21,18 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 
 /** One shard of the real coordinator on a manual loop, with a log in memory. The test decides when appends are committed. */
-final class TestStates implements CoordinatorLog {
+final class TestStates {
     static final String QUEUE = "mailers";
     static final int SHARD = QueueStates.TOPIC.shardOf(QUEUE);
     static final UUID MAILS = new UUID(1, 1);
     static final UUID BILLS = new UUID(2, 2);
 
-    record Pending(ByteBuffer batch, Appending appending) {}
-
     final ManualLoop loop = new ManualLoop();
-    final Deque<Pending> pending = new ArrayDeque<>();
-    final List<ByteBuffer> batches = new ArrayList<>();
+    final MemoryCoordinatorLog log = MemoryCoordinatorLog.holding(1 << 20);
     QueueCoordinator coordinator;
     StateMemory pool;
     boolean commits = true;
     private final QueueStates.Limits limits;
-    private long endOffset;
     private int epoch;
 
     TestStates(QueueStates.Limits limits) {
@@ -50,13 +42,13 @@ final class TestStates implements CoordinatorLog {
 
     /** Loads the shard on another node, which has these topics. Appends in flight are lost. */
     void failOver(long metadataIndex, UUID... topics) {
-        pending.clear();
+        log.pending.clear();
         pool = new StateMemory(1 << 20);
         coordinator = new QueueCoordinator(limits, pool, loop, (doing, cause) -> {
             throw new AssertionError(doing, cause);
         });
         topics(metadataIndex, topics);
-        coordinator.runtime().onLeading(SHARD, ++epoch, this);
+        coordinator.runtime().onLeading(SHARD, ++epoch, log);
         settle();
     }
 
@@ -75,18 +67,13 @@ final class TestStates implements CoordinatorLog {
 
     void settle() {
         loop.runUntilIdle();
-        while (commits && !pending.isEmpty()) {
+        while (commits && !log.pending.isEmpty()) {
             commitOne();
         }
     }
 
     void commitOne() {
-        Pending write = pending.remove();
-        long base = endOffset;
-        BatchHeader.assign(write.batch(), 0, base, epoch);
-        endOffset = BatchHeader.nextOffset(write.batch(), 0);
-        batches.add(write.batch());
-        write.appending().onAppended(base);
+        log.commit();
         loop.runUntilIdle();
     }
 
@@ -105,7 +92,7 @@ final class TestStates implements CoordinatorLog {
     /** Returns the records that compaction would keep in the end. */
     List<StateRecord> compacted() {
         Map<ByteBuffer, StateRecord> last = new LinkedHashMap<>();
-        for (ByteBuffer batch : batches) {
+        for (ByteBuffer batch : log.batches) {
             for (BatchReader records = BatchReader.of(batch.duplicate(), 1 << 20); records.hasNext(); ) {
                 LogRecord record = records.next();
                 StateRecord decoded = StateRecord.decode(record.offset(), record.key(), record.value());
@@ -113,35 +100,5 @@ final class TestStates implements CoordinatorLog {
             }
         }
         return last.values().stream().filter(record -> record.value() != null).toList();
-    }
-
-    @Override
-    public int maxBatchBytes() {
-        return 1 << 20;
-    }
-
-    @Override
-    public long startOffset() {
-        return 0;
-    }
-
-    @Override
-    public long endOffset() {
-        return endOffset;
-    }
-
-    @Override
-    public AutoCloseable load(int ofEpoch, Loading loading) {
-        deliver(0, loading);
-        return () -> {};
-    }
-
-    private void deliver(int index, Loading loading) {
-        loading.onBatches(batches.get(index).duplicate(), () -> deliver(index + 1, loading));
-    }
-
-    @Override
-    public void append(int ofEpoch, ByteBuffer batch, Appending appending) {
-        pending.add(new Pending(batch, appending));
     }
 }

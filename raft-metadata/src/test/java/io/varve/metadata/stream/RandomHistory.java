@@ -27,7 +27,7 @@ import java.util.Random;
 import java.util.TreeMap;
 
 /** What the quorum has agreed on, with every image on the way: what voters and followers are compared with. */
-final class IdealLog {
+final class RandomHistory {
 
     private static final int NODES = 4;
 
@@ -37,7 +37,7 @@ final class IdealLog {
     private long term = 1;
     private int topics;
 
-    IdealLog() {
+    RandomHistory() {
         images.put(0L, MetadataImage.EMPTY);
     }
 

@@ -26,7 +26,7 @@ import java.util.UUID;
  * A linearizable log with three voters that apply it at their own pace, leaders that come and go, and answers that are
  * lost, late or wrong about what happened. Checks every entry.
  */
-final class IdealLog {
+final class FaultyQuorum {
 
     static final int VOTERS = 3;
 
@@ -80,7 +80,7 @@ final class IdealLog {
         }
     }
 
-    IdealLog(Random random, BrokerPort brokers) {
+    FaultyQuorum(Random random, BrokerPort brokers) {
         this.random = random;
         for (int at = 0; at < VOTERS; at++) {
             voters.add(new Voter(at, brokers));
