@@ -73,7 +73,7 @@ public record Broker(
             MqttAdmin mqtt,
             TaskWatch tasks) {
         var groups = new GroupOperations(
-                localGroups, offsetsTopic, context.peers(), partitions, data.queries(), context.calls());
+                localGroups, offsetsTopic, data.router(), partitions, data.queries(), context.calls());
         var admin = AdminOperations.create(
                 context,
                 access,
@@ -96,6 +96,7 @@ public record Broker(
 
     /** The node calls this for every new image, on any thread. It never blocks. */
     public void imageChanged() {
+        data.router().imageChanged();
         watchers.imageChanged();
         diagnostics.imageChanged();
         queues().imageChanged();

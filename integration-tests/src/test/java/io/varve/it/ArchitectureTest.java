@@ -325,6 +325,16 @@ class ArchitectureTest {
                 .because("a topic's codec, size limit and counters apply to every protocol"));
     }
 
+    @Test
+    void shouldForwardCallsOnlyInTheLeaderRouter() {
+        check(noClasses()
+                .that()
+                .haveNameNotMatching(".*\\.LeaderRouter(\\$.*)?")
+                .should()
+                .accessTargetWhere(accessTo("io.varve.broker.peer.PeerCalls", "forward"))
+                .because("a forwarded call must end when its leader is replaced, and one rule sets its outcome"));
+    }
+
     private static DescribedPredicate<JavaAccess<?>> accessTo(String owner, String... members) {
         return DescribedPredicate.describe(
                 "the target is " + owner + "." + List.of(members),

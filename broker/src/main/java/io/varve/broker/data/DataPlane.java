@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.broker.data;
 
-import io.varve.broker.peer.PeerCalls;
+import io.varve.broker.peer.LeaderRouter;
 import io.varve.broker.security.Caller;
 import io.varve.broker.transaction.WriteAdmissions;
 import java.util.List;
@@ -11,7 +11,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 /** The entry point for records: listeners get their appenders, read sessions and queries here. <i>Thread-safe</i>; no method blocks. */
 public final class DataPlane {
     final PartitionLookup lookup;
-    final PeerCalls peers;
+
     final WriteAdmissions admissions;
 
     final Semaphore redirectEntries;
@@ -21,6 +21,7 @@ public final class DataPlane {
     final MemoryBudget readBudget;
 
     final AtomicInteger readers = new AtomicInteger();
+    private final LeaderRouter router;
     private final PartitionWriter writer;
     private final ProducerIds producerIds;
     private final DataResources resources;
@@ -31,7 +32,7 @@ public final class DataPlane {
 
     public DataPlane(
             PartitionLookup lookup,
-            PeerCalls peers,
+            LeaderRouter router,
             PartitionWriter writer,
             ProducerIds producerIds,
             DataResources resources,
@@ -39,7 +40,7 @@ public final class DataPlane {
             DataMetrics metrics,
             WriteAdmissions admissions) {
         this.lookup = lookup;
-        this.peers = peers;
+        this.router = router;
         this.writer = writer;
         this.producerIds = producerIds;
         this.resources = resources;
@@ -50,7 +51,7 @@ public final class DataPlane {
         this.refusals = metrics.refusals();
         this.produceBudget = new MemoryBudget(MemoryBudget.Kind.PRODUCE, limits.produceBudgetBytes(), resources);
         this.readBudget = new MemoryBudget(MemoryBudget.Kind.READ, limits.readBudgetBytes(), resources);
-        this.queries = new PartitionQueries(lookup, peers);
+        this.queries = new PartitionQueries(lookup, router);
         this.appends = new RecordAppends(this);
     }
 
@@ -79,6 +80,10 @@ public final class DataPlane {
 
     public RackTraffic rackTraffic() {
         return rackTraffic;
+    }
+
+    public LeaderRouter router() {
+        return router;
     }
 
     public PartitionWriter writer() {

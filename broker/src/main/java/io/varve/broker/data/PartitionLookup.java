@@ -2,7 +2,6 @@
 package io.varve.broker.data;
 
 import io.varve.broker.error.BrokerException;
-import io.varve.broker.peer.Scatter;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.PartitionImage;
 import io.varve.metadata.image.TopicImage;
@@ -120,16 +119,6 @@ public final class PartitionLookup {
                 "partition %s-%d: the leader is node %d in epoch %d (0 means no leader), not this node"
                         .formatted(topic.name(), partition, known.leader(), known.leaderEpoch()));
         return new BrokerException(withLeader(elsewhere, topic.id(), partition));
-    }
-
-    /** Returns the partition's leader if that is another node, and else {@link Scatter#LOCAL}. */
-    int remoteLeader(String topic, int partition) {
-        return image.get()
-                .topic(topic)
-                .flatMap(found -> found.partition(partition))
-                .filter(found -> found.hasLeader() && found.leader() != self)
-                .map(PartitionImage::leader)
-                .orElse(Scatter.LOCAL);
     }
 
     /** Adds the current leader to the metadata of an error that sends the client to another node. */

@@ -3,8 +3,9 @@ package io.varve.broker.data;
 
 import io.varve.broker.error.BrokerException;
 import io.varve.broker.error.Futures;
-import io.varve.broker.peer.PeerCalls;
-import io.varve.broker.peer.Scatter;
+import io.varve.broker.peer.LeaderRouter;
+import io.varve.broker.peer.LeaderRouter.Effect;
+import io.varve.broker.peer.LeaderRouter.Route;
 import io.varve.broker.security.Caller;
 import io.varve.proto.internal.v1.ForwardListOffsetsRequest;
 import io.varve.proto.internal.v1.ForwardListOffsetsResponse;
@@ -15,7 +16,6 @@ import io.varve.proto.v1.ListOffsetsResponse;
 import io.varve.proto.v1.OffsetQuery;
 import io.varve.proto.v1.OffsetResult;
 import io.varve.proto.v1.Operation;
-import io.varve.proto.v1.Outcome;
 import io.varve.proto.v1.Resource;
 import io.varve.replication.Append;
 import io.varve.replication.OffsetAnswer;
@@ -47,11 +47,11 @@ public final class PartitionQueries {
     public record EpochEnd(int leaderEpoch, long endOffset) {}
 
     private final PartitionLookup lookup;
-    private final PeerCalls peers;
+    private final LeaderRouter router;
 
-    PartitionQueries(PartitionLookup lookup, PeerCalls peers) {
+    PartitionQueries(PartitionLookup lookup, LeaderRouter router) {
         this.lookup = lookup;
-        this.peers = peers;
+        this.router = router;
     }
 
     /** One partition of a request. A leader epoch of 0 or less is not checked, because epochs begin at 1. */
@@ -137,18 +137,17 @@ public final class PartitionQueries {
 
     /** Asks the leader of each partition, without an ACL check. The future has one result per query, and never fails. */
     public CompletableFuture<List<OffsetResult>> find(List<OffsetQuery> queries, Duration timeout) {
-        return Scatter.gather(
+        return router.scatter(
                 queries,
-                query -> lookup.remoteLeader(query.getTopic(), query.getPartition()),
-                (node, part) -> node == Scatter.LOCAL ? local(part) : remote(node, part, timeout),
+                query -> router.toPartition(query.getTopic(), query.getPartition(), true),
+                (route, part) -> route.isLocal() ? local(part) : remote(route, part, timeout),
                 (query, error) -> result(query).setError(error).build());
     }
 
-    private CompletableFuture<List<OffsetResult>> remote(int node, List<OffsetQuery> queries, Duration timeout) {
+    private CompletableFuture<List<OffsetResult>> remote(Route route, List<OffsetQuery> queries, Duration timeout) {
         var request = ForwardListOffsetsRequest.newBuilder()
                 .setRequest(ListOffsetsRequest.newBuilder().addAllQueries(queries));
-        return peers.forward(
-                        node, request.build(), ForwardListOffsetsResponse.class, timeout, Outcome.OUTCOME_NOT_APPLIED)
+        return route.forward(request.build(), ForwardListOffsetsResponse.class, timeout, Effect.QUERY)
                 .thenApply(response -> response.getResponse().getResultsList());
     }
 

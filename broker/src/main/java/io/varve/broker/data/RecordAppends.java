@@ -4,7 +4,8 @@ package io.varve.broker.data;
 import com.google.protobuf.ByteString;
 import io.netty.buffer.ByteBuf;
 import io.varve.broker.error.BrokerException;
-import io.varve.broker.peer.Scatter;
+import io.varve.broker.peer.LeaderRouter.Effect;
+import io.varve.broker.peer.LeaderRouter.Route;
 import io.varve.broker.security.Caller;
 import io.varve.broker.transaction.TransactionAccess;
 import io.varve.metadata.image.TopicImage;
@@ -98,13 +99,13 @@ public final class RecordAppends {
                 TransactionAccess.requireLevel(plane.lookup.image(), "conditional appends");
             }
             boolean forward = !request.hasAllowForward() || request.getAllowForward();
-            int leader = forward ? plane.lookup.remoteLeader(topic.name(), partition) : Scatter.LOCAL;
-            return leader == Scatter.LOCAL
+            Route route = plane.router().toPartition(topic.name(), partition, forward);
+            return route.isLocal()
                     ? local(appender, caller, topic, partition, request, conditional)
                     : remote(
                             appender,
                             caller,
-                            leader,
+                            route,
                             request.toBuilder().setPartition(partition).build(),
                             conditional);
         } catch (BrokerException refusal) {
@@ -168,12 +169,12 @@ public final class RecordAppends {
     private CompletableFuture<AppendResponse> remote(
             Appender appender,
             Caller caller,
-            int leader,
+            Route route,
             AppendRequest request,
             @Nullable AppendIfRequest conditional) {
         Runnable release = appender.chargeOrRefuse(request.getSerializedSize());
         int throttleMillis = caller.produced(request.getSerializedSize());
-        return (conditional == null ? forward(caller, leader, request) : forward(caller, leader, conditional))
+        return (conditional == null ? forward(caller, route, request) : forward(caller, route, conditional))
                 .whenComplete((response, failure) -> {
                     release.run();
                     if (failure != null) {
@@ -185,22 +186,15 @@ public final class RecordAppends {
                         .build());
     }
 
-    private CompletableFuture<AppendResponse> forward(Caller caller, int leader, AppendRequest request) {
+    private CompletableFuture<AppendResponse> forward(Caller caller, Route route, AppendRequest request) {
         var forwarded = ForwardAppendRequest.newBuilder().setRequest(request).build();
-        return plane.peers
-                .forward(
-                        leader,
-                        forwarded,
-                        ForwardAppendResponse.class,
-                        caller.timeLeft(),
-                        Outcome.OUTCOME_INDETERMINATE)
+        return route.forward(forwarded, ForwardAppendResponse.class, caller.timeLeft(), Effect.CHANGE)
                 .thenApply(ForwardAppendResponse::getResponse);
     }
 
     /** The request goes to the peer port as it is. A node without that method refuses it, whereas it would ignore an unknown field. */
-    private CompletableFuture<AppendResponse> forward(Caller caller, int leader, AppendIfRequest request) {
-        return plane.peers
-                .forward(leader, request, AppendIfResponse.class, caller.timeLeft(), Outcome.OUTCOME_INDETERMINATE)
+    private CompletableFuture<AppendResponse> forward(Caller caller, Route route, AppendIfRequest request) {
+        return route.forward(request, AppendIfResponse.class, caller.timeLeft(), Effect.CHANGE)
                 .thenApply(response -> AppendResponse.newBuilder()
                         .setBaseOffset(response.getEndOffset() - request.getRecordsCount())
                         .setThrottleMs(response.getThrottleMs())

@@ -3,7 +3,8 @@ package io.varve.broker.data;
 
 import io.varve.broker.error.BrokerException;
 import io.varve.broker.error.Futures;
-import io.varve.broker.peer.Scatter;
+import io.varve.broker.peer.LeaderRouter.Effect;
+import io.varve.broker.peer.LeaderRouter.Route;
 import io.varve.broker.security.Caller;
 import io.varve.metadata.topic.TopicNames;
 import io.varve.proto.internal.v1.ForwardDeleteRecordsRequest;
@@ -14,7 +15,6 @@ import io.varve.proto.v1.DeleteRecordsResult;
 import io.varve.proto.v1.Error;
 import io.varve.proto.v1.ErrorReason;
 import io.varve.proto.v1.Operation;
-import io.varve.proto.v1.Outcome;
 import io.varve.proto.v1.RecordsToDelete;
 import io.varve.replication.Append;
 import io.varve.replication.OffsetAnswer;
@@ -34,14 +34,13 @@ public final class RecordDeletions {
     /** The future has one result per partition, in the same order, and never fails. */
     public CompletableFuture<DeleteRecordsResponse> delete(DeleteRecordsRequest request, Duration timeout) {
         boolean forward = !request.hasAllowForward() || request.getAllowForward();
-        return Scatter.gather(
+        return plane.router()
+                .scatter(
                         request.getPartitionsList(),
-                        item -> forward
-                                ? plane.lookup.remoteLeader(item.getTopic(), item.getPartition())
-                                : Scatter.LOCAL,
-                        (node, part) -> node == Scatter.LOCAL
+                        item -> plane.router().toPartition(item.getTopic(), item.getPartition(), forward),
+                        (route, part) -> route.isLocal()
                                 ? Futures.all(part.stream().map(this::local).toList())
-                                : remote(node, part, timeout),
+                                : remote(route, part, timeout),
                         RecordDeletions::failed)
                 .thenApply(results -> DeleteRecordsResponse.newBuilder()
                         .addAllResults(results)
@@ -49,16 +48,10 @@ public final class RecordDeletions {
     }
 
     private CompletableFuture<List<DeleteRecordsResult>> remote(
-            int node, List<RecordsToDelete> items, Duration timeout) {
+            Route route, List<RecordsToDelete> items, Duration timeout) {
         var request = ForwardDeleteRecordsRequest.newBuilder()
                 .setRequest(DeleteRecordsRequest.newBuilder().addAllPartitions(items));
-        return plane.peers
-                .forward(
-                        node,
-                        request.build(),
-                        ForwardDeleteRecordsResponse.class,
-                        timeout,
-                        Outcome.OUTCOME_INDETERMINATE)
+        return route.forward(request.build(), ForwardDeleteRecordsResponse.class, timeout, Effect.CHANGE)
                 .thenApply(response -> response.getResponse().getResultsList());
     }
 

@@ -3,7 +3,8 @@ package io.varve.broker.data;
 
 import com.google.common.util.concurrent.MoreExecutors;
 import io.varve.broker.error.BrokerException;
-import io.varve.broker.peer.Scatter;
+import io.varve.broker.peer.LeaderRouter.Effect;
+import io.varve.broker.peer.LeaderRouter.Route;
 import io.varve.broker.security.Caller;
 import io.varve.proto.ErrorReasons;
 import io.varve.proto.internal.v1.ForwardReadRequest;
@@ -83,18 +84,16 @@ final class RecordRead implements ReadHandle.Listener {
         RecordAppends.refuseWhileThrottled(caller, session.throttleMillis());
         ReadFilter filter = new ReadFilter(request);
         boolean forward = !request.hasAllowForward() || request.getAllowForward();
-        int leader = forward ? plane.lookup.remoteLeader(name, request.getPartition()) : Scatter.LOCAL;
-        CompletableFuture<ReadResponse> read = leader == Scatter.LOCAL
+        Route route = plane.router().toPartition(name, request.getPartition(), forward);
+        CompletableFuture<ReadResponse> read = route.isLocal()
                 ? new RecordRead(session, request).local(caller, topic, request)
-                : plane.peers
-                        .forward(
-                                leader,
+                : route.forward(
                                 ForwardReadRequest.newBuilder()
                                         .setRequest(request)
                                         .build(),
                                 ForwardReadResponse.class,
                                 caller.timeLeft(),
-                                Outcome.OUTCOME_NOT_APPLIED)
+                                Effect.QUERY)
                         .thenApply(ForwardReadResponse::getResponse);
         return read.thenApplyAsync(
                 found -> {

@@ -20,12 +20,14 @@ import java.util.function.Function;
  *
  * @param calls takes the results off the coordinator's loop and the event loops
  */
-record ClusterOffsets(GroupRouter router, PartitionQueries offsets, Executor calls) implements OffsetsBeyondEnd.Source {
+record ClusterOffsets(GroupCalls coordinators, PartitionQueries offsets, Executor calls)
+        implements OffsetsBeyondEnd.Source {
     private static final Duration TIMEOUT = Duration.ofSeconds(2);
 
     @Override
     public CompletableFuture<List<String>> groups() {
-        return router.list(node(), ListGroupsRequest.getDefaultInstance())
+        return coordinators
+                .list(node(), ListGroupsRequest.getDefaultInstance())
                 .thenApplyAsync(
                         parts -> parts.stream()
                                 .flatMap(part -> part.getGroupsList().stream())
@@ -37,7 +39,8 @@ record ClusterOffsets(GroupRouter router, PartitionQueries offsets, Executor cal
 
     @Override
     public CompletableFuture<List<GroupDescription>> describe(List<String> groups) {
-        return router.describe(
+        return coordinators
+                .describe(
                         node(),
                         DescribeGroupsRequest.newBuilder().addAllGroups(groups).build())
                 .thenApplyAsync(Function.identity(), calls);

@@ -6,7 +6,7 @@ import io.varve.broker.data.PartitionLookup;
 import io.varve.broker.data.PartitionQueries;
 import io.varve.broker.error.BrokerException;
 import io.varve.broker.error.Futures;
-import io.varve.broker.peer.PeerCalls;
+import io.varve.broker.peer.LeaderRouter;
 import io.varve.broker.security.Caller;
 import io.varve.broker.transaction.TransactionAccess;
 import io.varve.group.GroupConflicts;
@@ -57,7 +57,7 @@ public final class GroupOperations {
 
     private final LocalGroups local;
     private final InternalTopicCreator creator;
-    private final GroupRouter router;
+    private final GroupCalls coordinators;
     private final GroupLags lags;
     private final OffsetResets resets;
     private final OffsetsBeyondEnd beyondEnd;
@@ -66,17 +66,17 @@ public final class GroupOperations {
     public GroupOperations(
             LocalGroups local,
             InternalTopicCreator creator,
-            PeerCalls peers,
+            LeaderRouter router,
             PartitionLookup lookup,
             PartitionQueries offsets,
             Executor calls) {
         this.local = local;
         this.creator = creator;
-        this.router = new GroupRouter(local, creator, peers);
+        this.coordinators = new GroupCalls(local, creator, router);
         this.lags = new GroupLags(offsets, System::currentTimeMillis);
-        this.resets = new OffsetResets(router, lookup, offsets);
-        this.beyondEnd = new OffsetsBeyondEnd(new ClusterOffsets(router, offsets, calls), System::nanoTime);
-        this.queueNames = new QueueNames(router, creator, calls);
+        this.resets = new OffsetResets(coordinators, lookup, offsets);
+        this.beyondEnd = new OffsetsBeyondEnd(new ClusterOffsets(coordinators, offsets, calls), System::nanoTime);
+        this.queueNames = new QueueNames(coordinators, creator, calls);
     }
 
     /** For the health check: the offsets beyond the log end, in the groups and topics that the caller may describe. Never fails. */
@@ -91,7 +91,8 @@ public final class GroupOperations {
 
     public CompletableFuture<HeartbeatResponse> heartbeat(Caller caller, HeartbeatRequest request) {
         caller.authorize(request);
-        return router.toCoordinator(caller, request.getGroup(), request, call -> call.setHeartbeat(request))
+        return coordinators
+                .toCoordinator(caller, request.getGroup(), request, call -> call.setHeartbeat(request))
                 .thenApply(ForwardGroupCallResponse::getHeartbeat);
     }
 
@@ -103,12 +104,13 @@ public final class GroupOperations {
             TransactionAccess.requireWrite(caller, local.topic.image(), request.getTransactionalId());
             TransactionAccess.producer(request.getProducerId(), request.getProducerEpoch());
         }
-        return router.commit(caller, request);
+        return coordinators.commit(caller, request);
     }
 
     public CompletableFuture<FetchOffsetsResponse> fetchOffsets(Caller caller, FetchOffsetsRequest request) {
         caller.authorize(request);
-        return router.toCoordinator(caller, request.getGroup(), request, call -> call.setFetchOffsets(request))
+        return coordinators
+                .toCoordinator(caller, request.getGroup(), request, call -> call.setFetchOffsets(request))
                 .thenApply(response -> new VisibleTopics(caller).of(response.getFetchOffsets()));
     }
 
@@ -119,18 +121,20 @@ public final class GroupOperations {
 
     public CompletableFuture<DeleteOffsetsResponse> deleteOffsets(Caller caller, DeleteOffsetsRequest request) {
         caller.authorize(request);
-        return router.toCoordinator(caller, request.getGroup(), request, call -> call.setDeleteOffsets(request))
+        return coordinators
+                .toCoordinator(caller, request.getGroup(), request, call -> call.setDeleteOffsets(request))
                 .thenApply(ForwardGroupCallResponse::getDeleteOffsets);
     }
 
     public CompletableFuture<RemoveMembersResponse> removeMembers(Caller caller, RemoveMembersRequest request) {
         caller.authorize(request);
-        return router.toCoordinator(caller, request.getGroup(), request, call -> call.setRemoveMembers(request))
+        return coordinators
+                .toCoordinator(caller, request.getGroup(), request, call -> call.setRemoveMembers(request))
                 .thenApply(ForwardGroupCallResponse::getRemoveMembers);
     }
 
     public CompletableFuture<ListGroupsResponse> listGroups(Caller caller, ListGroupsRequest request) {
-        return router.list(caller, request).thenApply(parts -> {
+        return coordinators.list(caller, request).thenApply(parts -> {
             var response = ListGroupsResponse.newBuilder();
             parts.forEach(part -> response.addAllErrors(part.getErrorsList()));
             parts.stream()
@@ -144,7 +148,8 @@ public final class GroupOperations {
 
     public CompletableFuture<DescribeGroupsResponse> describeGroups(Caller caller, DescribeGroupsRequest request) {
         caller.authorize(request);
-        return router.describe(caller, request)
+        return coordinators
+                .describe(caller, request)
                 .thenApply(groups ->
                         groups.stream().map(new VisibleTopics(caller)::of).toList())
                 .thenCompose(groups -> request.getIncludeLag()
@@ -156,7 +161,8 @@ public final class GroupOperations {
 
     public CompletableFuture<DeleteGroupsResponse> deleteGroups(Caller caller, DeleteGroupsRequest request) {
         caller.authorize(request);
-        return router.delete(caller, request)
+        return coordinators
+                .delete(caller, request)
                 .thenApply(results ->
                         DeleteGroupsResponse.newBuilder().addAllResults(results).build());
     }

@@ -25,7 +25,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
 /** Resets the committed offsets of a group that has no members. <i>Thread-safe.</i> */
-record OffsetResets(GroupRouter groups, PartitionLookup lookup, PartitionQueries offsets) {
+record OffsetResets(GroupCalls groups, PartitionLookup lookup, PartitionQueries offsets) {
 
     CompletableFuture<ResetOffsetsResponse> reset(Caller caller, ResetOffsetsRequest request) {
         var wanted = new ResetPositions("group " + request.getGroup(), request.getResetsList(), lookup::topic);

@@ -17,7 +17,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
 
 /** Asks the group coordinator, wherever it is, about the name of a queue. It checks no ACLs. <i>Thread-safe.</i> */
-record QueueNames(GroupRouter router, InternalTopicCreator creator, Executor calls) {
+record QueueNames(GroupCalls coordinators, InternalTopicCreator creator, Executor calls) {
 
     // Kafka's clients do not retry a change of configs, so a coordinator that is moving or loading gets a moment.
     private static final int RETRIES = 20;
@@ -43,7 +43,8 @@ record QueueNames(GroupRouter router, InternalTopicCreator creator, Executor cal
             return CompletableFuture.completedFuture(ForwardGroupCallResponse.getDefaultInstance());
         }
         // The default request allows forwarding.
-        return router.toCoordinator(Caller.cluster(), group, DescribeGroupsRequest.getDefaultInstance(), question)
+        return coordinators
+                .toCoordinator(Caller.cluster(), group, DescribeGroupsRequest.getDefaultInstance(), question)
                 .exceptionallyCompose(failure -> {
                     var error = BrokerException.errorOf(failure);
                     if (retries == 0 || !TRANSIENT.contains(error.getReason())) {

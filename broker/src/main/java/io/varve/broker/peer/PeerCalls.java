@@ -28,7 +28,7 @@ public interface PeerCalls {
     int self();
 
     /**
-     * Forwards a client's request to a leader. Unlike {@link #call}, the future fails only with a {@link
+     * Forwards a request for the {@link LeaderRouter}. Unlike {@link #call}, the future fails only with a {@link
      * BrokerException}; an unreachable node is reported as NETWORK_EXCEPTION.
      *
      * @param ifLost the outcome to report if the request was sent and no response arrived

@@ -16,8 +16,6 @@ import java.util.stream.IntStream;
 
 /** Splits the items of a request among the nodes that own them, and gathers one result per item. */
 public final class Scatter {
-    /** Stands for this node, which also takes the items whose owner is unknown. */
-    public static final int LOCAL = 0;
 
     private Scatter() {}
 

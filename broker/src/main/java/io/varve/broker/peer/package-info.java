@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Requests to other nodes: single calls, forwarding to a leader, and requests whose items are split among several
- * nodes.
+ * Requests to other nodes: single calls, and the router that takes a call to a leader or a coordinator.
  */
 @NullMarked
 package io.varve.broker.peer;

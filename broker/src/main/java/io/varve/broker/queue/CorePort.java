@@ -7,7 +7,7 @@ import io.varve.broker.data.ReadSession;
 import io.varve.broker.error.BrokerException;
 import io.varve.broker.queue.admin.StartOffsets;
 import io.varve.broker.queue.dead.DeadLetterWriter;
-import io.varve.broker.queue.state.QueueStateRouter;
+import io.varve.broker.queue.state.QueueStateCalls;
 import io.varve.broker.security.Caller;
 import io.varve.metadata.image.GroupConfig;
 import io.varve.metadata.image.TopicImage;
@@ -65,7 +65,7 @@ final class CorePort implements QueuePort {
     }
 
     /** The coordinator uses the offsets only if the partition has no state yet (Q2, Q20). */
-    private CompletableFuture<QueueStateRouter.Opened> openState() {
+    private CompletableFuture<QueueStateCalls.Opened> openState() {
         TopicImage topic = node.topic(partition);
         GroupConfig config = node.image.get().groupConfig(partition.queue());
         OffsetQuery start = StartOffsets.query(config, topic.name(), partition.partition(), node.loop.nowMillis());
@@ -75,7 +75,7 @@ final class CorePort implements QueuePort {
                 .setPartitionCount(topic.partitions().size());
         return node.data
                 .queries()
-                .find(List.of(start, start.toBuilder().setBeginning(true).build()), QueueStateRouter.TIMEOUT)
+                .find(List.of(start, start.toBuilder().setBeginning(true).build()), QueueStateCalls.TIMEOUT)
                 .thenCompose(found -> node.states.open(request.setStartOffset(offset(found.get(0)))
                         .setLogStartOffset(offset(found.get(1)))
                         .build()));

@@ -4,11 +4,9 @@ package io.varve.broker.queue;
 import io.varve.broker.data.DataPlane;
 import io.varve.broker.data.PartitionLookup;
 import io.varve.broker.error.BrokerException;
-import io.varve.broker.peer.ImageWatch;
-import io.varve.broker.peer.PeerCalls;
 import io.varve.broker.queue.admin.OpenCores;
 import io.varve.broker.queue.dead.DeadLetterWriter;
-import io.varve.broker.queue.state.QueueStateRouter;
+import io.varve.broker.queue.state.QueueStateCalls;
 import io.varve.broker.security.ClientText;
 import io.varve.coordinator.core.CoordinatorException;
 import io.varve.loop.BoundedPool;
@@ -61,12 +59,12 @@ public final class NodeQueues implements AutoCloseable {
     }
 
     final Loop loop;
-    final QueueStateRouter states;
+    final QueueStateCalls states;
     final DataPlane data;
     final PartitionLookup lookup;
-    final PeerCalls peers;
+
     final Supplier<MetadataImage> image;
-    final ImageWatch watch;
+
     final Limits limits;
     final DeadLetterWriter deadLetters;
     final ExecutorService scans = BoundedPool.of("queue-scan", scanThreads(), SCANS_QUEUED_MAX);
@@ -87,10 +85,9 @@ public final class NodeQueues implements AutoCloseable {
      */
     public NodeQueues(
             QueueCoordinator coordinator,
-            QueueStateRouter states,
+            QueueStateCalls states,
             DataPlane data,
             PartitionLookup lookup,
-            PeerCalls peers,
             Supplier<MetadataImage> image,
             Limits limits,
             Function<QueuePartition, QueueObserver> observers) {
@@ -98,13 +95,13 @@ public final class NodeQueues implements AutoCloseable {
         this.states = states;
         this.data = data;
         this.lookup = lookup;
-        this.peers = peers;
+
         this.image = image;
-        this.watch = new ImageWatch(image);
+
         this.limits = limits;
         this.observers = observers;
         this.checked = image.get();
-        this.deadLetters = new DeadLetterWriter(data, peers, image, watch, coordinator.pool());
+        this.deadLetters = new DeadLetterWriter(data, image, coordinator.pool());
         this.budget = new PendingBudget(limits.pendingBytes(), coordinator.pool());
         this.workers = coordinator.pool().open(StateShare.QUEUES, "workers");
         this.cores = new LeaderCores(loop, new Host(), budget, limits.cores());
@@ -120,14 +117,14 @@ public final class NodeQueues implements AutoCloseable {
         return new LocalCores(loop, cores);
     }
 
-    public QueueStateRouter states() {
+    public QueueStateCalls states() {
         return states;
     }
 
     /** The node calls this for every new image. It never blocks. */
     public void imageChanged() {
         states.imageChanged();
-        watch.imageChanged();
+
         recheck();
     }
 
@@ -166,7 +163,8 @@ public final class NodeQueues implements AutoCloseable {
         if (isIsolated) {
             throw new BrokerException(
                     ErrorReason.ERROR_REASON_NOT_LEADER_OR_FOLLOWER,
-                    "partition " + topic.name() + "-" + partition + ": node " + peers.self()
+                    "partition " + topic.name() + "-" + partition + ": node "
+                            + data.router().peers().self()
                             + " has no contact with the controller, so another node may be the leader by now",
                     "refresh the metadata from another node");
         }
@@ -178,7 +176,8 @@ public final class NodeQueues implements AutoCloseable {
     public void close() {
         loop.post(() -> {
             cores.closeAll(ErrorReasons.error(
-                    ErrorReason.ERROR_REASON_NOT_LEADER_OR_FOLLOWER, "node " + peers.self() + " is shutting down"));
+                    ErrorReason.ERROR_REASON_NOT_LEADER_OR_FOLLOWER,
+                    "node " + data.router().peers().self() + " is shutting down"));
             scans.shutdown();
         });
     }

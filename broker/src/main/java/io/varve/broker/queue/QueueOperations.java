@@ -2,8 +2,6 @@
 package io.varve.broker.queue;
 
 import io.varve.broker.error.BrokerException;
-import io.varve.broker.peer.ImageWatch;
-import io.varve.broker.peer.PeerCalls;
 import io.varve.broker.queue.admin.QueueAdmin;
 import io.varve.broker.queue.admin.QueueChecks;
 import io.varve.broker.security.Caller;
@@ -72,19 +70,10 @@ public final class QueueOperations {
         return node.image.get().groupConfig(queue).lockMillis();
     }
 
-    /** Returns the calls to other nodes, for operations that any node accepts and the leaders run. */
-    public PeerCalls peers() {
-        return node.peers;
-    }
-
-    public ImageWatch watch() {
-        return node.watch;
-    }
-
     /** Runs an action on any thread if the queue has configs now, and loses them before the call completes (Q21). */
     public void watchConfigs(String queue, CompletableFuture<?> call, Runnable onLost) {
         if (node.image.get().hasGroupConfig(queue)) {
-            node.watch.during(call, image -> image.hasGroupConfig(queue), onLost);
+            node.data.router().during(call, image -> image.hasGroupConfig(queue), onLost);
         }
     }
 

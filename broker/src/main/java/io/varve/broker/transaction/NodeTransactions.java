@@ -4,7 +4,7 @@ package io.varve.broker.transaction;
 import io.varve.broker.coordinator.InternalTopic;
 import io.varve.broker.error.BrokerException;
 import io.varve.broker.error.Futures;
-import io.varve.broker.peer.PeerCalls;
+import io.varve.broker.peer.LeaderRouter;
 import io.varve.coordinator.CoordinatorLog;
 import io.varve.group.GroupCoordinator;
 import io.varve.loop.LoopThread;
@@ -39,7 +39,7 @@ public final class NodeTransactions implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(NodeTransactions.class);
 
     final Supplier<MetadataImage> image;
-    final PeerCalls peers;
+    final LeaderRouter router;
     final PartitionTransactions partitions;
     private final MarkerWriter markers;
     private final TransactionCoordinator coordinator;
@@ -56,14 +56,14 @@ public final class NodeTransactions implements AutoCloseable {
     public NodeTransactions(
             Limits limits,
             Supplier<MetadataImage> image,
-            PeerCalls peers,
+            LeaderRouter router,
             BiFunction<UUID, Integer, @Nullable Partition> replicas,
             Supplier<GroupCoordinator> groups,
             Supplier<CompletableFuture<Long>> producerIds,
             TransactionObserver observer,
             Function<Partition, CoordinatorLog> logs) {
         this.image = image;
-        this.peers = peers;
+        this.router = router;
         this.partitions = new PartitionTransactions(image, replicas, groups);
         this.markers = new MarkerWriter(
                 replicas,
@@ -74,13 +74,15 @@ public final class NodeTransactions implements AutoCloseable {
                 limits.memory(),
                 producerIds,
                 shard -> LocalTransactions.uncleanEpoch(image.get(), shard),
-                new MarkerRoutes(image, peers, markers),
+                new MarkerRoutes(image, router.peers(), markers),
                 observer,
                 LoopThread.factory(),
                 (doing, cause) -> LOG.error("{} failed", doing, cause));
         this.local = new LocalTransactions(
-                coordinator, new InternalTopic(coordinator.runtime(), peers.self(), image, logs), image);
-        this.admissions = new WriteAdmissions(local, peers);
+                coordinator,
+                new InternalTopic(coordinator.runtime(), router.peers().self(), image, logs),
+                image);
+        this.admissions = new WriteAdmissions(local, router);
     }
 
     public TransactionCoordinator coordinator() {
@@ -132,7 +134,7 @@ public final class NodeTransactions implements AutoCloseable {
             case REQUEST_NOT_SET ->
                 throw new BrokerException(
                         ErrorReason.ERROR_REASON_UNSUPPORTED_VERSION,
-                        "node " + peers.self() + " does not know the forwarded transaction call",
+                        "node " + router.peers().self() + " does not know the forwarded transaction call",
                         "upgrade that node");
         };
     }
@@ -145,7 +147,7 @@ public final class NodeTransactions implements AutoCloseable {
                 .thenApply(next -> InitTransactionsResponse.newBuilder()
                         .setProducerId(next.id())
                         .setProducerEpoch(next.epoch())
-                        .setCoordinatorId(peers.self())
+                        .setCoordinatorId(router.peers().self())
                         .build());
     }
 
@@ -155,7 +157,7 @@ public final class NodeTransactions implements AutoCloseable {
                 .thenApply(next -> EndTransactionResponse.newBuilder()
                         .setProducerId(next.id())
                         .setProducerEpoch(next.epoch())
-                        .setCoordinatorId(peers.self())
+                        .setCoordinatorId(router.peers().self())
                         .build());
     }
 

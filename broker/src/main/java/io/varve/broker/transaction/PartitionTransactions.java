@@ -5,7 +5,6 @@ import io.varve.broker.error.BrokerException;
 import io.varve.broker.error.Futures;
 import io.varve.group.GroupCoordinator;
 import io.varve.metadata.image.MetadataImage;
-import io.varve.metadata.image.PartitionImage;
 import io.varve.proto.ErrorReasons;
 import io.varve.proto.v1.AbortHangingTransactionRequest;
 import io.varve.proto.v1.AbortHangingTransactionResponse;
@@ -48,15 +47,6 @@ final class PartitionTransactions {
         this.image = image;
         this.replicas = replicas;
         this.groups = groups;
-    }
-
-    /** Returns the partition's leader, or 0 if it has none. */
-    int leader(String topic, int partition) {
-        PartitionId id = id(topic, partition);
-        return image.get()
-                .partition(id.topicId(), partition)
-                .map(PartitionImage::leader)
-                .orElse(0);
     }
 
     PartitionId id(String topic, int partition) {

@@ -53,7 +53,7 @@ public final class TransactionOperations {
     private final LocalTransactions local;
     private final InternalTopicCreator creator;
     private final InternalTopicCreator offsetsTopic;
-    private final TransactionRouter router;
+    private final TransactionCalls calls;
 
     /** @param creator creates the topic of the transaction coordinators */
     public TransactionOperations(
@@ -62,7 +62,7 @@ public final class TransactionOperations {
         this.local = node.local();
         this.creator = creator;
         this.offsetsTopic = offsetsTopic;
-        this.router = new TransactionRouter(node, creator);
+        this.calls = new TransactionCalls(node, creator);
     }
 
     /** Whether the cluster's feature level allows transactions (T24). */
@@ -80,13 +80,13 @@ public final class TransactionOperations {
     public CompletableFuture<InitTransactionsResponse> initTransactions(
             Caller caller, InitTransactionsRequest request) {
         requireWrite(caller, request.getTransactionalId());
-        return router.toCoordinator(caller, request.getTransactionalId(), call().setInit(request))
+        return calls.toCoordinator(caller, request.getTransactionalId(), call().setInit(request))
                 .thenApply(ForwardTransactionCallResponse::getInit);
     }
 
     public CompletableFuture<EndTransactionResponse> endTransaction(Caller caller, EndTransactionRequest request) {
         requireWrite(caller, request.getTransactionalId());
-        return router.toCoordinator(caller, request.getTransactionalId(), call().setEnd(request))
+        return calls.toCoordinator(caller, request.getTransactionalId(), call().setEnd(request))
                 .thenApply(ForwardTransactionCallResponse::getEnd);
     }
 
@@ -94,9 +94,9 @@ public final class TransactionOperations {
             Caller caller, AbortTransactionRequest request) {
         requireWrite(caller, request.getTransactionalId());
         if (!creator.exists()) {
-            throw new BrokerException(TransactionRouter.notFound(request.getTransactionalId()));
+            throw new BrokerException(TransactionCalls.notFound(request.getTransactionalId()));
         }
-        return router.toCoordinator(caller, request.getTransactionalId(), call().setAbort(request))
+        return calls.toCoordinator(caller, request.getTransactionalId(), call().setAbort(request))
                 .thenApply(ForwardTransactionCallResponse::getAbort);
     }
 
@@ -109,7 +109,7 @@ public final class TransactionOperations {
                     "the request must name 1 to " + PAGE_SIZE_MAX + " transactional ids, but names "
                             + request.getTransactionalIdsCount());
         }
-        return router.describe(caller, request.getTransactionalIdsList())
+        return calls.describe(caller, request.getTransactionalIdsList())
                 .thenApply(found -> DescribeTransactionsResponse.newBuilder()
                         .addAllTransactions(
                                 found.stream().map(one -> visible(caller, one)).toList())
@@ -139,7 +139,7 @@ public final class TransactionOperations {
     /** The page token is an id, so the search continues past hidden ids until the page ends with one that the caller may see. */
     private CompletableFuture<ListTransactionsResponse> fillPage(
             Caller caller, ListTransactionsRequest search, int pageSize, ListTransactionsResponse.Builder page) {
-        return router.list(caller, search).thenCompose(found -> {
+        return calls.list(caller, search).thenCompose(found -> {
             found.getErrorsList().stream()
                     .filter(error -> !page.getErrorsList().contains(error))
                     .forEach(page::addErrors);
@@ -169,7 +169,7 @@ public final class TransactionOperations {
             Caller caller, ListOpenTransactionsRequest request) {
         caller.authorize(request);
         TransactionAccess.requireLevel(node.image.get(), "transactions");
-        return router.toLeader(caller, request.getTopic(), request.getPartition(), call().setListOpen(request))
+        return calls.toLeader(caller, request.getTopic(), request.getPartition(), call().setListOpen(request))
                 .thenApply(ForwardTransactionCallResponse::getListOpen);
     }
 
@@ -177,7 +177,7 @@ public final class TransactionOperations {
             Caller caller, AbortHangingTransactionRequest request) {
         caller.authorize(request);
         TransactionAccess.requireLevel(node.image.get(), "transactions");
-        return router.toLeader(caller, request.getTopic(), request.getPartition(), call().setAbortHanging(request))
+        return calls.toLeader(caller, request.getTopic(), request.getPartition(), call().setAbortHanging(request))
                 .thenApply(ForwardTransactionCallResponse::getAbortHanging);
     }
 
@@ -244,7 +244,7 @@ public final class TransactionOperations {
         try {
             TransactionAccess.require(caller, Operation.OPERATION_DESCRIBE, node.image.get(), id);
         } catch (BrokerException refusal) {
-            return CompletableFuture.completedFuture(TransactionRouter.failed(id, refusal.error()));
+            return CompletableFuture.completedFuture(TransactionCalls.failed(id, refusal.error()));
         }
         return local.describe(id).thenApply(found -> visible(caller, found));
     }

@@ -3,17 +3,18 @@ package io.varve.broker.transaction;
 
 import io.varve.broker.coordinator.InternalTopic;
 import io.varve.broker.error.BrokerException;
-import io.varve.broker.peer.PeerCalls;
+import io.varve.broker.peer.LeaderRouter;
+import io.varve.broker.peer.LeaderRouter.Effect;
 import io.varve.proto.ErrorReasons;
 import io.varve.proto.Uuids;
 import io.varve.proto.internal.v1.AdmitWriteRequest;
 import io.varve.proto.internal.v1.AdmitWriteResponse;
 import io.varve.proto.v1.Error;
 import io.varve.proto.v1.ErrorReason;
-import io.varve.proto.v1.Outcome;
 import io.varve.record.CoordinatorPosition;
 import io.varve.replication.CoordinatorCheck;
 import io.varve.replication.RejectReason;
+import io.varve.transaction.machine.TransactionSettings;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.UUID;
@@ -26,11 +27,11 @@ public final class WriteAdmissions {
     private static final Duration TIMEOUT = Duration.ofSeconds(3);
 
     private final LocalTransactions local;
-    private final PeerCalls peers;
+    private final LeaderRouter router;
 
-    public WriteAdmissions(LocalTransactions local, PeerCalls peers) {
+    public WriteAdmissions(LocalTransactions local, LeaderRouter router) {
         this.local = local;
-        this.peers = peers;
+        this.router = router;
     }
 
     /**
@@ -55,10 +56,9 @@ public final class WriteAdmissions {
      * COORDINATOR_NOT_AVAILABLE for every other retriable failure.
      */
     public CompletableFuture<CoordinatorPosition> ask(AdmitWriteRequest request) {
-        int node = local.topic().coordinatorOf(request.getTransactionalId());
-        CompletableFuture<AdmitWriteResponse> response = node == 0 || node == peers.self()
-                ? local.admit(request)
-                : peers.forward(node, request, AdmitWriteResponse.class, TIMEOUT, Outcome.OUTCOME_NOT_APPLIED);
+        CompletableFuture<AdmitWriteResponse> response = router.toCoordinator(
+                        TransactionSettings.TOPIC, request.getTransactionalId())
+                .call(request, AdmitWriteResponse.class, TIMEOUT, Effect.CHANGE, local::admit);
         return response.handle((admitted, failure) -> {
             if (failure == null) {
                 return new CoordinatorPosition(admitted.getCoordinatorEpoch(), admitted.getCoordinatorOffset());

@@ -146,7 +146,7 @@ class TransactionExplanationsTest {
     void shouldExplainTheOtherPartitionsWhileOneLeaderIsFrozen() {
         new TestProducer(data, "billing").send(0, 10);
         data.leader(1, 2);
-        data.isLeaderFrozen = true;
+        data.peers.isFrozen = true;
 
         assertThat(explain(Caller.cluster(), startMillis(0) + 43_000, Duration.ofMillis(100)))
                 .extracting(ClusterProblem::getReason)

@@ -41,7 +41,7 @@ final class DataPlanes {
         MemoryConfig memory = base.config().memory();
         DataPlane plane = new DataPlane(
                 lookup,
-                transactions.peers(),
+                transactions.router(),
                 writer,
                 producerIds,
                 resources,

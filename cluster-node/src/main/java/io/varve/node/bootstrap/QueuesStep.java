@@ -7,13 +7,12 @@ import io.varve.broker.coordinator.InternalTopicCreator;
 import io.varve.broker.data.DataPlane;
 import io.varve.broker.data.PartitionCoordinatorLog;
 import io.varve.broker.data.PartitionLookup;
-import io.varve.broker.peer.PeerCalls;
 import io.varve.broker.queue.NodeQueues;
 import io.varve.broker.queue.QueueSampler;
 import io.varve.broker.queue.admin.OpenCores;
 import io.varve.broker.queue.admin.QueueLeaderCalls;
 import io.varve.broker.queue.state.LocalQueueStates;
-import io.varve.broker.queue.state.QueueStateRouter;
+import io.varve.broker.queue.state.QueueStateCalls;
 import io.varve.grpc.data.QueueForwardService;
 import io.varve.loop.LoopThread;
 import io.varve.metadata.image.FeatureRange;
@@ -86,7 +85,7 @@ final class QueuesStep implements NodeStep {
     }
 
     /** Connects the node's cores to its logs, and starts to answer other nodes' calls for the state. */
-    synchronized NodeQueues connect(DataPlane data, PartitionLookup lookup, PeerCalls peers) {
+    synchronized NodeQueues connect(DataPlane data, PartitionLookup lookup) {
         Supplier<MetadataImage> image = base.metadata().source()::image;
         InternalTopicCreator creator = new InternalTopicCreator(
                 QueueStates.TOPIC,
@@ -98,10 +97,9 @@ final class QueuesStep implements NodeStep {
         QueueCounters counters = new QueueCounters(metrics.registry(), System::nanoTime);
         NodeQueues started = new NodeQueues(
                 coordinator(),
-                new QueueStateRouter(states(), peers, creator),
+                new QueueStateCalls(states(), data.router(), creator),
                 data,
                 lookup,
-                peers,
                 image,
                 NodeQueues.Limits.of(base.config().memory().queuePendingBytes()),
                 partition -> counters.observer(partition.queue()));

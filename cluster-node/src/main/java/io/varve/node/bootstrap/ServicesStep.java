@@ -87,7 +87,7 @@ final class ServicesStep implements NodeStep {
         Executor calls = base.threads().calls();
         AccessStep access = base.access();
         TransactionsStep transactions = partitions.transactions();
-        PeerCalls peers = transactions.peers();
+        PeerCalls peers = transactions.router().peers();
         PartitionLookup lookup = new PartitionLookup(
                 self, transactions::replica, image, base.config().identity().replicaSelector());
         InternalTopicCreator offsetsTopic = groups.offsetsTopic();
@@ -108,7 +108,7 @@ final class ServicesStep implements NodeStep {
                 localGroups,
                 offsetsTopic,
                 transactions.operations(offsetsTopic),
-                partitions.queues().connect(data, lookup, peers),
+                partitions.queues().connect(data, lookup),
                 new MqttAdmin(
                         context,
                         data,

@@ -3,7 +3,7 @@ package io.varve.node.bootstrap;
 
 import io.varve.broker.coordinator.InternalTopicCreator;
 import io.varve.broker.data.PartitionCoordinatorLog;
-import io.varve.broker.peer.PeerCalls;
+import io.varve.broker.peer.LeaderRouter;
 import io.varve.broker.transaction.NodeTransactions;
 import io.varve.broker.transaction.TransactionOperations;
 import io.varve.metadata.command.BrokerRef;
@@ -39,7 +39,7 @@ final class TransactionsStep implements NodeStep {
     private final NodeMetrics metrics;
     private final ProducerIdBlocks producerIds;
     private volatile @Nullable PartitionTable table; // volatile: set at the start, read by loops
-    private @Nullable PeerCalls peers;
+    private @Nullable LeaderRouter router;
     private @Nullable NodeTransactions transactions;
 
     TransactionsStep(CoreSteps base, GroupsStep groups, NodeMetrics metrics, NodeHealth health) {
@@ -61,14 +61,15 @@ final class TransactionsStep implements NodeStep {
     @Override
     public void start() {
         PeerChannels channels = base.peers().channels();
-        peers = new GrpcPeerCalls(
+        var peers = new GrpcPeerCalls(
                 base.config().identity().id(), node -> channels.channel(node, PeerChannels.Use.CALLS));
+        router = new LeaderRouter(peers, base.metadata().source()::image);
         TransactionMetrics observer = new TransactionMetrics(metrics.registry());
         NodeTransactions started = new NodeTransactions(
                 new NodeTransactions.Limits(
                         base.config().cluster().transactions(), base.threads().stateMemory()),
                 base.metadata().source()::image,
-                peers,
+                router,
                 this::replica,
                 groups::coordinator,
                 producerIds::next,
@@ -125,8 +126,8 @@ final class TransactionsStep implements NodeStep {
         return producerIds;
     }
 
-    PeerCalls peers() {
-        return Objects.requireNonNull(peers);
+    LeaderRouter router() {
+        return Objects.requireNonNull(router);
     }
 
     TransactionOperations operations(InternalTopicCreator offsetsTopic) {

@@ -10,7 +10,7 @@ import io.varve.broker.data.DataPlane;
 import io.varve.broker.error.BrokerException;
 import io.varve.broker.error.Futures;
 import io.varve.broker.group.GroupOperations;
-import io.varve.broker.queue.state.QueueStateRouter;
+import io.varve.broker.queue.state.QueueStateCalls;
 import io.varve.broker.security.Caller;
 import io.varve.metadata.image.GroupConfig;
 import io.varve.metadata.image.GroupConfigCatalog;
@@ -57,12 +57,13 @@ public final class QueueAdmin {
 
     public QueueAdmin(
             AdminContext context,
-            QueueStateRouter states,
+            QueueStateCalls states,
             OpenCores cores,
             AdminOperations admin,
             GroupOperations groups,
             DataPlane data) {
-        this.cluster = new QueueCluster(context, states, new QueueLeaderCalls(cores), groups, data.queries());
+        this.cluster =
+                new QueueCluster(context, states, new QueueLeaderCalls(cores), groups, data.queries(), data.router());
         this.configs = admin.groupConfigs();
         this.data = data;
         this.creation = new QueueCreation(cluster, admin);

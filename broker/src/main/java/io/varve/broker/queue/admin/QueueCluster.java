@@ -6,7 +6,10 @@ import io.varve.broker.data.PartitionQueries;
 import io.varve.broker.error.BrokerException;
 import io.varve.broker.error.Futures;
 import io.varve.broker.group.GroupOperations;
-import io.varve.broker.queue.state.QueueStateRouter;
+import io.varve.broker.peer.LeaderRouter;
+import io.varve.broker.peer.LeaderRouter.Effect;
+import io.varve.broker.peer.LeaderRouter.Route;
+import io.varve.broker.queue.state.QueueStateCalls;
 import io.varve.broker.security.Caller;
 import io.varve.group.GroupUse;
 import io.varve.metadata.image.MetadataImage;
@@ -19,7 +22,7 @@ import io.varve.proto.v1.Error;
 import io.varve.proto.v1.ErrorReason;
 import io.varve.proto.v1.OffsetQuery;
 import io.varve.proto.v1.OffsetResult;
-import io.varve.proto.v1.Outcome;
+import io.varve.queue.core.QueuePartition;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.Comparator;
@@ -36,10 +39,11 @@ import java.util.function.Supplier;
  */
 record QueueCluster(
         AdminContext context,
-        QueueStateRouter states,
+        QueueStateCalls states,
         QueueLeaderCalls localLeader,
         GroupOperations groups,
-        PartitionQueries offsets) {
+        PartitionQueries offsets,
+        LeaderRouter router) {
     /** How long a query waits for a partition's leader, so that one silent node leaves time to report the others. */
     private static final Duration QUERY_TIMEOUT = Duration.ofSeconds(3);
 
@@ -108,14 +112,21 @@ record QueueCluster(
                 .toList();
     }
 
+    Route route(QueuePartition partition) {
+        return router.toPartition(partition.topicId(), partition.partition());
+    }
+
     CompletableFuture<AdministerQueueLeaderResponse> askLeader(
-            int node, AdministerQueueLeaderRequest.Builder request, Duration timeout) {
-        if (node == context.peers().self()) {
-            return Futures.withBrokerErrors(
-                    localLeader.administer(request.build()).orTimeout(timeout.toNanos(), TimeUnit.NANOSECONDS));
-        }
-        Outcome ifLost = request.hasRedrive() ? Outcome.OUTCOME_INDETERMINATE : Outcome.OUTCOME_NOT_APPLIED;
-        return context.peers().forward(node, request.build(), AdministerQueueLeaderResponse.class, timeout, ifLost);
+            Route route, AdministerQueueLeaderRequest.Builder request, Duration timeout) {
+        // Closing an unused core changes nothing that is stored.
+        Effect effect = request.hasRedrive() ? Effect.CHANGE : Effect.QUERY;
+        return route.call(
+                request.build(),
+                AdministerQueueLeaderResponse.class,
+                timeout,
+                effect,
+                same -> Futures.withBrokerErrors(
+                        localLeader.administer(same).orTimeout(timeout.toNanos(), TimeUnit.NANOSECONDS)));
     }
 
     static Duration queryTimeout(Caller caller) {

@@ -4,6 +4,7 @@ package io.varve.broker.queue.admin;
 import com.google.protobuf.ByteString;
 import io.varve.broker.error.BrokerException;
 import io.varve.broker.error.Futures;
+import io.varve.broker.peer.LeaderRouter;
 import io.varve.broker.security.Caller;
 import io.varve.metadata.image.GroupConfig;
 import io.varve.metadata.image.GroupConfigCatalog;
@@ -184,22 +185,25 @@ record QueueDescriptions(QueueCluster cluster) {
     private CompletableFuture<?> addOpenCores(
             Caller caller, String queue, List<QueuePartitionDescription.Builder> all) {
         List<CompletableFuture<Void>> calls = new ArrayList<>();
-        all.stream()
-                .filter(one -> one.getLeader() != 0)
-                .collect(Collectors.groupingBy(one -> one.getLeader(), Collectors.toMap(Key::of, one -> one)))
-                .forEach((leader, led) -> calls.add(cluster.askLeader(
-                                leader,
-                                AdministerQueueLeaderRequest.newBuilder().setDescribe(queue),
-                                QueueCluster.queryTimeout(caller))
-                        .thenAcceptAsync(
-                                response -> response.getPartitionsList()
-                                        .forEach(open -> addOpenCore(led.get(Key.of(open)), open)),
-                                cluster.context().calls())
-                        .exceptionally(failure -> {
-                            Error error = BrokerException.errorOf(failure);
-                            led.values().forEach(one -> one.setError(error));
-                            return null;
-                        })));
+        LeaderRouter router = cluster.router();
+        var request = AdministerQueueLeaderRequest.newBuilder().setDescribe(queue);
+        router.byLeader(all, one -> router.toPartition(one.getTopic(), one.getPartition(), true))
+                .forEach((route, part) -> {
+                    if (route.node() == 0) {
+                        return;
+                    }
+                    var led = part.stream().collect(Collectors.toMap(Key::of, one -> one));
+                    calls.add(cluster.askLeader(route, request, QueueCluster.queryTimeout(caller))
+                            .thenAcceptAsync(
+                                    response -> response.getPartitionsList()
+                                            .forEach(open -> addOpenCore(led.get(Key.of(open)), open)),
+                                    cluster.context().calls())
+                            .exceptionally(failure -> {
+                                Error error = BrokerException.errorOf(failure);
+                                part.forEach(one -> one.setError(error));
+                                return null;
+                            }));
+                });
         return Futures.all(calls);
     }
 

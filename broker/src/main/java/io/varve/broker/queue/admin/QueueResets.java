@@ -10,12 +10,9 @@ import io.varve.broker.security.Caller;
 import io.varve.group.GroupUse;
 import io.varve.metadata.command.CommandBody.AlterGroupConfigs;
 import io.varve.metadata.image.GroupConfig;
-import io.varve.metadata.image.MetadataImage;
-import io.varve.metadata.image.PartitionImage;
 import io.varve.metadata.image.TopicImage;
 import io.varve.proto.Uuids;
 import io.varve.proto.internal.v1.AdministerQueueLeaderRequest;
-import io.varve.proto.internal.v1.AdministerQueueLeaderResponse;
 import io.varve.proto.internal.v1.QueueStarts;
 import io.varve.proto.internal.v1.QueueStateKeys;
 import io.varve.proto.internal.v1.QueueTopics;
@@ -158,23 +155,17 @@ record QueueResets(QueueCluster cluster, QueueDescriptions descriptions, GroupCo
     /** Fails with NON_EMPTY_GROUP if the queue has members, or one of the partitions has workers or locks. A partition without a leader has none. */
     private CompletableFuture<?> closeUnused(Caller caller, String queue, List<QueuePartition> partitions) {
         return cluster.retrying(caller, () -> cluster.groups().requireNoShareMembers(queue))
-                .thenCompose(empty -> {
-                    MetadataImage image = cluster.image();
-                    Map<Integer, QueueStateKeys.Builder> byLeader = new TreeMap<>();
-                    for (QueuePartition one : partitions) {
-                        image.partition(one.topicId(), one.partition())
-                                .map(PartitionImage::leader)
-                                .filter(leader -> leader != 0)
-                                .ifPresent(
-                                        leader -> byLeader.computeIfAbsent(leader, node -> QueueStateKeys.newBuilder())
-                                                .addKeys(StateMessages.key(one)));
-                    }
-                    List<CompletableFuture<AdministerQueueLeaderResponse>> calls = new ArrayList<>();
-                    byLeader.forEach((leader, keys) -> calls.add(cluster.askLeader(
-                            leader,
-                            AdministerQueueLeaderRequest.newBuilder().setClose(keys),
-                            QueueCluster.queryTimeout(caller))));
-                    return Futures.all(calls);
-                });
+                .thenCompose(empty ->
+                        Futures.all(cluster.router().byLeader(partitions, cluster::route).entrySet().stream()
+                                .filter(led -> led.getKey().node() != 0)
+                                .map(led -> cluster.askLeader(
+                                        led.getKey(), closing(led.getValue()), QueueCluster.queryTimeout(caller)))
+                                .toList()));
+    }
+
+    private static AdministerQueueLeaderRequest.Builder closing(List<QueuePartition> partitions) {
+        var keys = QueueStateKeys.newBuilder();
+        partitions.forEach(one -> keys.addKeys(StateMessages.key(one)));
+        return AdministerQueueLeaderRequest.newBuilder().setClose(keys);
     }
 }

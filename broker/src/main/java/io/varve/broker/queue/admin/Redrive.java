@@ -8,7 +8,6 @@ import io.varve.broker.error.BrokerException;
 import io.varve.broker.error.Futures;
 import io.varve.broker.security.Caller;
 import io.varve.metadata.image.MetadataImage;
-import io.varve.metadata.image.PartitionImage;
 import io.varve.metadata.image.TopicImage;
 import io.varve.proto.Uuids;
 import io.varve.proto.internal.v1.AdministerQueueLeaderRequest;
@@ -272,14 +271,7 @@ final class Redrive {
                 .setRedrive(RedriveOffsets.newBuilder()
                         .setKey(StateMessages.key(partition))
                         .addAllOffsets(offsets));
-        return cluster.retrying(caller, () -> {
-                    int leader = cluster.image()
-                            .partition(partition.topicId(), partition.partition())
-                            .map(PartitionImage::leader)
-                            .filter(id -> id != 0)
-                            .orElse(cluster.context().peers().self()); // This node then words the refusal.
-                    return cluster.askLeader(leader, call, caller.timeLeft());
-                })
+        return cluster.retrying(caller, () -> cluster.askLeader(cluster.route(partition), call, caller.timeLeft()))
                 .thenApply(AdministerQueueLeaderResponse::getGoneOffsetsList);
     }
 

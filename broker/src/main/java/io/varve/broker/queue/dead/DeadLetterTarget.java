@@ -94,11 +94,10 @@ record DeadLetterTarget(String queue, TopicImage topic, int maxBatchBytes) {
         throw noLeader(preferred % count);
     }
 
-    int leader(int partition) {
-        return topic.partition(partition)
-                .filter(PartitionImage::hasLeader)
-                .orElseThrow(() -> noLeader(partition))
-                .leader();
+    void requireLeader(int partition) {
+        if (!hasLeader(partition)) {
+            throw noLeader(partition);
+        }
     }
 
     private BrokerException noLeader(int partition) {

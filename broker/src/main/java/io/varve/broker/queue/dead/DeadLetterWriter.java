@@ -5,8 +5,8 @@ import com.google.protobuf.UnsafeByteOperations;
 import io.varve.broker.data.DataPlane;
 import io.varve.broker.error.BrokerException;
 import io.varve.broker.error.Futures;
-import io.varve.broker.peer.ImageWatch;
-import io.varve.broker.peer.PeerCalls;
+import io.varve.broker.peer.LeaderRouter.Effect;
+import io.varve.broker.peer.LeaderRouter.Route;
 import io.varve.broker.queue.dead.DeadLetter.Omission;
 import io.varve.memory.StateMemory;
 import io.varve.metadata.image.MetadataImage;
@@ -18,7 +18,6 @@ import io.varve.proto.internal.v1.ForwardBatchRequest;
 import io.varve.proto.internal.v1.ForwardBatchResponse;
 import io.varve.proto.v1.Error;
 import io.varve.proto.v1.ErrorReason;
-import io.varve.proto.v1.Outcome;
 import io.varve.queue.core.DeadRecord;
 import io.varve.queue.core.QueuePartition;
 import io.varve.record.BatchBuilder;
@@ -29,7 +28,6 @@ import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -60,9 +58,9 @@ public final class DeadLetterWriter {
     private static final Duration PLAN_TIME = Duration.ofSeconds(2);
 
     private final DataPlane plane;
-    private final PeerCalls peers;
+
     private final Supplier<MetadataImage> image;
-    private final ImageWatch watch;
+
     private final StateMemory memory;
     private final Duration planTime;
     private final Duration readTimeout;
@@ -70,25 +68,22 @@ public final class DeadLetterWriter {
     private final Map<CompletableFuture<Void>, Runnable> waiting = new LinkedHashMap<>(); // guarded by this
     private int readers; // guarded by this
 
-    public DeadLetterWriter(
-            DataPlane plane, PeerCalls peers, Supplier<MetadataImage> image, ImageWatch watch, StateMemory memory) {
-        this(plane, peers, image, watch, memory, PLAN_TIME, STEP_TIMEOUT);
+    public DeadLetterWriter(DataPlane plane, Supplier<MetadataImage> image, StateMemory memory) {
+        this(plane, image, memory, PLAN_TIME, STEP_TIMEOUT);
     }
 
     DeadLetterWriter(
             DataPlane plane,
-            PeerCalls peers,
             Supplier<MetadataImage> image,
-            ImageWatch watch,
             StateMemory memory,
             Duration planTime,
             Duration readTimeout) {
-        this.watch = watch;
+
         this.memory = memory;
         this.planTime = planTime;
         this.readTimeout = readTimeout;
         this.plane = plane;
-        this.peers = peers;
+
         this.image = image;
     }
 
@@ -233,7 +228,7 @@ public final class DeadLetterWriter {
     }
 
     private CompletableFuture<Void> append(DeadLetterTarget target, DeadLetterBatch batch, ByteBuffer bytes) {
-        int leader = target.leader(batch.getPartition());
+        target.requireLeader(batch.getPartition());
         ForwardBatchRequest request = ForwardBatchRequest.newBuilder()
                 .setTopicId(batch.getTopicId())
                 .setPartition(batch.getPartition())
@@ -241,12 +236,12 @@ public final class DeadLetterWriter {
                 .build();
         int size = bytes.array().length;
         long before = inFlightBytes.getAndAdd(size);
-        return limited(onCallThread(() -> send(leader, request, before)))
+        return limited(onCallThread(() -> send(request, before)))
                 .whenComplete((response, failure) -> inFlightBytes.addAndGet(-size))
                 .thenApply(response -> null);
     }
 
-    private CompletableFuture<ForwardBatchResponse> send(int leader, ForwardBatchRequest request, long othersBytes) {
+    private CompletableFuture<ForwardBatchResponse> send(ForwardBatchRequest request, long othersBytes) {
         long limitBytes = memory.workBytes(IN_FLIGHT_BYTES_MAX);
         if (othersBytes >= limitBytes) {
             throw new BrokerException(
@@ -254,15 +249,13 @@ public final class DeadLetterWriter {
                     "the node has " + othersBytes + " bytes of dead letters in flight, and the limit is " + limitBytes,
                     "if this persists, check the dead-letter topics with: varve cluster health");
         }
-        if (leader == peers.self()) {
-            return DeadLetterAppends.append(plane, request);
-        }
-        UUID topicId = Uuids.fromBytes(request.getTopicId());
-        return watch.whileLeading(
-                leader,
-                now -> ImageWatch.leads(now, leader, topicId, request.getPartition()),
-                peers.forward(
-                        leader, request, ForwardBatchResponse.class, STEP_TIMEOUT, Outcome.OUTCOME_INDETERMINATE));
+        Route route = plane.router().toPartition(Uuids.fromBytes(request.getTopicId()), request.getPartition());
+        return route.call(
+                request,
+                ForwardBatchResponse.class,
+                STEP_TIMEOUT,
+                Effect.CHANGE,
+                same -> DeadLetterAppends.append(plane, same));
     }
 
     private static <T> CompletableFuture<T> limited(CompletableFuture<T> step) {

@@ -6,6 +6,7 @@ import io.varve.broker.data.DataResources;
 import io.varve.broker.data.PartitionLookup;
 import io.varve.broker.data.ReadSession;
 import io.varve.broker.error.BrokerException;
+import io.varve.broker.peer.LeaderRouter.Route;
 import io.varve.broker.security.Caller;
 import io.varve.metadata.image.PartitionImage;
 import io.varve.metadata.image.TopicImage;
@@ -24,7 +25,6 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -47,7 +47,7 @@ public final class ReceiveCall implements AutoCloseable {
     /** How long the last answers may take after the wait, unless that is more than an eighth of the caller's time. */
     private static final long GRACE_MILLIS = 1_000;
 
-    private final Leaders leaders;
+    private final WorkerCalls leaders;
     private final PartitionLookup lookup;
     private final DataResources resources;
     private final Caller caller;
@@ -56,7 +56,7 @@ public final class ReceiveCall implements AutoCloseable {
     private final CompletableFuture<ReceiveResponse> response = new CompletableFuture<>();
 
     // Guarded by this.
-    private final Map<Integer, Long> asked = new HashMap<>(); // the id of the open request to each node
+    private final Map<Integer, Runnable> asked = new HashMap<>(); // ends the open request to each node
     private List<ReceivedRecord> delivered = List.of();
     private @Nullable Error lastError;
     private long endNanos;
@@ -64,7 +64,7 @@ public final class ReceiveCall implements AutoCloseable {
     private boolean isFinished;
 
     /** @param memory is charged with the response until the call is closed */
-    ReceiveCall(Leaders leaders, DataPlane plane, Caller caller, ReadSession memory, ReceiveRequest request) {
+    ReceiveCall(WorkerCalls leaders, DataPlane plane, Caller caller, ReadSession memory, ReceiveRequest request) {
         this.leaders = leaders;
         this.lookup = plane.lookup();
         this.resources = plane.resources();
@@ -125,11 +125,11 @@ public final class ReceiveCall implements AutoCloseable {
     /** The open requests name the partitions that their nodes led before, and a replaced leader may never answer. */
     private void askAgain() {
         watchLeaders();
-        Map<Integer, Long> open;
+        List<Runnable> open;
         synchronized (this) {
-            open = Map.copyOf(asked);
+            open = List.copyOf(asked.values());
         }
-        open.forEach(leaders::end);
+        open.forEach(Runnable::run);
         ask(false);
     }
 
@@ -148,25 +148,28 @@ public final class ReceiveCall implements AutoCloseable {
             fail(deleted.error());
             return;
         }
-        List<PartitionImage> led =
-                topic.partitions().stream().filter(PartitionImage::hasLeader).toList();
+        Map<Route, List<PartitionImage>> led = leaders.byLeader(topic);
         if (led.isEmpty()) {
             String message = "no partition of topic " + topic.name() + " has a leader";
             onEmpty(ErrorReasons.error(ErrorReason.ERROR_REASON_LEADER_NOT_AVAILABLE, message));
             return;
         }
-        int first = led.get(ThreadLocalRandom.current().nextInt(led.size())).leader();
-        led.stream()
-                .filter(partition -> !onlyOne || partition.leader() == first)
-                .collect(Collectors.groupingBy(PartitionImage::leader))
-                .forEach((node, partitions) -> ask(node, topic, partitions));
+        List<Route> routes = led.entrySet().stream()
+                .flatMap(one -> one.getValue().stream().map(partition -> one.getKey()))
+                .toList();
+        Route first = routes.get(ThreadLocalRandom.current().nextInt(routes.size()));
+        led.forEach((route, partitions) -> {
+            if (!onlyOne || route.node() == first.node()) {
+                ask(route, topic, partitions);
+            }
+        });
     }
 
-    private void ask(int node, TopicImage topic, List<PartitionImage> partitions) {
+    private void ask(Route route, TopicImage topic, List<PartitionImage> partitions) {
         long id = ThreadLocalRandom.current().nextLong();
         long waitMillis;
         synchronized (this) {
-            if (isFinished || asked.putIfAbsent(node, id) != null) {
+            if (isFinished || asked.putIfAbsent(route.node(), () -> leaders.end(route, id)) != null) {
                 return;
             }
             waitMillis = Math.min(ROUND_MILLIS, Math.max(1, leftMillis()));
@@ -179,9 +182,9 @@ public final class ReceiveCall implements AutoCloseable {
                 .setMaxWaitMs((int) waitMillis)
                 .setLockMs(request.getLockMs());
         partitions.forEach(partition -> forwarded.addPartitions(partition.partition()));
-        var unused = leaders.receive(node, forwarded.build()).whenComplete((answer, failure) -> {
+        var unused = leaders.receive(route, forwarded.build()).whenComplete((answer, failure) -> {
             synchronized (this) {
-                asked.remove(node);
+                asked.remove(route.node());
             }
             if (failure != null) {
                 onEmpty(BrokerException.errorOf(failure));
@@ -241,16 +244,16 @@ public final class ReceiveCall implements AutoCloseable {
 
     /** Ends the open requests, and returns false if the call was finished before. */
     private boolean finish(List<ReceivedRecord> records) {
-        Map<Integer, Long> open;
+        List<Runnable> open;
         synchronized (this) {
             if (isFinished) {
                 return false;
             }
             isFinished = true;
             delivered = records;
-            open = Map.copyOf(asked);
+            open = List.copyOf(asked.values());
         }
-        open.forEach(leaders::end);
+        open.forEach(Runnable::run);
         return true;
     }
 

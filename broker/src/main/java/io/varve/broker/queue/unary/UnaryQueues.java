@@ -4,11 +4,9 @@ package io.varve.broker.queue.unary;
 import io.varve.broker.data.DataPlane;
 import io.varve.broker.data.ReadSession;
 import io.varve.broker.error.BrokerException;
-import io.varve.broker.peer.PeerCalls;
 import io.varve.broker.queue.QueueOperations;
 import io.varve.broker.queue.admin.QueueChecks;
 import io.varve.broker.security.Caller;
-import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.TopicImage;
 import io.varve.proto.v1.AckRange;
 import io.varve.proto.v1.AcknowledgeRequest;
@@ -24,7 +22,6 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Supplier;
 
 /**
  * Serves {@code Receive} and {@code Acknowledge} on any node. It checks the caller's ACLs and quota (Q22), and asks the
@@ -35,13 +32,13 @@ public final class UnaryQueues {
 
     private final QueueOperations queues;
     private final DataPlane plane;
-    private final Leaders leaders;
+    private final WorkerCalls leaders;
 
-    public UnaryQueues(QueueOperations queues, DataPlane plane, PeerCalls peers, Supplier<MetadataImage> image) {
+    public UnaryQueues(QueueOperations queues, DataPlane plane) {
         Executor calls = plane.resources().calls();
         this.queues = queues;
         this.plane = plane;
-        this.leaders = new Leaders(new LeaderRequests(queues, calls), peers, image, queues.watch(), calls);
+        this.leaders = new WorkerCalls(new LeaderRequests(queues, calls), plane.router(), calls);
     }
 
     /** Starts a call, which the listener must close or cancel. */
@@ -99,7 +96,7 @@ public final class UnaryQueues {
                 indexes.add(i);
                 response.addResults(AcknowledgementResult.getDefaultInstance());
             } catch (BrokerException refusal) {
-                response.addResults(Leaders.failed(refusal.error()));
+                response.addResults(WorkerCalls.failed(refusal.error()));
             }
         }
         return leaders.acknowledge(request.getQueue(), ranges).thenApply(results -> {

@@ -279,6 +279,21 @@ class QueueAdminTest {
     }
 
     @Test
+    void shouldNotWaitForAFrozenLeaderOnceItIsReplaced() {
+        fixture.create();
+        fixture.node.leader(1, 2);
+        fixture.node.peers.isFrozen = true;
+        var deleted = admin.deleteQueues(
+                root(), DeleteQueuesRequest.newBuilder().addQueues(QUEUE).build());
+        fixture.node.peers.frozenCall.join();
+
+        fixture.node.leader(1, 1);
+        fixture.node.router.imageChanged();
+
+        assertThat(deleted.join().getResults(0).getError().getMessage()).contains("node 2 was replaced");
+    }
+
+    @Test
     void shouldTakeFromAnotherLeaderOnlyThePartitionsThatItLeads() {
         fixture.create();
         fixture.node.leader(1, 2);

@@ -12,17 +12,13 @@ import io.varve.broker.data.AppendOptions;
 import io.varve.broker.data.ReadSession;
 import io.varve.broker.error.BrokerException;
 import io.varve.broker.error.Futures;
-import io.varve.broker.fixture.SilentPeers;
 import io.varve.broker.fixture.TestBatch;
 import io.varve.broker.fixture.TestDataPlane;
-import io.varve.broker.fixture.TestPeers;
 import io.varve.broker.fixture.TestProducer;
-import io.varve.broker.peer.ImageWatch;
 import io.varve.broker.security.Caller;
 import io.varve.memory.StateMemory;
 import io.varve.metadata.image.GroupConfig;
 import io.varve.metadata.image.MetadataRecord;
-import io.varve.metadata.image.PartitionImage;
 import io.varve.proto.Uuids;
 import io.varve.proto.coordinator.v1.DeadLetterBatch;
 import io.varve.proto.internal.v1.ForwardBatchRequest;
@@ -59,9 +55,8 @@ class DeadLetterWriterTest {
     private static final QueuePartition SOURCE = new QueuePartition("mailers", TestDataPlane.TOPIC, 1);
     private static final String ENABLE = "errors.deadletterqueue.group.enable";
 
-    private final TestPeers peers = new TestPeers();
     private TestDataPlane node;
-    private ImageWatch watch;
+
     private DeadLetterWriter writer;
 
     @BeforeEach
@@ -70,7 +65,7 @@ class DeadLetterWriterTest {
         setup.tailBytes = 0; // Dead records are rarely the newest ones.
         node = new TestDataPlane(directory, setup);
         node.image.plus(new MetadataRecord.GroupConfigRecord("mailers", GroupConfig.NATIVE_DEFAULTS));
-        watch = new ImageWatch(node.image);
+
         writer = writer(Duration.ofMinutes(1), Duration.ofMinutes(1));
     }
 
@@ -122,7 +117,7 @@ class DeadLetterWriterTest {
             last = writer.plan(SOURCE, "dlq", dead(offset), last).join();
             writer.copy(SOURCE, last, dead(offset)).join();
         }
-        new DeadLetterWriter(node.plane, peers, node.image, watch, StateMemory.unbounded())
+        new DeadLetterWriter(node.plane, node.image, StateMemory.unbounded())
                 .copy(SOURCE, first, dead(0, 1))
                 .join();
 
@@ -200,7 +195,7 @@ class DeadLetterWriterTest {
         DeadLetterBatch batch = writer.plan(SOURCE, "dlq", dead(0), null).join();
 
         Error unreachable = refusal(() -> writer.copy(SOURCE, batch, dead(0)));
-        peers.script(
+        node.peers.script(
                 2,
                 request -> DeadLetterAppends.append(node.plane, (ForwardBatchRequest) request)
                         .join());
@@ -208,7 +203,7 @@ class DeadLetterWriterTest {
 
         assertThat(unreachable.getReason()).isEqualTo(ErrorReason.ERROR_REASON_NETWORK_EXCEPTION);
         assertThat(DeadLetterWriter.isAbandoned(unreachable)).isFalse();
-        assertThat(peers.called).containsExactly(2, 2);
+        assertThat(node.peers.called).containsExactly(2, 2);
         assertThat(letters()).hasSize(1);
     }
 
@@ -329,28 +324,22 @@ class DeadLetterWriterTest {
 
     @Test
     void shouldEndACopyToASilentLeaderAsSoonAsItIsReplaced() throws Exception {
-        UUID target = target(2, Map.of());
+        target(2, Map.of());
         node.fill(1, 1, 10);
-        SilentPeers silent = new SilentPeers();
+        node.peers.isFrozen = true;
         DeadLetterBatch batch = writer.plan(SOURCE, "dlq", dead(0), null).join();
-        var copy = new DeadLetterWriter(node.plane, silent, node.image, watch, StateMemory.unbounded())
-                .copy(SOURCE, batch, dead(0));
-        silent.called.join();
+        var copy = writer.copy(SOURCE, batch, dead(0));
+        node.peers.frozenCall.join();
 
-        PartitionImage before = node.image.get().partition(target, 0).orElseThrow();
-        node.image.plus(new MetadataRecord.PartitionRecord(
-                target,
-                before.nextAssignment(
-                        before.assignment(), before.inSync(), new PartitionImage.Leadership(1, 9), before.minIsr())));
-        watch.imageChanged();
+        node.image.leader("dlq", 1);
+        node.router.imageChanged();
 
         assertThat(BrokerException.errorOf(catchThrowable(copy::join)).getMessage())
                 .isEqualTo("node 2 was replaced as the leader before it answered");
     }
 
     private DeadLetterWriter writer(Duration planTime, Duration readTimeout) {
-        return new DeadLetterWriter(
-                node.plane, peers, node.image, watch, StateMemory.unbounded(), planTime, readTimeout);
+        return new DeadLetterWriter(node.plane, node.image, StateMemory.unbounded(), planTime, readTimeout);
     }
 
     private UUID target(int leader, Map<String, String> configs) throws Exception {

@@ -7,7 +7,6 @@ import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.Message;
 import io.varve.broker.data.AppendOptions;
-import io.varve.broker.fixture.SilentPeers;
 import io.varve.broker.fixture.TestBatch;
 import io.varve.broker.fixture.TestBroker;
 import io.varve.broker.fixture.TestDataPlane;
@@ -72,7 +71,7 @@ class UnaryQueuesTest {
     @BeforeEach
     void start() {
         here = new Node();
-        unary = new UnaryQueues(here.broker.broker.queues(), here.data.plane, here.broker.peers, here.data.image);
+        unary = new UnaryQueues(here.broker.broker.queues(), here.data.plane);
     }
 
     @AfterEach
@@ -293,14 +292,13 @@ class UnaryQueuesTest {
         var accept = AcknowledgeRequest.newBuilder()
                 .setQueue(QUEUE)
                 .addAcknowledgements(decide(receive(request()).get(0), AckAction.ACK_ACTION_ACCEPT));
-        SilentPeers peers = new SilentPeers();
-        unary = new UnaryQueues(here.broker.broker.queues(), here.data.plane, peers, here.data.image);
+        here.broker.peers.isFrozen = true;
         here.data.leader(2);
         here.broker.queues.imageChanged();
         soon().until(() -> here.sum(any -> 1) == 0);
 
         try (ReceiveCall call = call(request())) {
-            peers.called.join();
+            here.broker.peers.frozenCall.join();
             var acknowledged = unary.acknowledge(caller, accept.build());
             here.data.leader(1);
             here.broker.queues.imageChanged();

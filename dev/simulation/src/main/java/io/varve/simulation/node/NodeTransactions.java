@@ -5,6 +5,7 @@ import com.google.protobuf.Message;
 import io.varve.broker.coordinator.InternalTopic;
 import io.varve.broker.data.PartitionCoordinatorLog;
 import io.varve.broker.error.BrokerException;
+import io.varve.broker.peer.LeaderRouter;
 import io.varve.broker.peer.PeerCalls;
 import io.varve.broker.transaction.LocalTransactions;
 import io.varve.broker.transaction.MarkerRoutes;
@@ -80,7 +81,7 @@ final class NodeTransactions {
                 partition ->
                         new PartitionCoordinatorLog(partition, ReplicaWatch.HEAP, node.loop()::nowNanos, READ_BYTES));
         this.local = new LocalTransactions(coordinator, topic, replicas::heard);
-        this.admissions = new WriteAdmissions(local, peers);
+        this.admissions = new WriteAdmissions(local, new LeaderRouter(peers, replicas::heard));
     }
 
     InternalTopic topic() {

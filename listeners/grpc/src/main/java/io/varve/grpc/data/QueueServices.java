@@ -39,7 +39,7 @@ public final class QueueServices implements AutoCloseable {
     public QueueServices(Broker broker) {
         this.plane = broker.data();
         this.queues = broker.queues();
-        this.unary = new UnaryQueues(queues, plane, queues.peers(), broker.image());
+        this.unary = new UnaryQueues(queues, plane);
         this.calls = plane.resources().calls();
     }
 

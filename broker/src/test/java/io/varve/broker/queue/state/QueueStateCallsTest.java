@@ -10,13 +10,12 @@ import io.varve.broker.error.BrokerException;
 import io.varve.broker.fixture.DiscardingLog;
 import io.varve.broker.fixture.TestBroker;
 import io.varve.broker.fixture.TestImage;
-import io.varve.broker.peer.PeerCalls;
+import io.varve.broker.fixture.TestPeers;
+import io.varve.broker.peer.LeaderRouter;
 import io.varve.loop.LoopThread;
 import io.varve.memory.StateMemory;
 import io.varve.metadata.Controller;
 import io.varve.metadata.image.FeatureRange;
-import io.varve.metadata.image.MetadataRecord;
-import io.varve.metadata.image.PartitionImage;
 import io.varve.metadata.image.TopicImage;
 import io.varve.metadata.topic.TopicConfigCatalog;
 import io.varve.proto.coordinator.v1.QueueHead;
@@ -46,7 +45,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** Node 1 leads partitions, and a real coordinator on node 2 stores their state. */
-class QueueStateRouterTest implements PeerCalls {
+class QueueStateCallsTest {
     private static final String STATE = QueueStates.TOPIC.name();
     private static final QueuePartition FIRST = new QueuePartition("mailers", TestImage.topicId("mails"), 0);
     private static final QueuePartition SECOND = new QueuePartition("senders", TestImage.topicId("mails"), 0);
@@ -57,13 +56,14 @@ class QueueStateRouterTest implements PeerCalls {
     private final QueueCoordinator other = coordinator();
     private final LocalQueueStates remote =
             new LocalQueueStates(other, 2, image, partition -> new DiscardingLog(), Runnable::run);
-    private final QueueStateRouter router = router(1 << 20);
-    private volatile boolean isFrozen;
+    private final TestPeers peers = new TestPeers();
+    private final LeaderRouter router = new LeaderRouter(peers, image);
+    private final QueueStateCalls calls = calls(1 << 20);
 
-    private QueueStateRouter router(int maxBatchBytes) {
-        return new QueueStateRouter(
+    private QueueStateCalls calls(int maxBatchBytes) {
+        return new QueueStateCalls(
                 new LocalQueueStates(own, 1, image, partition -> new DiscardingLog(), Runnable::run),
-                this,
+                router,
                 new InternalTopicCreator(
                         QueueStates.TOPIC,
                         FeatureRange.QUEUES,
@@ -83,6 +83,7 @@ class QueueStateRouterTest implements PeerCalls {
 
     @BeforeEach
     void coordinateOnNodeTwo() {
+        peers.service = this::serve;
         image.topic(STATE);
         for (int shard = 0; shard < QueueStates.TOPIC.shards(); shard++) {
             image.partition(STATE, 2, List.of(1, 2), List.of(1, 2));
@@ -109,7 +110,7 @@ class QueueStateRouterTest implements PeerCalls {
                         QueuePage.newBuilder()
                                 .addRuns(StoredRun.newBuilder().setCount(1).setDueMs(number))
                                 .build()));
-        router.write(FIRST, open(FIRST).head(), pages).join();
+        calls.write(FIRST, open(FIRST).head(), pages).join();
 
         assertThat(open(FIRST).pages()).isEqualTo(pages);
         assertThat(requests).filteredOn(ReadQueuePagesRequest.class::isInstance).hasSize(2);
@@ -121,12 +122,12 @@ class QueueStateRouterTest implements PeerCalls {
                 .setKey(StateMessages.key(FIRST))
                 .build();
 
-        Error refusal = error(router(64 << 10).open(request));
+        Error refusal = error(calls(64 << 10).open(request));
 
         assertThat(refusal.getMessage()).endsWith("up to 524288 bytes, but max.batch.bytes of node 1 is 65536");
         assertThat(refusal.getRetriable()).isFalse();
         assertThat(requests).isEmpty();
-        assertThat(router(512 << 10).batchLimitRefusal()).isEmpty();
+        assertThat(calls(512 << 10).batchLimitRefusal()).isEmpty();
     }
 
     @Test
@@ -138,8 +139,8 @@ class QueueStateRouterTest implements PeerCalls {
 
         List<CompletableFuture<Void>> writes = CompletableFuture.supplyAsync(
                         () -> List.of(
-                                router.write(FIRST, fenced, new TreeMap<>()),
-                                router.write(SECOND, valid, new TreeMap<>())),
+                                calls.write(FIRST, fenced, new TreeMap<>()),
+                                calls.write(SECOND, valid, new TreeMap<>())),
                         own.loop()::post)
                 .join();
 
@@ -151,32 +152,26 @@ class QueueStateRouterTest implements PeerCalls {
     @Test
     void shouldEndAWriteToASilentCoordinatorAsSoonAsItIsReplaced() {
         QueueHead head = open(FIRST).head();
-        isFrozen = true;
-        CompletableFuture<Void> write = router.write(FIRST, head, new TreeMap<>());
+        peers.isFrozen = true;
+        CompletableFuture<Void> write = calls.write(FIRST, head, new TreeMap<>());
         router.imageChanged();
         assertThat(write).isNotDone();
 
-        int shard = QueueStates.TOPIC.shardOf(FIRST.queue());
-        PartitionImage before =
-                image.get().partition(TestImage.topicId(STATE), shard).orElseThrow();
-        image.plus(new MetadataRecord.PartitionRecord(
-                TestImage.topicId(STATE),
-                before.nextAssignment(
-                        before.assignment(), before.inSync(), new PartitionImage.Leadership(0, 4), before.minIsr())));
+        image.leader(STATE, 0);
         router.imageChanged();
 
         assertThat(write).isDone();
         assertThat(error(write))
                 .extracting(Error::getRetriable, Error::getOutcome)
                 .containsExactly(true, Outcome.OUTCOME_INDETERMINATE);
-        assertThat(error(router.write(FIRST, head, new TreeMap<>())).getReason())
+        assertThat(error(calls.write(FIRST, head, new TreeMap<>())).getReason())
                 .isEqualTo(ErrorReason.ERROR_REASON_COORDINATOR_NOT_AVAILABLE);
     }
 
     @Test
     void shouldCreateTheCompactedTopicWithTheFirstOpenAndNotWithAQuery() {
         try (TestBroker node = new TestBroker().topics("mails")) {
-            QueueStateRouter fresh = node.queues.parts.states();
+            QueueStateCalls fresh = node.queues.parts.states();
             UUID mails = node.image.get().topic("mails").orElseThrow().id();
             assertThat(fresh.describe("mailers").join()).isEmpty();
             assertThat(node.image.get().topic(STATE)).isEmpty();
@@ -197,8 +192,8 @@ class QueueStateRouterTest implements PeerCalls {
         }
     }
 
-    private QueueStateRouter.Opened open(QueuePartition partition) {
-        return router.open(OpenQueueStateRequest.newBuilder()
+    private QueueStateCalls.Opened open(QueuePartition partition) {
+        return calls.open(OpenQueueStateRequest.newBuilder()
                         .setKey(StateMessages.key(partition))
                         .setLeaderEpoch(1)
                         .setPartitionCount(1)
@@ -211,23 +206,13 @@ class QueueStateRouterTest implements PeerCalls {
                 Objects.requireNonNull(call.handle((done, failure) -> failure).join()));
     }
 
-    @Override
-    public <R extends Message> CompletableFuture<R> call(
-            int nodeId, Message request, Class<R> responseType, Duration timeout) {
+    private CompletableFuture<? extends Message> serve(Message request, Duration timeout) {
         requests.add(request);
-        if (isFrozen) {
-            return new CompletableFuture<>();
-        }
         if (request instanceof OpenQueueStateRequest open) {
-            return remote.open(open).thenApply(responseType::cast);
+            return remote.open(open);
         }
         return request instanceof ReadQueuePagesRequest read
-                ? remote.readPages(read).thenApply(responseType::cast)
-                : remote.write((WriteQueueStatesRequest) request).thenApply(responseType::cast);
-    }
-
-    @Override
-    public int self() {
-        return 1;
+                ? remote.readPages(read)
+                : remote.write((WriteQueueStatesRequest) request);
     }
 }

@@ -6,7 +6,9 @@ import io.varve.broker.coordinator.InternalTopic;
 import io.varve.broker.coordinator.InternalTopicCreator;
 import io.varve.broker.error.BrokerException;
 import io.varve.broker.error.Futures;
-import io.varve.broker.peer.PeerCalls;
+import io.varve.broker.peer.LeaderRouter;
+import io.varve.broker.peer.LeaderRouter.Effect;
+import io.varve.broker.peer.LeaderRouter.Route;
 import io.varve.metadata.machine.FeatureLevels;
 import io.varve.metadata.topic.TopicConfigCatalog;
 import io.varve.proto.ErrorReasons;
@@ -40,19 +42,16 @@ import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
-import java.util.function.IntFunction;
-import java.util.stream.Collectors;
 
 /**
- * Runs calls for the state of queues on their coordinators: here, or on another node. It checks no ACLs. No method blocks. Futures complete on any
+ * Loads, stores and administers the state of queues at their coordinators. It checks no ACLs. No method blocks. Futures complete on any
  * thread, and fail with a {@link BrokerException}. Each request to a coordinator ends after {@link #TIMEOUT}, or as soon as the metadata names
  * another coordinator. <i>Thread-safe.</i>
  */
-public final class QueueStateRouter {
+public final class QueueStateCalls {
     public static final Duration TIMEOUT = Duration.ofSeconds(5);
 
     /** Writes are combined until a request has this size. */
@@ -64,23 +63,20 @@ public final class QueueStateRouter {
     /** The state that a core starts with. */
     public record Opened(QueueHead head, SortedMap<Long, QueuePage> pages) {}
 
-    private record Target(int shard, int node) {}
-
-    private record Write(int node, QueueStateWrite write, CompletableFuture<Void> result) {}
+    private record Write(Route route, QueueStateWrite write, CompletableFuture<Void> result) {}
 
     private final LocalQueueStates local;
     private final InternalTopic topic;
-    private final PeerCalls peers;
+    private final LeaderRouter router;
     private final InternalTopicCreator creator;
 
-    // A core has one request at a time, so the node's limits for cores and calls bound both collections.
-    private final Map<CompletableFuture<?>, Target> inFlight = new ConcurrentHashMap<>();
+    // A core has one request at a time, so the node's limit for cores bounds this list.
     private List<Write> unsent = new ArrayList<>(); // guarded by this
 
-    public QueueStateRouter(LocalQueueStates local, PeerCalls peers, InternalTopicCreator creator) {
+    public QueueStateCalls(LocalQueueStates local, LeaderRouter router, InternalTopicCreator creator) {
         this.local = local;
         this.topic = local.topic();
-        this.peers = peers;
+        this.router = router;
         this.creator = creator;
     }
 
@@ -89,19 +85,9 @@ public final class QueueStateRouter {
         return topic.coordinatorOf(queue);
     }
 
-    /** The node calls this for every new image. A replaced coordinator may never answer, so its requests end now and can be repeated. */
+    /** The node calls this for every new image. */
     public void imageChanged() {
         topic.imageChanged();
-        inFlight.forEach((result, target) -> {
-            if (topic.leader(target.shard()) != target.node()) {
-                result.completeExceptionally(new BrokerException(ErrorReasons.error(
-                        ErrorReason.ERROR_REASON_NOT_COORDINATOR,
-                        "node " + target.node() + " no longer leads " + QueueStates.TOPIC.partitionName(target.shard()),
-                        "try again",
-                        Outcome.OUTCOME_INDETERMINATE,
-                        Map.of())));
-            }
-        });
     }
 
     /** Returns why no queue can be created or opened, if the largest write of a core would be refused forever. */
@@ -140,7 +126,7 @@ public final class QueueStateRouter {
     public CompletableFuture<Opened> open(OpenQueueStateRequest request) {
         int shard = QueueStates.TOPIC.shardOf(request.getKey().getQueue());
         return Futures.withBrokerErrors(ready().thenCompose(
-                        ready -> call(shard, request, OpenQueueStateResponse.class, local::open))
+                        ready -> call(shard, request, OpenQueueStateResponse.class, Effect.CHANGE, local::open))
                 .thenCompose(response ->
                         load(request.getKey(), new Opened(response.getHead(), new TreeMap<>()), response.getPages())));
     }
@@ -160,7 +146,12 @@ public final class QueueStateRouter {
                     .setStateEpoch(opened.head().getStateEpoch())
                     .setFirstPage(opened.pages().lastKey() + 1)
                     .build();
-            return call(QueueStates.TOPIC.shardOf(key.getQueue()), next, ReadQueuePagesResponse.class, local::readPages)
+            return call(
+                            QueueStates.TOPIC.shardOf(key.getQueue()),
+                            next,
+                            ReadQueuePagesResponse.class,
+                            Effect.QUERY,
+                            local::readPages)
                     .thenCompose(response -> load(key, opened, response.getPages()));
         });
     }
@@ -168,12 +159,12 @@ public final class QueueStateRouter {
     /** Stores a head and pages. The writes of one turn of the queue loop share a request to each coordinator (Q3). */
     public CompletableFuture<Void> write(QueuePartition partition, QueueHead head, SortedMap<Long, QueuePage> pages) {
         QueueStateWrite write = StateMessages.write(partition, head, pages);
-        return request(QueueStates.TOPIC.shardOf(partition.queue()), node -> {
-            if (node == topic.self()) {
+        return request(QueueStates.TOPIC.shardOf(partition.queue()), Effect.CHANGE, route -> {
+            if (route.isLocal()) {
                 return local.write(write).thenAccept(done -> {});
             }
             CompletableFuture<Void> result = new CompletableFuture<>();
-            if (addUnsent(new Write(node, write, result))) {
+            if (addUnsent(new Write(route, write, result))) {
                 local.loop().post(this::sendWrites);
             }
             return result;
@@ -193,14 +184,13 @@ public final class QueueStateRouter {
     }
 
     private void sendWrites() {
-        Map<Integer, List<Write>> byNode = takeUnsent().stream().collect(Collectors.groupingBy(Write::node));
-        byNode.forEach((node, writes) -> {
+        router.byLeader(takeUnsent(), Write::route).forEach((route, writes) -> {
             int first = 0;
             long bytes = 0;
             for (int i = 0; i < writes.size(); i++) {
                 bytes += writes.get(i).write().getSerializedSize();
                 if (bytes >= REQUEST_BYTES || i == writes.size() - 1) {
-                    send(node, writes.subList(first, i + 1));
+                    send(route, writes.subList(first, i + 1));
                     first = i + 1;
                     bytes = 0;
                 }
@@ -208,11 +198,10 @@ public final class QueueStateRouter {
         });
     }
 
-    private void send(int node, List<Write> writes) {
+    private void send(Route route, List<Write> writes) {
         var request = WriteQueueStatesRequest.newBuilder();
         writes.forEach(one -> request.addWrites(one.write()));
-        var unused = peers.forward(
-                        node, request.build(), WriteQueueStatesResponse.class, TIMEOUT, Outcome.OUTCOME_INDETERMINATE)
+        var unused = route.forward(request.build(), WriteQueueStatesResponse.class, TIMEOUT, Effect.CHANGE)
                 .whenComplete((response, failure) -> {
                     for (int i = 0; i < writes.size(); i++) {
                         CompletableFuture<Void> result = writes.get(i).result();
@@ -279,7 +268,8 @@ public final class QueueStateRouter {
 
     private CompletableFuture<AdministerQueueStateResponse> administer(
             int shard, AdministerQueueStateRequest.Builder request) {
-        return call(shard, request.build(), AdministerQueueStateResponse.class, local::administer);
+        Effect effect = request.hasListShard() || request.hasDescribe() ? Effect.QUERY : Effect.CHANGE;
+        return call(shard, request.build(), AdministerQueueStateResponse.class, effect, local::administer);
     }
 
     // ---- requests
@@ -295,44 +285,40 @@ public final class QueueStateRouter {
     }
 
     private <Q extends Message, R extends Message> CompletableFuture<R> call(
-            int shard, Q request, Class<R> responseType, Function<Q, CompletableFuture<R>> here) {
-        return request(
-                shard,
-                node -> node == topic.self()
-                        ? here.apply(request)
-                        : peers.forward(node, request, responseType, TIMEOUT, Outcome.OUTCOME_INDETERMINATE));
+            int shard, Q request, Class<R> responseType, Effect effect, Function<Q, CompletableFuture<R>> here) {
+        return request(shard, effect, route -> route.call(request, responseType, TIMEOUT, effect, here));
     }
 
-    /** @param send starts the request to a node, and returns a future that nothing else uses */
-    private <R> CompletableFuture<R> request(int shard, IntFunction<CompletableFuture<R>> send) {
-        int node = topic.leader(shard);
-        if (node == 0) {
+    /**
+     * Also bounds a local request, and a write that shares its request with those for other shards.
+     *
+     * @param send starts the request, and returns a future that nothing else uses
+     */
+    private <R> CompletableFuture<R> request(int shard, Effect effect, Function<Route, CompletableFuture<R>> send) {
+        Route route = router.toShard(QueueStates.TOPIC, shard);
+        if (route.node() == 0) {
             return CompletableFuture.failedFuture(new BrokerException(InternalTopic.notAvailable(
                     "some queues have no coordinator, because " + QueueStates.TOPIC.partitionName(shard)
                             + " has no leader",
                     "try again soon; if the error persists, run varve cluster health")));
         }
-        CompletableFuture<R> result = send.apply(node).orTimeout(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
-        inFlight.put(result, new Target(shard, node));
-        return result.handle((response, failure) -> {
-            inFlight.remove(result);
-            if (failure == null) {
-                return response;
-            }
-            throw new BrokerException(
-                    BrokerException.unwrap(failure) instanceof TimeoutException
-                            ? timedOut(shard, node)
-                            : BrokerException.errorOf(failure));
-        });
+        return route.whileLeading(send.apply(route), effect)
+                .orTimeout(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
+                .exceptionally(failure -> {
+                    throw new BrokerException(
+                            BrokerException.unwrap(failure) instanceof TimeoutException
+                                    ? timedOut(shard, route.node(), effect)
+                                    : BrokerException.errorOf(failure));
+                });
     }
 
-    private static Error timedOut(int shard, int node) {
+    private static Error timedOut(int shard, int node, Effect effect) {
         return ErrorReasons.error(
                 ErrorReason.ERROR_REASON_REQUEST_TIMED_OUT,
                 "node " + node + ", which leads " + QueueStates.TOPIC.partitionName(shard) + ", did not answer within "
                         + TIMEOUT.toSeconds() + " s",
                 "try again; if the error persists, run varve why " + QueueStates.TOPIC.name(),
-                Outcome.OUTCOME_INDETERMINATE,
+                effect.ifLost(),
                 Map.of());
     }
 }

@@ -8,8 +8,9 @@ import io.varve.broker.coordinator.InternalTopic;
 import io.varve.broker.coordinator.InternalTopicCreator;
 import io.varve.broker.error.BrokerException;
 import io.varve.broker.error.Futures;
-import io.varve.broker.peer.PeerCalls;
-import io.varve.broker.peer.Scatter;
+import io.varve.broker.peer.LeaderRouter;
+import io.varve.broker.peer.LeaderRouter.Effect;
+import io.varve.broker.peer.LeaderRouter.Route;
 import io.varve.broker.security.Caller;
 import io.varve.group.GroupSettings;
 import io.varve.proto.ErrorReasons;
@@ -38,10 +39,10 @@ import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 
 /**
- * Runs a request on the node that coordinates its group: here, or forwarded once. It checks no ACLs. Futures fail with a
+ * Wraps the requests about groups for their coordinators, and merges the answers. It checks no ACLs. Futures fail with a
  * {@link BrokerException}. <i>Thread-safe.</i>
  */
-final class GroupRouter {
+final class GroupCalls {
 
     /** The other node may hang. A client that learns this early can retry, by which time there may be a new coordinator. */
     private static final Duration FORWARD_TIMEOUT = Duration.ofSeconds(5);
@@ -49,23 +50,23 @@ final class GroupRouter {
     private final LocalGroups local;
     private final InternalTopic topic;
     private final InternalTopicCreator creator;
-    private final PeerCalls peers;
+    private final LeaderRouter router;
 
-    GroupRouter(LocalGroups local, InternalTopicCreator creator, PeerCalls peers) {
+    GroupCalls(LocalGroups local, InternalTopicCreator creator, LeaderRouter router) {
         this.local = local;
         this.topic = local.topic;
         this.creator = creator;
-        this.peers = peers;
+        this.router = router;
     }
 
     /** Creates the offsets topic if it is missing, and then sends the request to the group's coordinator. */
     CompletableFuture<ForwardGroupCallResponse> toCoordinator(
             Caller caller, String group, Message request, UnaryOperator<ForwardGroupCallRequest.Builder> wrap) {
         return Futures.withBrokerErrors(creator.ready()).thenCompose(ready -> {
-            int node = topic.coordinatorOf(group);
-            return mayCall(node, request)
-                    ? call(caller, node, wrap)
-                    : CompletableFuture.failedFuture(new BrokerException(topic.notHere(group, node)));
+            Route route = router.toCoordinator(GroupSettings.TOPIC, group);
+            return mayCall(route, request)
+                    ? call(caller, route, wrap)
+                    : CompletableFuture.failedFuture(new BrokerException(topic.notHere(group, route.node())));
         });
     }
 
@@ -80,16 +81,12 @@ final class GroupRouter {
             return CompletableFuture.completedFuture(List.of());
         }
         List<CompletableFuture<ListGroupsResponse>> parts = new ArrayList<>();
-        for (int node : IntStream.range(0, GroupSettings.PARTITIONS)
-                .map(topic::leader)
-                .distinct()
-                .sorted()
-                .toArray()) {
-            if (node == 0) {
+        for (Route route : router.toCoordinators(GroupSettings.TOPIC)) {
+            if (route.node() == 0) {
                 parts.add(CompletableFuture.completedFuture(incomplete(InternalTopic.notAvailable(
                         "some groups currently have no coordinator", "find the cause with varve cluster health"))));
-            } else if (mayCall(node, request)) {
-                parts.add(call(caller, node, call -> call.setListGroups(request))
+            } else if (mayCall(route, request)) {
+                parts.add(call(caller, route, call -> call.setListGroups(request))
                         .thenApply(ForwardGroupCallResponse::getListGroups)
                         .exceptionally(failure -> incomplete(BrokerException.errorOf(failure))));
             }
@@ -105,9 +102,9 @@ final class GroupRouter {
         return each(
                 request,
                 request.getGroupsList(),
-                (node, groups) -> call(
+                (route, groups) -> call(
                                 caller,
-                                node,
+                                route,
                                 call -> call.setDescribeGroups(
                                         request.toBuilder().clearGroups().addAllGroups(groups)))
                         .thenApply(response -> response.getDescribeGroups().getGroupsList()),
@@ -121,9 +118,9 @@ final class GroupRouter {
         return each(
                 request,
                 request.getGroupsList(),
-                (node, groups) -> call(
+                (route, groups) -> call(
                                 caller,
-                                node,
+                                route,
                                 call -> call.setDeleteGroups(
                                         DeleteGroupsRequest.newBuilder().addAllGroups(groups)))
                         .thenApply(response -> response.getDeleteGroups().getResultsList()),
@@ -137,17 +134,18 @@ final class GroupRouter {
     private <R> CompletableFuture<List<R>> each(
             Message request,
             List<String> groups,
-            BiFunction<Integer, List<String>, CompletableFuture<List<R>>> call,
+            BiFunction<Route, List<String>, CompletableFuture<List<R>>> call,
             BiFunction<String, Error, R> failed) {
         List<String> distinct = groups.stream().distinct().toList();
-        BiFunction<Integer, List<String>, CompletableFuture<List<R>>> callIfAllowed =
-                (node, part) -> mayCall(node, request)
-                        ? call.apply(node, part)
+        BiFunction<Route, List<String>, CompletableFuture<List<R>>> callIfAllowed =
+                (route, part) -> mayCall(route, request)
+                        ? call.apply(route, part)
                         : CompletableFuture.completedFuture(part.stream()
                                 .map(group -> failed.apply(
-                                        group, creator.exists() ? topic.notHere(group, node) : unknown(group)))
+                                        group, creator.exists() ? topic.notHere(group, route.node()) : unknown(group)))
                                 .toList());
-        return Scatter.gather(distinct, topic::coordinatorOf, callIfAllowed, failed)
+        return router.scatter(
+                        distinct, group -> router.toCoordinator(GroupSettings.TOPIC, group), callIfAllowed, failed)
                 .thenApply(results -> {
                     Map<String, R> byGroup = new HashMap<>();
                     IntStream.range(0, distinct.size()).forEach(i -> byGroup.put(distinct.get(i), results.get(i)));
@@ -156,24 +154,32 @@ final class GroupRouter {
     }
 
     /** Every group request has the field {@code allow_forward}, which is true unless it is set. */
-    private boolean mayCall(int node, Message request) {
+    private boolean mayCall(Route route, Message request) {
         FieldDescriptor allowForward = request.getDescriptorForType().findFieldByName("allow_forward");
-        return node == topic.self()
-                || (node != 0 && (!request.hasField(allowForward) || (Boolean) request.getField(allowForward)));
+        return route.isLocal()
+                ? route.node() != 0
+                : !request.hasField(allowForward) || (Boolean) request.getField(allowForward);
     }
 
     private CompletableFuture<ForwardGroupCallResponse> call(
-            Caller caller, int node, UnaryOperator<ForwardGroupCallRequest.Builder> wrap) {
+            Caller caller, Route route, UnaryOperator<ForwardGroupCallRequest.Builder> wrap) {
         ForwardGroupCallRequest call = wrap.apply(ForwardGroupCallRequest.newBuilder())
                 .setClientId(caller.clientId())
                 .setPrincipal(caller.principal())
                 .setClientAddress(ByteString.copyFrom(caller.origin().address().getAddress()))
                 .build();
-        if (node == topic.self()) {
-            return local.call(caller, call);
-        }
+
         Duration timeout = Collections.min(List.of(FORWARD_TIMEOUT, caller.timeLeft()));
-        return peers.forward(node, call, ForwardGroupCallResponse.class, timeout, Outcome.OUTCOME_INDETERMINATE);
+        boolean isQuery = call.hasFetchOffsets()
+                || call.hasListGroups()
+                || call.hasDescribeGroups()
+                || call.hasDescribeGroupUse();
+        return route.call(
+                call,
+                ForwardGroupCallResponse.class,
+                timeout,
+                isQuery ? Effect.QUERY : Effect.CHANGE,
+                same -> local.call(caller, same));
     }
 
     /** The error while the offsets topic does not exist. */

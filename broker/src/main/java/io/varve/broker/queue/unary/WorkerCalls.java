@@ -2,10 +2,9 @@
 package io.varve.broker.queue.unary;
 
 import com.google.protobuf.Message;
-import io.varve.broker.peer.ImageWatch;
-import io.varve.broker.peer.PeerCalls;
-import io.varve.broker.peer.Scatter;
-import io.varve.metadata.image.MetadataImage;
+import io.varve.broker.peer.LeaderRouter;
+import io.varve.broker.peer.LeaderRouter.Effect;
+import io.varve.broker.peer.LeaderRouter.Route;
 import io.varve.metadata.image.PartitionImage;
 import io.varve.metadata.image.TopicImage;
 import io.varve.proto.Uuids;
@@ -18,45 +17,48 @@ import io.varve.proto.internal.v1.ForwardReceiveResponse;
 import io.varve.proto.v1.AckRange;
 import io.varve.proto.v1.AcknowledgementResult;
 import io.varve.proto.v1.Error;
-import io.varve.proto.v1.Outcome;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Sends the requests of unary calls to the leaders, of which this node may be one. <i>Thread-safe</i>; no method blocks. */
-final class Leaders {
+final class WorkerCalls {
     /** A leader answers an acknowledgement within 5 seconds (Q5). */
     private static final Duration TIMEOUT = Duration.ofSeconds(7);
 
     private final LeaderRequests local;
-    private final PeerCalls peers;
-    private final Supplier<MetadataImage> image;
-    private final ImageWatch watch;
+    private final LeaderRouter router;
     private final Executor calls;
 
-    Leaders(LeaderRequests local, PeerCalls peers, Supplier<MetadataImage> image, ImageWatch watch, Executor calls) {
+    WorkerCalls(LeaderRequests local, LeaderRouter router, Executor calls) {
         this.local = local;
-        this.peers = peers;
-        this.image = image;
-        this.watch = watch;
+        this.router = router;
         this.calls = calls;
     }
 
-    CompletableFuture<ForwardReceiveResponse> receive(int node, ForwardReceiveRequest request) {
-        return node == peers.self()
+    /** Returns the partitions of a topic by their leaders. Those without a leader are left out. */
+    Map<Route, List<PartitionImage>> byLeader(TopicImage topic) {
+        Map<Route, List<PartitionImage>> led =
+                router.byLeader(topic.partitions(), one -> router.toPartition(topic.id(), one.partition()));
+        led.keySet().removeIf(route -> route.node() == 0);
+        return led;
+    }
+
+    CompletableFuture<ForwardReceiveResponse> receive(Route route, ForwardReceiveRequest request) {
+        return route.isLocal()
                 ? local.receive(request)
-                : forward(node, request, ForwardReceiveResponse.class, TIMEOUT.plusMillis(request.getMaxWaitMs()));
+                : forward(route, request, ForwardReceiveResponse.class, TIMEOUT.plusMillis(request.getMaxWaitMs()));
     }
 
     /** Runs an action once, on any thread, if a partition of the topic gets another leader before the call completes. */
     void watch(String topic, CompletableFuture<?> call, Runnable onChange) {
-        TopicImage before = image.get().topic(topic).orElse(null);
-        watch.during(call, now -> haveSameLeaders(before, now.topic(topic).orElse(null)), onChange);
+        TopicImage before = router.image().topic(topic).orElse(null);
+        router.during(call, now -> haveSameLeaders(before, now.topic(topic).orElse(null)), onChange);
     }
 
     @SuppressWarnings("ReferenceEquality") // Images share the topics that have not changed.
@@ -70,25 +72,21 @@ final class Leaders {
     }
 
     /** If this fails or overtakes its request, that request ends with its wait. */
-    void end(int node, long id) {
+    void end(Route route, long id) {
         var request = EndReceiveRequest.newBuilder().setId(id).build();
-        if (node == peers.self()) {
+        if (route.isLocal()) {
             local.end(request);
         } else {
-            var unused = forward(node, request, EndReceiveResponse.class, TIMEOUT);
+            var unused = forward(route, request, EndReceiveResponse.class, TIMEOUT);
         }
     }
 
     /** Returns one result for each range, in order. The future never fails. */
     CompletableFuture<List<AcknowledgementResult>> acknowledge(String queue, List<AckRange> ranges) {
-        MetadataImage now = image.get();
-        return Scatter.gather(
+        return router.scatter(
                 ranges,
-                range -> now.partition(Uuids.fromBytes(range.getTopicId()), range.getPartition())
-                        .filter(partition -> partition.hasLeader() && partition.leader() != peers.self())
-                        .map(PartitionImage::leader)
-                        .orElse(Scatter.LOCAL),
-                (node, part) -> acknowledge(node, queue, part),
+                range -> router.toPartition(Uuids.fromBytes(range.getTopicId()), range.getPartition()),
+                (route, part) -> acknowledge(route, queue, part),
                 (range, error) -> failed(error));
     }
 
@@ -96,17 +94,15 @@ final class Leaders {
         return AcknowledgementResult.newBuilder().setError(error).build();
     }
 
-    private CompletableFuture<List<AcknowledgementResult>> acknowledge(int node, String queue, List<AckRange> ranges) {
+    private CompletableFuture<List<AcknowledgementResult>> acknowledge(
+            Route route, String queue, List<AckRange> ranges) {
         var request = ForwardAcknowledgeRequest.newBuilder()
                 .setQueue(queue)
                 .addAllRanges(ranges)
                 .build();
-        CompletableFuture<ForwardAcknowledgeResponse> response = node == Scatter.LOCAL
+        CompletableFuture<ForwardAcknowledgeResponse> response = route.isLocal()
                 ? local.acknowledge(request)
-                : watch.whileLeading(
-                        node,
-                        now -> leadsAny(now, node, ranges),
-                        forward(node, request, ForwardAcknowledgeResponse.class, TIMEOUT));
+                : forward(route, request, ForwardAcknowledgeResponse.class, TIMEOUT);
         return response.thenApply(answer -> {
             List<AcknowledgementResult> results =
                     new ArrayList<>(Collections.nCopies(ranges.size(), AcknowledgementResult.getDefaultInstance()));
@@ -115,16 +111,10 @@ final class Leaders {
         });
     }
 
-    private static boolean leadsAny(MetadataImage now, int node, List<AckRange> ranges) {
-        return ranges.stream()
-                .anyMatch(one -> ImageWatch.leads(now, node, Uuids.fromBytes(one.getTopicId()), one.getPartition()));
-    }
-
     /** A peer call that starts on the thread of a client's call is cancelled with it, and would lose the locks in its response. */
     private <R extends Message> CompletableFuture<R> forward(
-            int node, Message request, Class<R> type, Duration timeout) {
+            Route route, Message request, Class<R> type, Duration timeout) {
         return CompletableFuture.completedFuture(request)
-                .thenComposeAsync(
-                        same -> peers.forward(node, same, type, timeout, Outcome.OUTCOME_INDETERMINATE), calls);
+                .thenComposeAsync(same -> route.forward(same, type, timeout, Effect.CHANGE), calls);
     }
 }

@@ -5,7 +5,9 @@ import io.varve.broker.coordinator.InternalTopic;
 import io.varve.broker.coordinator.InternalTopicCreator;
 import io.varve.broker.error.BrokerException;
 import io.varve.broker.error.Futures;
-import io.varve.broker.peer.Scatter;
+import io.varve.broker.peer.LeaderRouter;
+import io.varve.broker.peer.LeaderRouter.Effect;
+import io.varve.broker.peer.LeaderRouter.Route;
 import io.varve.broker.security.Caller;
 import io.varve.proto.ErrorReasons;
 import io.varve.proto.internal.v1.ForwardTransactionCallRequest;
@@ -18,6 +20,7 @@ import io.varve.proto.v1.ListTransactionsResponse;
 import io.varve.proto.v1.Outcome;
 import io.varve.proto.v1.TransactionDescription;
 import io.varve.transaction.TransactionCoordinator;
+import io.varve.transaction.machine.PartitionId;
 import io.varve.transaction.machine.TransactionSettings;
 import java.time.Duration;
 import java.util.Collections;
@@ -25,36 +28,39 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.stream.IntStream;
 
 /**
- * Runs a native call on the node that coordinates its id or leads its partition: here, or forwarded once. It checks no ACLs. Futures fail
+ * Wraps native calls for the coordinator of their id or the leader of their partition, and merges the answers. It checks no ACLs. Futures fail
  * with a {@link BrokerException}. <i>Thread-safe.</i>
  */
-final class TransactionRouter {
+final class TransactionCalls {
     /** Longer than a call may wait for markers. The other node may hang, and a client that learns this can find its successor. */
     private static final Duration FORWARD_TIMEOUT = TransactionCoordinator.PARK_TIMEOUT.plusSeconds(1);
 
     private final NodeTransactions node;
-    private final InternalTopic topic;
+    private final LeaderRouter router;
     private final InternalTopicCreator creator;
 
-    TransactionRouter(NodeTransactions node, InternalTopicCreator creator) {
+    TransactionCalls(NodeTransactions node, InternalTopicCreator creator) {
         this.node = node;
-        this.topic = node.local().topic();
+        this.router = node.router;
         this.creator = creator;
     }
 
     /** Creates the coordinators' topic if it is missing. A node that knows no coordinator refuses the call itself. */
     CompletableFuture<ForwardTransactionCallResponse> toCoordinator(
             Caller caller, String id, ForwardTransactionCallRequest.Builder call) {
-        return Futures.withBrokerErrors(creator.ready())
-                .thenCompose(ready -> call(caller, topic.coordinatorOf(id), call));
+        return Futures.withBrokerErrors(creator.ready()).thenCompose(ready -> call(caller, coordinator(id), call));
     }
 
     CompletableFuture<ForwardTransactionCallResponse> toLeader(
             Caller caller, String topicName, int partition, ForwardTransactionCallRequest.Builder call) {
-        return call(caller, node.partitions.leader(topicName, partition), call);
+        PartitionId id = node.partitions.id(topicName, partition);
+        return call(caller, router.toPartition(id.topicId(), partition), call);
+    }
+
+    private Route coordinator(String id) {
+        return router.toCoordinator(TransactionSettings.TOPIC, id);
     }
 
     /** Returns one description for each id, in the same order. The future never fails. */
@@ -63,9 +69,9 @@ final class TransactionRouter {
             return CompletableFuture.completedFuture(
                     ids.stream().map(id -> failed(id, notFound(id))).toList());
         }
-        return Scatter.gather(
+        return router.scatter(
                 ids,
-                topic::coordinatorOf,
+                this::coordinator,
                 (coordinator, part) -> call(
                                 caller,
                                 coordinator,
@@ -73,18 +79,16 @@ final class TransactionRouter {
                                         .setDescribe(DescribeTransactionsRequest.newBuilder()
                                                 .addAllTransactionalIds(part)))
                         .thenApply(response -> response.getDescribe().getTransactionsList()),
-                TransactionRouter::failed);
+                TransactionCalls::failed);
     }
 
     /** Returns the first {@code page_size} matching ids of the cluster, and an error for each missing coordinator. The future never fails. */
     CompletableFuture<ListTransactionsResponse> list(Caller caller, ListTransactionsRequest request) {
-        List<CompletableFuture<ListTransactionsResponse>> parts = IntStream.range(
-                        0, creator.exists() ? TransactionSettings.TOPIC.shards() : 0)
-                .map(topic::leader)
-                .distinct()
-                .sorted()
-                .mapToObj(coordinator -> list(caller, coordinator, request))
-                .toList();
+        List<CompletableFuture<ListTransactionsResponse>> parts =
+                router.toCoordinators(TransactionSettings.TOPIC).stream()
+                        .filter(any -> creator.exists())
+                        .map(coordinator -> list(caller, coordinator, request))
+                        .toList();
         return Futures.all(parts).thenApply(found -> {
             var merged = ListTransactionsResponse.newBuilder();
             found.forEach(part -> merged.addAllErrors(part.getErrorsList()));
@@ -98,8 +102,8 @@ final class TransactionRouter {
     }
 
     private CompletableFuture<ListTransactionsResponse> list(
-            Caller caller, int coordinator, ListTransactionsRequest request) {
-        if (coordinator == 0) {
+            Caller caller, Route coordinator, ListTransactionsRequest request) {
+        if (coordinator.node() == 0) {
             return CompletableFuture.completedFuture(incomplete(InternalTopic.notAvailable(
                     "some transactional ids currently have no coordinator",
                     "find the cause with varve cluster health")));
@@ -117,18 +121,15 @@ final class TransactionRouter {
     }
 
     private CompletableFuture<ForwardTransactionCallResponse> call(
-            Caller caller, int target, ForwardTransactionCallRequest.Builder call) {
-        if (target == 0 || target == topic.self()) {
-            return node.call(call.build());
-        }
+            Caller caller, Route route, ForwardTransactionCallRequest.Builder call) {
         Duration timeout = Collections.min(List.of(FORWARD_TIMEOUT, caller.timeLeft()));
         boolean isQuery = call.hasList() || call.hasDescribe() || call.hasListOpen();
-        return node.peers.forward(
-                target,
+        return route.call(
                 call.build(),
                 ForwardTransactionCallResponse.class,
                 timeout,
-                isQuery ? Outcome.OUTCOME_NOT_APPLIED : Outcome.OUTCOME_INDETERMINATE);
+                isQuery ? Effect.QUERY : Effect.CHANGE,
+                node::call);
     }
 
     static TransactionDescription failed(String id, Error error) {
