@@ -5,6 +5,7 @@ import io.varve.broker.admin.AdminContext;
 import io.varve.broker.coordinator.InternalTopicCreator;
 import io.varve.broker.error.BrokerException;
 import io.varve.broker.error.Futures;
+import io.varve.broker.mqtt.device.DeviceLimits;
 import io.varve.coordinator.CoordinatorTopic;
 import io.varve.metadata.Controller;
 import io.varve.metadata.NewTopicSpec;
@@ -15,6 +16,7 @@ import io.varve.metadata.image.TopicImage;
 import io.varve.metadata.topic.TopicConfigCatalog;
 import io.varve.proto.v1.ErrorReason;
 import io.varve.pubsub.MqttNode;
+import io.varve.pubsub.link.MqttView;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -35,16 +37,17 @@ public final class MqttSetup {
 
     private final Supplier<MetadataImage> image;
     private final Controller controller;
+    private final int packetBatchBytes;
     private final InternalTopicCreator stateTopic;
     private CompletableFuture<Void> attempt = CompletableFuture.completedFuture(null); // guarded by this
     private CompletableFuture<Void> raise = CompletableFuture.completedFuture(null); // guarded by this
 
-    /** @param statePartitions the number of shards, if this node creates the state topic */
-    public MqttSetup(AdminContext context, int statePartitions) {
+    public MqttSetup(AdminContext context, MqttSettings settings) {
+        this.packetBatchBytes = Math.min(context.node().maxBatchBytes(), batchBytes(settings.devices()));
         this.image = context.image();
         this.controller = context.controller();
         this.stateTopic = new InternalTopicCreator(
-                new CoordinatorTopic(MqttNode.STATE_TOPIC, statePartitions, "MQTT session"),
+                new CoordinatorTopic(MqttNode.STATE_TOPIC, settings.statePartitions(), "MQTT session"),
                 FeatureRange.MQTT,
                 image,
                 controller,
@@ -77,7 +80,7 @@ public final class MqttSetup {
     }
 
     /**
-     * Raises the batch limit of the default route's topic, unless an operator has set it. Devices are served even if this fails, and the next one
+     * Raises the batch limit of the default route's topic to what a packet needs, unless an operator has set it. Devices are served even if this fails, and the next one
      * tries again.
      */
     private CompletableFuture<Void> admitLargePackets() {
@@ -86,20 +89,27 @@ public final class MqttSetup {
                 && now.mqttRoutes()
                         .find(MqttRoute.EVERYTHING)
                         .flatMap(route -> now.topic(route.topicId()))
-                        .filter(topic -> topic.name().equals(DEFAULT_TOPIC)
-                                && !topic.configs().containsKey(TopicConfigCatalog.MAX_MESSAGE_BYTES)
-                                && TopicConfigCatalog.number(topic, TopicConfigCatalog.MAX_MESSAGE_BYTES)
-                                        < stateTopic.maxBatchBytes())
+                        .filter(this::needsRaise)
                         .isPresent();
         return isDue
                 ? sharedRaise().copy().completeOnTimeout(null, 1, TimeUnit.SECONDS)
                 : CompletableFuture.completedFuture(null);
     }
 
+    private boolean needsRaise(TopicImage topic) {
+        long bytes = TopicConfigCatalog.number(topic, TopicConfigCatalog.MAX_MESSAGE_BYTES);
+        boolean isDefault = !topic.configs().containsKey(TopicConfigCatalog.MAX_MESSAGE_BYTES)
+                || bytes == batchBytes(DeviceLimits.DEFAULT);
+        return topic.name().equals(DEFAULT_TOPIC) && isDefault && bytes < packetBatchBytes;
+    }
+
+    private static int batchBytes(DeviceLimits limits) {
+        return limits.packetBytes() + MqttView.BATCH_OVERHEAD_BYTES;
+    }
+
     private synchronized CompletableFuture<Void> sharedRaise() {
         if (raise.isDone()) {
-            var change = Map.of(
-                    TopicConfigCatalog.MAX_MESSAGE_BYTES, Optional.of(Integer.toString(stateTopic.maxBatchBytes())));
+            var change = Map.of(TopicConfigCatalog.MAX_MESSAGE_BYTES, Optional.of(Integer.toString(packetBatchBytes)));
             raise = controller
                     .alterConfigs(DEFAULT_TOPIC, new TreeMap<>(change), false)
                     .handle((result, failure) -> null);

@@ -28,7 +28,7 @@ public final class MqttViews {
         return of(image, Integer.MAX_VALUE);
     }
 
-    /** @param packetBytesMax the largest packet that this node's settings allow it to deliver */
+    /** @param packetBytesMax the largest packet that fits into this node's batches */
     static MqttView of(MetadataImage image, int packetBytesMax) { // M4: all parts come from one image.
         List<MqttRoute> stored = image.mqttRoutes().list();
         Map<UUID, List<Leader>> topics = new LinkedHashMap<>();

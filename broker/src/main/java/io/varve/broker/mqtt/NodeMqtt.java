@@ -29,7 +29,7 @@ public final class NodeMqtt {
     private @Nullable MetadataImage reported; // guarded by this
 
     /**
-     * @param packetBytesMax the largest packet that this node's settings allow it to deliver
+     * @param packetBytesMax the largest packet that fits into this node's batches
      * @param logs wraps a shard's partition that this node leads
      */
     public NodeMqtt(

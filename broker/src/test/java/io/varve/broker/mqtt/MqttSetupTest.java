@@ -10,6 +10,7 @@ import io.varve.broker.error.BrokerException;
 import io.varve.broker.fixture.TestImage;
 import io.varve.broker.fixture.TestNodeState;
 import io.varve.broker.fixture.TestPeers;
+import io.varve.broker.mqtt.device.DeviceLimits;
 import io.varve.metadata.ApplyReply;
 import io.varve.metadata.Controller;
 import io.varve.metadata.MetadataRejection;
@@ -20,6 +21,7 @@ import io.varve.metadata.image.MqttRoute;
 import io.varve.metadata.image.MqttRouteCodec;
 import io.varve.proto.v1.ErrorReason;
 import io.varve.pubsub.MqttNode;
+import io.varve.pubsub.link.MqttLimits;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -121,7 +123,7 @@ class MqttSetupTest {
 
         image.plus(new FeatureRecord(FeatureRange.MEMORY_BOUNDS));
         roomy.ready().join();
-        assertThat(image.get().topic("mqtt").orElseThrow().configs()).containsEntry("max.message.bytes", "8388608");
+        assertThat(image.get().topic("mqtt").orElseThrow().configs()).containsEntry("max.message.bytes", "2048576");
         assertThat(MqttViews.of(image.get(), 2_000_000).packetBytes()).isEqualTo(2_000_000);
     }
 
@@ -161,7 +163,7 @@ class MqttSetupTest {
         return new MqttSetup(
                 new AdminContext(
                         node, image, controller, new TestNodeState(1, Set.of(1), 1), new TestPeers(), Runnable::run),
-                4);
+                new MqttSettings(4, DeviceLimits.DEFAULT, MqttLimits.DEFAULT));
     }
 
     private CompletableFuture<ApplyReply> execute(MetadataCommand command) {

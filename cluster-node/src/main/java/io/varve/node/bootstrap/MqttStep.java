@@ -10,7 +10,6 @@ import io.varve.broker.mqtt.MqttSettings;
 import io.varve.broker.mqtt.MqttSetup;
 import io.varve.broker.mqtt.NodeMqtt;
 import io.varve.broker.mqtt.PartitionLogs;
-import io.varve.broker.mqtt.device.DeviceLimits;
 import io.varve.broker.mqtt.device.Devices;
 import io.varve.loop.BoundedPool;
 import io.varve.loop.LoopThread;
@@ -77,21 +76,12 @@ final class MqttStep implements NodeStep {
         node = new NodeMqtt(
                 cores,
                 self,
-                deliveredPacketBytes(),
+                base.config().memory().maxBatchBytes() - MqttView.BATCH_OVERHEAD_BYTES,
                 base.metadata().source()::image,
                 partition -> new PartitionCoordinatorLog(
                         partition, BufferPool.DEFAULT, System::nanoTime, PartitionCoordinatorLog.WINDOW_BYTES));
         metrics.collect(new MqttGauges(cores::status, base.config().mqtt()));
         base.peers().listener().add(new MqttLinkGrpcService(cores::receive, cores.runtime()::execute));
-    }
-
-    /** A lower {@code mqtt.max.packet.bytes} restricts only this node's clients, because other nodes may accept the default. */
-    private int deliveredPacketBytes() {
-        return Math.min(
-                Math.max(
-                        DeviceLimits.DEFAULT.packetBytes(),
-                        base.config().mqtt().devices().packetBytes()),
-                base.config().memory().maxBatchBytes() - MqttView.BATCH_OVERHEAD_BYTES);
     }
 
     /** Frames that wait for a slow node use the heap that stored state leaves free. */
@@ -106,7 +96,7 @@ final class MqttStep implements NodeStep {
         return new Devices(
                 settings.devices(),
                 base.threads().stateMemory(),
-                node().sessions(new MqttSetup(context, settings.statePartitions())),
+                node().sessions(new MqttSetup(context, settings)),
                 base.access().authentication(),
                 data,
                 context.image(),

@@ -81,15 +81,15 @@ final class MqttKeys {
                     0,
                     MAX_COUNT,
                     "messages",
-                    "The maximum number of retained messages that this node holds. Further messages are delivered"
-                            + " but not retained. Raise it together with the heap.")
+                    "The maximum number of retained messages that this node holds. Further messages are refused"
+                            + " or not retained. Raise it together with the heap.")
             .withDefaultNote(perHeap(CORES.retainedMessages()));
     private static final SettingKey<Long> RETAINED_BYTES = bytes(
                     "mqtt.max.retained.bytes",
                     Math.min(1024 * MIB, scaled(CORES.retainedBytes(), HEAP_BYTES)),
                     0,
                     64 * 1024 * MIB,
-                    "The heap for the retained messages that this node holds. Further messages are delivered but"
+                    "The heap for the retained messages that this node holds. Further messages are refused or"
                             + " not retained. A higher value lengthens a failover, which loads them.")
             .withDefaultNote(perHeap(CORES.retainedBytes() / MIB + " MiB") + ", up to 1 GiB");
     private static final SettingKey<Long> PACKET = bytes(
@@ -98,8 +98,8 @@ final class MqttKeys {
                     1024,
                     64 * MIB,
                     "The size of the largest packet that an MQTT client may send. A larger packet closes the"
-                            + " connection. It can be raised up to max.batch.bytes, on every node alike and"
-                            + " together with the heap. Below feature level 9, the limit is at most 1000000.")
+                            + " connection. It can be raised up to max.batch.bytes, "
+                            + "together with the heap. Below feature level 9, the limit is at most 1000000.")
             .withDefaultNote(DEVICES.packetBytes() + ", or max.batch.bytes if that is less");
     private static final SettingKey<Integer> IN_FLIGHT = whole(
             "mqtt.max.in.flight",

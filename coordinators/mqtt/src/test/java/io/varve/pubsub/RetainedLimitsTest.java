@@ -64,6 +64,18 @@ class RetainedLimitsTest {
     }
 
     @Test
+    void shouldReplaceAValueByOneOfItsSizeOnANodeThatHasInheritedMoreThanItsBytes() {
+        connect(true);
+        retain(NAMES.get(0), "a".repeat(9000));
+        retain(TestCluster.keyOf("inherited", 0, TestCluster.NODES), "b".repeat(9000));
+        cluster.moveLeaders(0);
+        cluster.run(5000);
+        retain(NAMES.get(0), "c".repeat(9000));
+
+        assertThat(retainedPayloads()).extracting(payload -> payload.charAt(0)).containsExactlyInAnyOrder('b', 'c');
+    }
+
+    @Test
     void shouldPublishWhileTheShardOfTheNameDoesNotAnswer() {
         connect(true);
         cluster.loses = link -> link.getRequest().hasReserve();

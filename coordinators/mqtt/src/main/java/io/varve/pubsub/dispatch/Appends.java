@@ -6,6 +6,7 @@ import io.varve.proto.internal.v1.LinkResponse;
 import io.varve.pubsub.link.Cores;
 import io.varve.pubsub.link.Responder;
 import io.varve.pubsub.route.DataPartition;
+import io.varve.record.BatchHeader;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.Map;
@@ -43,7 +44,11 @@ final class Appends {
             responder.retry("the nodes' metadata differs");
             return;
         }
-        if (request.getBatch().size() > cores.view().recordBytes()) { // This node would not deliver the record yet.
+        // This node would not deliver the record yet. A shard sends a record of this size in a batch of its own.
+        if (request.getBatch().size() > cores.view().recordBytes()
+                && BatchHeader.recordCount(
+                                request.getBatch().asReadOnlyByteBuffer().slice(), 0)
+                        == 1) {
             responder.retry("the nodes' limits on the packet size differ");
             return;
         }

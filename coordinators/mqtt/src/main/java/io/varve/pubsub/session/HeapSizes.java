@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.pubsub.session;
 
-import io.varve.proto.coordinator.v1.LoggedMessage;
 import io.varve.proto.v1.MqttMessage;
 
 /** Estimates how much heap a client's data takes, which can be many times its size in a packet (M11). */
@@ -15,7 +14,7 @@ final class HeapSizes {
     static final int PENDING_BYTES = 56;
 
     /** What a retained message takes besides {@link #ofRetained}. */
-    static final int RETAINED_BYTES = 420;
+    static final int RETAINED_BYTES = 450;
 
     private static final int IN_FLIGHT_BYTES = 180;
     private static final int POSITION_BYTES = 64;
@@ -34,8 +33,8 @@ final class HeapSizes {
     }
 
     /** Leaves out the fixed size of an entry, which the limit on the number of retained messages bounds. */
-    static int ofRetained(LoggedMessage logged) {
-        return logged.getSerializedSize() + PROPERTY_BYTES * logged.getMessage().getUserPropertiesCount();
+    static int ofRetained(MqttMessage message) {
+        return message.getSerializedSize() + PROPERTY_BYTES * message.getUserPropertiesCount();
     }
 
     /** Estimates the parts of a session that have no count of their own, in constant time. */

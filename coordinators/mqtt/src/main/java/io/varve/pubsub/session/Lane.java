@@ -172,7 +172,7 @@ final class Lane {
             } else if (!closed.isEmpty() && closed.getOrDefault(message.getClientId(), item.from()) != item.from()) {
                 break; // I48: a repeated batch would put the older connection's records after the newer one's.
             } else if (!sent.isEmpty() && message.getSerializedSize() > BATCH_BYTES) {
-                break; // Together they could exceed what the dispatcher accepts.
+                break; // The dispatcher checks the size of a record that is alone in its batch.
             } else if (batch.tryAppend(
                     message.getTimestampMs(),
                     item.key().getBytes(UTF_8),

@@ -34,6 +34,7 @@ final class Memberships {
             to.memberships.keySet().retainAll(to.session.subscriptions.keySet());
             to.session.subscriptions.keySet().stream()
                     .filter(MqttFilters::isShared)
+                    .limit(to.session.pages.shared)
                     .forEach(group -> to.memberships.putIfAbsent(group, new Membership()));
         }
     }

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.pubsub.session;
 
-import io.varve.proto.coordinator.v1.LoggedMessage;
 import io.varve.proto.internal.v1.LinkRequest;
 import io.varve.proto.internal.v1.LinkResponse;
 import io.varve.proto.internal.v1.ReserveRetained;
@@ -15,9 +14,6 @@ import org.jspecify.annotations.Nullable;
  */
 final class RetainedAdmission {
     private static final long WAIT_MILLIS = 1000;
-
-    /** An upper bound of the size of the record's position, which is not known yet. */
-    private static final int POSITION_BYTES = 48;
 
     private final long deadlineMillis;
     private boolean decided;
@@ -40,11 +36,8 @@ final class RetainedAdmission {
             return null;
         }
         RetainedAdmission admission = new RetainedAdmission(shard.cores.steadyMillis() + WAIT_MILLIS);
-        ReserveRetained.Builder request = ReserveRetained.newBuilder()
-                .setName(message.getTopic())
-                .setBytes(POSITION_BYTES
-                        + HeapSizes.ofRetained(
-                                LoggedMessage.newBuilder().setMessage(message).build()));
+        ReserveRetained.Builder request =
+                ReserveRetained.newBuilder().setName(message.getTopic()).setBytes(HeapSizes.ofRetained(message));
         shard.callShard(
                 shard.cores.view().shardOf(message.getTopic()),
                 LinkRequest.newBuilder().setReserve(request),

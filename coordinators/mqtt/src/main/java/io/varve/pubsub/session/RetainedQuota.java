@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.pubsub.session;
 
+import io.varve.proto.MqttFilters;
 import io.varve.proto.coordinator.v1.LoggedMessage;
 import io.varve.proto.internal.v1.LinkResponse;
 import io.varve.proto.internal.v1.ReserveRetained;
@@ -56,7 +57,13 @@ final class RetainedQuota {
     @Nullable
     String admit(LoggedMessage logged) {
         String name = logged.getMessage().getTopic();
-        return exceededLimit(name, sizeOf(logged), release(name));
+        Reservation reserved = release(name);
+        // A write that the log refuses would make the shard load again without end. Only nodes with different settings
+        // get here.
+        int storableBytes = shard.cores.view().recordBytes() + 2 * MqttFilters.BYTES_MAX;
+        return logged.getSerializedSize() > storableBytes
+                ? describe("the " + storableBytes + " bytes that its max.batch.bytes allows for one message")
+                : exceededLimit(name, sizeOf(logged), reserved);
     }
 
     void tick() {
@@ -115,6 +122,6 @@ final class RetainedQuota {
     }
 
     private static int sizeOf(@Nullable LoggedMessage message) {
-        return message == null ? 0 : HeapSizes.ofRetained(message);
+        return message == null ? 0 : HeapSizes.ofRetained(message.getMessage());
     }
 }

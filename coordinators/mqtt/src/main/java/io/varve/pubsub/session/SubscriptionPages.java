@@ -3,6 +3,7 @@ package io.varve.pubsub.session;
 
 import static java.util.Objects.requireNonNull;
 
+import io.varve.proto.MqttFilters;
 import io.varve.proto.coordinator.v1.RetainedCursor;
 import io.varve.proto.coordinator.v1.StoredSubscription;
 import io.varve.proto.coordinator.v1.StoredSubscriptions;
@@ -45,6 +46,9 @@ final class SubscriptionPages {
     /** The estimated heap of the subscriptions, whose filters are also in the tries of the shard and of a dispatcher. */
     long heapBytes;
 
+    /** The number of shared subscriptions. */
+    int shared;
+
     private final Session session;
     private final List<Page> pages = new ArrayList<>(0);
     private boolean changed;
@@ -57,6 +61,7 @@ final class SubscriptionPages {
     void put(Subscription next) {
         Subscription before = session.subscriptions.put(next.options().getFilter(), next);
         heapBytes += heapOf(next) - (before == null ? 0 : heapOf(before));
+        shared += before == null && MqttFilters.isShared(next.options().getFilter()) ? 1 : 0;
         changed(next.page());
     }
 
@@ -65,6 +70,7 @@ final class SubscriptionPages {
         Subscription removed = session.subscriptions.remove(filter);
         if (removed != null) {
             heapBytes -= heapOf(removed);
+            shared -= MqttFilters.isShared(filter) ? 1 : 0;
             session.retained.remove(filter);
             if (removed.page() != NONE) {
                 pages.get(removed.page()).filters.remove(filter);
