@@ -30,8 +30,8 @@ public final class Credentials {
     /**
      * Returns credentials for the owner of a local node. The token is the content of the file {@code owner} in the
      * node's storage directory, so it proves that the caller can read that directory. Only that node accepts the token,
-     * and it must be the only bootstrap address. Use these credentials for administration, not for producing or
-     * consuming.
+     * and it must be the only bootstrap address. The client reaches other nodes with temporary tokens that it gets from
+     * that node, until the node restarts. Use these credentials for an operator's tools, not for applications.
      */
     public static Credentials owner(String token) {
         return new Credentials(new ClientSettings.Login("", () -> token));

@@ -85,6 +85,38 @@ class SeveralNodesTest {
     }
 
     @Test
+    void shouldProduceAsTheOwnerToOtherNodesWithTokensThatItsNodeDelegates() {
+        produceAsOwnerOfNode1();
+
+        assertThat(cluster.node(1).owner.headers).containsExactly("Varve-Owner secret");
+        assertThat(cluster.node(2).owner.headers).containsExactly("Varve for-2");
+        assertThat(cluster.node(3).owner.headers).containsExactly("Varve for-3");
+    }
+
+    @Test
+    void shouldShowTheOwnerFileAtAdvertisedAddressesIfItsNodeCannotDelegate() {
+        cluster.node(1).owner.isMissing = true;
+
+        produceAsOwnerOfNode1();
+
+        assertThat(cluster.node(2).owner.headers).containsExactly("Varve-Owner secret");
+    }
+
+    private void produceAsOwnerOfNode1() {
+        cluster.createTopic("t", 3);
+        try (VarveClient owner = VarveClient.builder()
+                        .bootstrap(cluster.node(1).address())
+                        .credentials(Credentials.owner("secret"))
+                        .build();
+                var producer = owner.producer(Serde.string(), Serde.string()).build()) {
+            for (int partition = 0; partition < 3; partition++) {
+                cluster.elect("t", partition, partition + 1);
+                producer.sendSync(record(partition, "v"));
+            }
+        }
+    }
+
+    @Test
     void shouldChangeThingsThoughTheFirstNodeStandsStill() {
         cluster.node(1).standStill();
 

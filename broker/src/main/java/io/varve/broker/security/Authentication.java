@@ -5,6 +5,7 @@ import io.varve.broker.error.BrokerException;
 import io.varve.metadata.access.ClientPrincipal;
 import io.varve.metadata.access.ScramMechanism;
 import io.varve.metadata.access.UserImage;
+import io.varve.proto.internal.v1.IssueOwnerTokenResponse;
 import io.varve.proto.v1.ErrorReason;
 import io.varve.proto.v1.LoginResponse;
 import io.varve.transport.ClientCertificates;
@@ -34,6 +35,7 @@ public final class Authentication {
     private final Tokens tokens = new Tokens(System::nanoTime);
     private final Function<List<X509Certificate>, String> certificateProblem;
     private final OwnerFile owner;
+    private final Credential ownerFileCredential = Credential.of(ClientPrincipal.OWNER);
     private final AccessControl control;
 
     /** @param certificateProblem returns why a client's chain is not trusted, or the empty string */
@@ -119,6 +121,20 @@ public final class Authentication {
                 .setLifetimeMs(Tokens.LIFETIME.toMillis());
     }
 
+    /** Returns a token for an owner whom this or another node has authenticated by its owner file. Listeners must not use it. */
+    public IssueOwnerTokenResponse issueOwnerToken() {
+        return IssueOwnerTokenResponse.newBuilder()
+                .setToken(tokens.issue(Credential.of(ClientPrincipal.OWNER)))
+                .setLifetimeMs(Tokens.LIFETIME.toMillis())
+                .build();
+    }
+
+    /** Returns whether the caller has shown this node's owner file. */
+    @SuppressWarnings("ReferenceEquality") // The credential of an owner's token is equal to it.
+    public boolean usedOwnerFile(Caller caller) {
+        return caller.credential() == ownerFileCredential;
+    }
+
     /** Authenticates by the Authorization header, or else by the certificate. An invalid credential never counts as anonymous. */
     public CompletableFuture<Caller> byHeader(@Nullable String authorization, HttpConnection connection) {
         try {
@@ -168,7 +184,7 @@ public final class Authentication {
 
     private Caller byOwnerFile(String token, HttpConnection connection) {
         if (connection.isLocal() && owner.isToken(token)) {
-            return new Caller(control, Credential.of(ClientPrincipal.OWNER), connection.origin());
+            return new Caller(control, ownerFileCredential, connection.origin());
         }
         String why = "the token does not match this node's owner file";
         control.audit().loginFailed(ClientPrincipal.OWNER, connection.origin(), why);

@@ -25,9 +25,13 @@ final class Tokens {
         this.nanos = nanos;
     }
 
-    synchronized String issue(UserImage proven) {
+    String issue(UserImage proven) {
+        return issue(Credential.of(proven));
+    }
+
+    synchronized String issue(Credential proof) {
         String token = HexFormat.of().formatHex(Secrets.draw().bytes());
-        issued.put(hash(token), new Issued(Credential.of(proven), nanos.getAsLong() + LIFETIME.toNanos()));
+        issued.put(hash(token), new Issued(proof, nanos.getAsLong() + LIFETIME.toNanos()));
         if (issued.size() > MOST) {
             issued.remove(issued.keySet().iterator().next());
         }

@@ -33,8 +33,9 @@ public final class ClientContext implements AutoCloseable {
         this.settings = settings;
 
         this.timer = new Timer("varve-" + settings.clientId() + "-timer");
-        this.connections = new Connections(settings.clientId(), settings.access(), timer);
-        this.cluster = new Cluster(settings, connections, timer);
+        Routes routes = new Routes();
+        this.connections = new Connections(settings, routes, timer);
+        this.cluster = new Cluster(settings, routes, connections, timer);
         this.callbacks = new ThreadPoolExecutor(
                 1,
                 1,

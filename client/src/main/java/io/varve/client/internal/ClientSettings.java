@@ -25,13 +25,7 @@ public record ClientSettings(
             boolean reloads,
             @Nullable Login login) {
 
-        public Access {
-            if (trust != null && login != null && login.isOwner()) {
-                trust = trust.forAnyName();
-            }
-        }
-
-        /** Whether other nodes than those at the bootstrap addresses would not believe it. */
+        /** Whether requests that any node could answer go to the bootstrap address, because other nodes need a delegated token. */
         boolean onlyBootstrap() {
             return login != null && login.isOwner();
         }

@@ -30,7 +30,7 @@ public final class Cluster {
     private final ClientSettings settings;
     private final Connections connections;
     private final Timer timer;
-    private final Routes routes = new Routes();
+    private final Routes routes;
     private final NodeChoice choice;
     private final MetadataWatch watch;
     private final List<News> listeners = new CopyOnWriteArrayList<>();
@@ -43,7 +43,8 @@ public final class Cluster {
         void changed(Set<String> topics);
     }
 
-    Cluster(ClientSettings settings, Connections connections, Timer timer) {
+    Cluster(ClientSettings settings, Routes routes, Connections connections, Timer timer) {
+        this.routes = routes;
         this.settings = settings;
         this.connections = connections;
         this.timer = timer;

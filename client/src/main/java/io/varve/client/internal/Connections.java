@@ -23,8 +23,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -53,6 +55,8 @@ public final class Connections implements AutoCloseable {
 
     private final String clientId;
     private final ClientSettings.Access access;
+    private final List<NodeAddress> bootstrap;
+    private final Routes routes;
     private final EventLoops loops;
     private final Timer timer;
     private final List<ManagedChannel> retired =
@@ -62,10 +66,12 @@ public final class Connections implements AutoCloseable {
     private final Map<NodeAddress, List<Connection>> channels = new HashMap<>(); // guarded by itself
     private boolean closed; // guarded by channels
 
-    Connections(String clientId, ClientSettings.Access access, Timer timer) {
+    Connections(ClientSettings settings, Routes routes, Timer timer) {
         this.timer = timer;
-        this.clientId = clientId;
-        this.access = access;
+        this.clientId = settings.clientId();
+        this.access = settings.access();
+        this.bootstrap = settings.bootstrap();
+        this.routes = routes;
         this.loops = EventLoops.open("varve-" + clientId, 1);
         this.factory = factory(loops, access.trust());
         if (access.trust() != null && access.reloads()) {
@@ -166,13 +172,34 @@ public final class Connections implements AutoCloseable {
                     return connection.taken(stream);
                 }
             }
-            ManagedChannel channel = new ReconnectingChannel(factory.create(address.host(), address.port()));
-            ClientSettings.Login login = access.trust() != null || address.isThisMachine() ? access.login() : null;
-            Connection next =
-                    new Connection(channel, login == null ? null : new NodeLogin(channel, login, timer.now()));
+            Connection next = open(address);
             all.add(next);
             return next.taken(stream);
         }
+    }
+
+    private Connection open(NodeAddress address) {
+        ClientTrust trust = access.trust();
+        boolean isOwnersNode = access.onlyBootstrap() && bootstrap.contains(address);
+        // The owner reaches its node on loopback, which the certificate need not name.
+        ChannelFactory chosen = isOwnersNode && trust != null ? factory(loops, trust.forAnyName()) : factory;
+        ManagedChannel channel = new ReconnectingChannel(chosen.create(address.host(), address.port()));
+        ClientSettings.Login login = trust != null || address.isThisMachine() ? access.login() : null;
+        if (login == null) {
+            return new Connection(channel, null);
+        }
+        Executor executor = timer.now();
+        Supplier<CompletableFuture<NodeLogin.Token>> logIn;
+        if (isOwnersNode) {
+            logIn = () -> CompletableFuture.completedFuture(NodeLogin.Token.ofOwnerFile(login));
+        } else if (login.isOwner()) {
+            logIn = () -> new OwnerCall(login).start(this, bootstrap.get(0), routes.nodeAt(address));
+        } else {
+            logIn = () -> new LoginCall(channel, login, executor)
+                    .start()
+                    .thenApply(response -> NodeLogin.Token.issued(response.getToken(), response.getLifetimeMs()));
+        }
+        return new Connection(channel, new NodeLogin(logIn, executor));
     }
 
     private static String ascii(String text) {

@@ -5,15 +5,14 @@ import io.grpc.CallCredentials;
 import io.grpc.ClientCall;
 import io.grpc.ForwardingClientCallListener.SimpleForwardingClientCallListener;
 import io.grpc.Grpc;
-import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.Status;
-import io.varve.proto.v1.LoginResponse;
 import java.net.SocketAddress;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,53 +24,57 @@ final class NodeLogin extends CallCredentials {
     private static final Metadata.Key<String> AUTHORIZATION =
             Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER);
 
-    private final ManagedChannel channel;
-    private final ClientSettings.Login login;
+    private final Supplier<CompletableFuture<Token>> logIn;
     private final Executor executor;
 
     // All guarded by this.
-    private @Nullable CompletableFuture<LoginResponse> token;
+    private @Nullable CompletableFuture<Token> token;
     private @Nullable SocketAddress connection;
     private long begunNanos;
 
-    /** @param executor one thread */
-    NodeLogin(ManagedChannel channel, ClientSettings.Login login, Executor executor) {
-        this.channel = channel;
-        this.login = login;
+    /** @param header the value of the authorization header */
+    record Token(String header, long lifetimeMillis) {
+        static Token issued(String token, long lifetimeMillis) {
+            return new Token("Varve " + token, lifetimeMillis);
+        }
+
+        static Token ofOwnerFile(ClientSettings.Login owner) {
+            return new Token("Varve-Owner " + owner.secret().get(), Long.MAX_VALUE);
+        }
+    }
+
+    /** @param executor one thread, on which {@code logIn} is called */
+    NodeLogin(Supplier<CompletableFuture<Token>> logIn, Executor executor) {
+        this.logIn = logIn;
         this.executor = executor;
     }
 
     @Override
     public void applyRequestMetadata(RequestInfo request, Executor ofGrpc, MetadataApplier call) {
-        if (login.isOwner()) {
-            call.apply(header("Varve-Owner " + login.secret().get()));
-            return;
-        }
         var unused = token(request.getTransportAttrs().get(Grpc.TRANSPORT_ATTR_LOCAL_ADDR))
                 .whenComplete((answer, failure) -> {
                     if (failure == null) {
-                        call.apply(header("Varve " + answer.getToken()));
+                        call.apply(header(answer.header()));
                     } else {
                         call.fail(Status.UNAUTHENTICATED.withCause(failure));
                     }
                 });
     }
 
-    private synchronized CompletableFuture<LoginResponse> token(@Nullable SocketAddress now) {
+    private synchronized CompletableFuture<Token> token(@Nullable SocketAddress now) {
         if (token == null || !Objects.equals(now, connection) || isUsedUp(token)) {
             connection = now;
             begunNanos = System.nanoTime();
-            token = CompletableFuture.completedFuture(login)
-                    .thenComposeAsync(who -> new LoginCall(channel, who, executor).start(), executor);
+            token = CompletableFuture.completedFuture(logIn).thenComposeAsync(Supplier::get, executor);
         }
         return token;
     }
 
-    private boolean isUsedUp(CompletableFuture<LoginResponse> one) {
+    private boolean isUsedUp(CompletableFuture<Token> one) {
         return one.isDone()
                 && (one.isCompletedExceptionally()
                         || System.nanoTime() - begunNanos
-                                > TimeUnit.MILLISECONDS.toNanos(one.join().getLifetimeMs()) / 2);
+                                > TimeUnit.MILLISECONDS.toNanos(one.join().lifetimeMillis()) / 2);
     }
 
     private synchronized void forget() {

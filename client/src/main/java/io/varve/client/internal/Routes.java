@@ -8,6 +8,7 @@ import io.varve.proto.v1.PartitionMetadata;
 import io.varve.proto.v1.TopicMetadata;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -48,6 +49,15 @@ final class Routes {
     NodeAddress address(int node) {
         NodeMetadata known = nodes.get(node);
         return known == null ? null : addressOf(known);
+    }
+
+    /** Returns the id of the node at this address, or -1 if none is known there. A fenced node may have left its address to another. */
+    int nodeAt(NodeAddress address) {
+        return nodes.entrySet().stream()
+                .filter(node -> addressOf(node.getValue()).equals(address))
+                .min(Comparator.comparing(node -> node.getValue().getFenced()))
+                .map(Map.Entry::getKey)
+                .orElse(-1);
     }
 
     /** Where nodes listen, from a given place on, and behind those that take part those that are fenced. */

@@ -2,6 +2,7 @@
 package io.varve.client.fake;
 
 import io.grpc.Server;
+import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.stub.ServerCalls;
 import io.grpc.stub.StreamObserver;
@@ -74,6 +75,7 @@ public final class FakeNode implements AutoCloseable {
     volatile Function<ProduceBatch, Fault> faults = b -> Fault.NONE;
     private volatile Function<RedriveRequest, RedriveResponse> redrives = r -> RedriveResponse.getDefaultInstance();
     public final FakeMqtt mqtt = new FakeMqtt();
+    public final FakeOwner owner = new FakeOwner();
     public volatile int watchesSeen;
     public volatile int metadataRequests;
     public volatile int producesSeen;
@@ -123,7 +125,8 @@ public final class FakeNode implements AutoCloseable {
                 .create(
                         new InetSocketAddress("localhost", wantedPort),
                         List.of(
-                                produce,
+                                ServerInterceptors.intercept(produce, owner),
+                                owner.bindService(),
                                 consume,
                                 work,
                                 new FakeMetadata(this).bindService(),

@@ -4,6 +4,7 @@ package io.varve.node.bootstrap;
 import io.varve.broker.Broker;
 import io.varve.broker.admin.AdminContext;
 import io.varve.broker.admin.NodeProfile;
+import io.varve.broker.admin.OwnerDelegation;
 import io.varve.broker.coordinator.InternalTopicCreator;
 import io.varve.broker.data.DataPlane;
 import io.varve.broker.data.PartitionLookup;
@@ -119,10 +120,17 @@ final class ServicesStep implements NodeStep {
         partitions.queues().serve(broker);
         devices = partitions.mqtt().devices(context, data);
         HistoryQueries history = startHistory(context, data, groups.startSampling(localGroups, data.queries()));
-        set = new PublicServices(broker, history, base.threads().network().workers(), calls);
+        var owner = new OwnerDelegation(
+                access.authentication(),
+                context.image(),
+                peers,
+                access.control().audit());
+        set = new PublicServices(
+                broker, history, owner, base.threads().network().workers(), calls);
         InspectionServices.of(local, access.control().denials(), calls)
                 .forEach(base.peers().listener()::add);
         base.peers().listener().add(InspectionServices.ofGroups(localGroups, access.authentication(), calls));
+        base.peers().listener().add(InspectionServices.ofOwners(access.authentication(), calls));
     }
 
     private HistoryQueries startHistory(AdminContext context, DataPlane data, GroupLagSampler lags) {

@@ -24,6 +24,7 @@ import io.varve.proto.internal.v1.InspectDiskRequest;
 import io.varve.proto.internal.v1.InspectDiskResponse;
 import io.varve.proto.internal.v1.InspectQuorumResponse;
 import io.varve.proto.internal.v1.InspectionServiceGrpc;
+import io.varve.proto.internal.v1.OwnerTokenServiceGrpc;
 import io.varve.proto.internal.v1.ReadCertificateResponse;
 import io.varve.proto.internal.v1.ReadRefusalsResponse;
 import io.varve.proto.internal.v1.ReadSettingsResponse;
@@ -138,6 +139,14 @@ public final class InspectionServices {
                             request.getPrincipal(), new Origin(PeerListener.ENDPOINT, address(request)));
                     return groups.call(client.during("", request.getClientId(), Caller.DEFAULT_TIMEOUT), request);
                 });
+    }
+
+    public static BindableService ofOwners(Authentication authentication, Executor calls) {
+        return simple(
+                OwnerTokenServiceGrpc.getServiceDescriptor(),
+                OwnerTokenServiceGrpc.getIssueOwnerTokenMethod(),
+                calls,
+                authentication::issueOwnerToken);
     }
 
     private static InetAddress address(ForwardGroupCallRequest request) {

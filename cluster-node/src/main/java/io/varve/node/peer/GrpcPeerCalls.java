@@ -15,6 +15,7 @@ import io.varve.proto.internal.v1.CertificateServiceGrpc;
 import io.varve.proto.internal.v1.ForwardServiceGrpc;
 import io.varve.proto.internal.v1.GroupForwardServiceGrpc;
 import io.varve.proto.internal.v1.InspectionServiceGrpc;
+import io.varve.proto.internal.v1.OwnerTokenServiceGrpc;
 import io.varve.proto.internal.v1.QueueForwardServiceGrpc;
 import io.varve.proto.internal.v1.QueueStateServiceGrpc;
 import io.varve.proto.internal.v1.RefusalServiceGrpc;
@@ -45,6 +46,7 @@ public final class GrpcPeerCalls implements PeerCalls {
                     SettingsServiceGrpc.getServiceDescriptor(),
                     RefusalServiceGrpc.getServiceDescriptor(),
                     CertificateServiceGrpc.getServiceDescriptor(),
+                    OwnerTokenServiceGrpc.getServiceDescriptor(),
                     TransactionPeerServiceGrpc.getServiceDescriptor(),
                     QueueStateServiceGrpc.getServiceDescriptor(),
                     QueueForwardServiceGrpc.getServiceDescriptor(),

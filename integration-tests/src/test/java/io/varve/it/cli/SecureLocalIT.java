@@ -73,6 +73,15 @@ class SecureLocalIT {
         // Whoever reads the disk of any node comes in through that node.
         assertThat(new String(varve.ok("user", "list", "--owner", ".varve/local/node-2/data"), UTF_8))
                 .contains("admin");
+        assertOwnerReachesEveryLeader(varve.with("VARVE_OWNER", ".varve/local/node-2/data"));
+    }
+
+    private static void assertOwnerReachesEveryLeader(Varve owner) throws IOException {
+        owner.ok("topic", "create", "spread", "-p", "3");
+        for (String partition : new String[] {"0", "1", "2"}) {
+            owner.ok("produce", "spread", "--partition", partition, "value-" + partition);
+        }
+        assertThat(new String(owner.ok("consume", "spread"), UTF_8)).contains("value-0", "value-1", "value-2");
     }
 
     /** Java 24 and later warn about native code and Unsafe unless the launcher allows them. */

@@ -166,6 +166,8 @@ class EveryRpcIT {
                     Status status = calls.call(name, NOBODY, request).status();
                     if (name.endsWith("/RevokeCertificate")) {
                         assertThat(status.getDescription()).contains("only super users may");
+                    } else if (name.endsWith("/DelegateOwner")) {
+                        assertThat(status.getDescription()).contains("only the reader of this node's owner file may");
                     } else {
                         assertThat(status.getCode())
                                 .as("%s: %s", name, status)

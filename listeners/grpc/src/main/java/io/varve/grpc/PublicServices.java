@@ -5,6 +5,7 @@ import io.grpc.BindableService;
 import io.grpc.ServerServiceDefinition;
 import io.netty.channel.EventLoopGroup;
 import io.varve.broker.Broker;
+import io.varve.broker.admin.OwnerDelegation;
 import io.varve.broker.history.HistoryQueries;
 import io.varve.grpc.call.ServiceBinder;
 import io.varve.grpc.control.ControlServices;
@@ -12,6 +13,7 @@ import io.varve.grpc.data.DataServices;
 import io.varve.grpc.data.QueueServices;
 import io.varve.grpc.security.LoginGrpcService;
 import io.varve.proto.v1.HistoryServiceGrpc;
+import io.varve.proto.v1.OwnerServiceGrpc;
 import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.stream.Stream;
@@ -29,7 +31,8 @@ public final class PublicServices {
      * @param workers the event loops of the connections
      * @param calls runs unary calls, and encodes their responses
      */
-    public PublicServices(Broker broker, HistoryQueries history, EventLoopGroup workers, Executor calls) {
+    public PublicServices(
+            Broker broker, HistoryQueries history, OwnerDelegation owner, EventLoopGroup workers, Executor calls) {
         this.broker = broker;
         control = new ControlServices(broker, workers, calls);
         data = new DataServices(broker.data());
@@ -38,10 +41,12 @@ public final class PublicServices {
                 .async(HistoryServiceGrpc.getDescribeNodeHistoryMethod(), history::ofNodes)
                 .async(HistoryServiceGrpc.getDescribeTopicHistoryMethod(), history::ofTopics)
                 .async(HistoryServiceGrpc.getDescribeGroupHistoryMethod(), history::ofGroups);
+        BindableService owners = new ServiceBinder(OwnerServiceGrpc.getServiceDescriptor(), calls)
+                .async(OwnerServiceGrpc.getDelegateOwnerMethod(), owner::delegate);
         Stream<BindableService> others = Stream.concat(
                 control.services().stream(),
                 Stream.<BindableService>of(
-                        new LoginGrpcService(broker.authentication()), queues::definition, histories));
+                        new LoginGrpcService(broker.authentication()), queues::definition, histories, owners));
         definitions = Stream.concat(others.map(BindableService::bindService), data.definitions().stream())
                 .toList();
     }
