@@ -75,7 +75,10 @@ final class ListenersStep implements NodeStep {
             String setting = "listeners." + listener.name();
             try {
                 ListenerSocket socket = new ListenerSocket(
-                        Addresses.resolve(setting, listener.bind()), certificate.of(listener), limitOf(listener));
+                        Addresses.resolve(setting, listener.bind()),
+                        certificate.of(listener),
+                        limitOf(listener),
+                        listener.admission().proxies());
                 listeners.put(
                         listener,
                         switch (listener.protocol()) {

@@ -2,6 +2,7 @@
 package io.varve.node.config;
 
 import io.varve.broker.listener.ListenerPolicy;
+import io.varve.transport.TrustedProxies;
 import java.nio.file.Path;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
@@ -50,11 +51,24 @@ public record ListenerConfig(
      * @param mustLogIn whether clients must authenticate
      * @param connectionsPerAddress the listener's own limit, 0 for none; null if it shares the node's limit
      * @param takesPlainPasswords whether passwords are accepted without TLS from other machines
+     * @param proxies the load balancers that name their clients with the PROXY protocol
      */
-    public record Admission(boolean mustLogIn, @Nullable Integer connectionsPerAddress, boolean takesPlainPasswords) {}
+    public record Admission(
+            boolean mustLogIn,
+            @Nullable Integer connectionsPerAddress,
+            boolean takesPlainPasswords,
+            TrustedProxies proxies) {}
 
     public ListenerConfig(String name, HostPort bind, HostPort advertised) {
-        this(name, Protocol.GRPC, bind, advertised, false, false, new Admission(false, null, false), null);
+        this(
+                name,
+                Protocol.GRPC,
+                bind,
+                advertised,
+                false,
+                false,
+                new Admission(false, null, false, TrustedProxies.NONE),
+                null);
     }
 
     /** The same with other addresses. */

@@ -3,6 +3,7 @@ package io.varve.node.config;
 
 import io.varve.node.config.ListenerConfig.Admission;
 import io.varve.node.config.ListenerConfig.Protocol;
+import io.varve.transport.TrustedProxies;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -32,6 +33,7 @@ final class ListenerSettings {
             "listeners[].tls.directory",
             "listeners[].auth",
             "listeners[].passwords.without.tls",
+            "listeners[].trusted.proxies",
             "listeners[].connections.per.address");
     private static final String KEY = "listeners";
     private static final Pattern NAME = Pattern.compile("[a-z][a-z0-9-]{0,31}");
@@ -73,7 +75,7 @@ final class ListenerSettings {
                     DEFAULT_BIND,
                     false,
                     isSecure,
-                    admission(null, null, null),
+                    admission(null, null, null, List.of()),
                     null));
         }
         if (listeners.stream().noneMatch(l -> l.protocol() == Protocol.GRPC)) {
@@ -86,8 +88,10 @@ final class ListenerSettings {
                     + (l.mustLogIn() ? "with login, " : "")
                     + (l.admission().takesPlainPasswords() ? "passwords without TLS, " : "");
             Integer limit = l.admission().connectionsPerAddress();
+            List<String> proxies = l.admission().proxies().networks();
             String details = (l.protocol().isAdvertised() ? ", advertised " + l.advertised() : "")
-                    + (limit == null ? "" : ", connections.per.address " + limit);
+                    + (limit == null ? "" : ", connections.per.address " + limit)
+                    + (proxies.isEmpty() ? "" : ", trusted.proxies " + String.join(" ", proxies));
             values.show(KEY + "." + l.name(), spoken + "bind " + l.bind() + details, KEY);
         }
         return listeners;
@@ -104,13 +108,15 @@ final class ListenerSettings {
         RawSetting directory = values.takeRaw(prefix + ".tls.directory");
         RawSetting limit = values.takeRaw(prefix + ".connections.per.address");
         RawSetting plain = values.takeRaw(prefix + ".passwords.without.tls");
+        List<RawSetting> proxies = values.takeList(prefix + ".trusted.proxies");
         RawSetting text = values.takeRaw(prefix);
         if (text != null) {
             addText(text);
             return true;
         }
-        if (Stream.of(name, bind, advertised, protocol, optional, tls, auth, directory, limit, plain)
-                .allMatch(Objects::isNull)) {
+        if (proxies.isEmpty()
+                && Stream.of(name, bind, advertised, protocol, optional, tls, auth, directory, limit, plain)
+                        .allMatch(Objects::isNull)) {
             return false;
         }
         if (bind == null) {
@@ -125,7 +131,7 @@ final class ListenerSettings {
                         protocol(protocol),
                         isOn(optional),
                         hasTls(tls),
-                        admission(auth, limit, plain),
+                        admission(auth, limit, plain, proxies),
                         directory),
                 bind,
                 advertised);
@@ -139,6 +145,7 @@ final class ListenerSettings {
         RawSetting directory = null;
         RawSetting limit = null;
         RawSetting plain = null;
+        List<RawSetting> proxies = new ArrayList<>();
         for (String option : question < 0
                 ? new String[0]
                 : whole.text().substring(question + 1).split("&", -1)) {
@@ -150,13 +157,15 @@ final class ListenerSettings {
                 auth = new RawSetting(whole.name(), option.substring("auth=".length()), whole.origin());
             } else if (option.startsWith("passwords.without.tls=")) {
                 plain = new RawSetting(whole.name(), option.substring(option.indexOf('=') + 1), whole.origin());
+            } else if (option.startsWith("trusted.proxies=")) {
+                proxies.add(new RawSetting(whole.name(), option.substring(option.indexOf('=') + 1), whole.origin()));
             } else if (option.startsWith("connections.per.address=")) {
                 limit = new RawSetting(whole.name(), option.substring(option.indexOf('=') + 1), whole.origin());
             } else {
                 values.problem(
                         whole,
-                        "accepts only the options tls, auth, tls.directory, passwords.without.tls and connections.per.address,"
-                                + " as in ?tls=on&auth=required, but has ?" + option);
+                        "accepts only the options tls, auth, tls.directory, passwords.without.tls, trusted.proxies"
+                                + " and connections.per.address, as in ?tls=on&auth=required, but has ?" + option);
             }
         }
         RawSetting setting = question < 0
@@ -177,7 +186,13 @@ final class ListenerSettings {
                 at < 0 ? null : new RawSetting(setting.name(), setting.text().substring(at + 1), setting.origin());
         add(
                 setting,
-                new Named(name, protocol(protocol), false, hasTls(tls), admission(auth, limit, plain), directory),
+                new Named(
+                        name,
+                        protocol(protocol),
+                        false,
+                        hasTls(tls),
+                        admission(auth, limit, plain, proxies),
+                        directory),
                 new RawSetting(setting.name(), bind, setting.origin()),
                 advertised);
     }
@@ -194,11 +209,27 @@ final class ListenerSettings {
         return setting == null ? isSecure : isOn(setting);
     }
 
-    private Admission admission(@Nullable RawSetting auth, @Nullable RawSetting limit, @Nullable RawSetting plain) {
+    private Admission admission(
+            @Nullable RawSetting auth,
+            @Nullable RawSetting limit,
+            @Nullable RawSetting plain,
+            List<RawSetting> proxies) {
         return new Admission(
                 mustLogIn(auth),
                 limit == null ? null : values.parse(SettingKeys.CONNECTIONS_PER_ADDRESS, limit),
-                isOn(plain));
+                isOn(plain),
+                trusted(proxies));
+    }
+
+    private TrustedProxies trusted(List<RawSetting> networks) {
+        try {
+            return new TrustedProxies(
+                    networks.stream().map(network -> network.text().strip()).toList());
+        } catch (IllegalArgumentException e) {
+            values.problem("trusted.proxies of a listener %s (in %s)"
+                    .formatted(e.getMessage(), networks.get(0).origin()));
+            return TrustedProxies.NONE;
+        }
     }
 
     private boolean mustLogIn(@Nullable RawSetting setting) {
@@ -247,6 +278,9 @@ final class ListenerSettings {
         if (named.admission().takesPlainPasswords() && named.protocol() == Protocol.GRPC) {
             values.problem(
                     setting, "has passwords.without.tls, which only MQTT and Kafka listeners support; use tls: on");
+        }
+        if (!named.admission().proxies().networks().isEmpty() && named.protocol() == Protocol.GRPC) {
+            values.problem(setting, "has trusted.proxies, which only MQTT and Kafka listeners support; remove it");
         }
         HostPort bound = address(bind, DEFAULT_BIND);
         HostPort told = advertised == null ? bound : address(advertised, bound);

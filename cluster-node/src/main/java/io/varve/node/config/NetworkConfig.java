@@ -46,7 +46,9 @@ public record NetworkConfig(
     public List<String> unprotected(boolean rulesCount) {
         List<String> ports = new ArrayList<>();
         for (ListenerConfig listener : listeners) {
-            if (!rulesCount && !listener.mustLogIn() && !listener.bind().isLoopback()) {
+            boolean isReachable = !listener.bind().isLoopback()
+                    || !listener.admission().proxies().networks().isEmpty();
+            if (!rulesCount && !listener.mustLogIn() && isReachable) {
                 ports.add("listener " + listener.name() + " at " + listener.bind());
             }
         }

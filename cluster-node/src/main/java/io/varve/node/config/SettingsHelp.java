@@ -26,7 +26,7 @@ public final class SettingsHelp {
             "listeners",
             "[{name: public, bind: \"127.0.0.1:7171\"}]",
             "",
-            "a list of {name, protocol, bind, advertised, tls, tls.directory, auth, passwords.without.tls, connections.per.address, optional}",
+            "a list of {name, protocol, bind, advertised, tls, tls.directory, auth, passwords.without.tls, trusted.proxies, connections.per.address, optional}",
             "The addresses on which the node accepts clients. At least one listener must use gRPC, which"
                     + " the varve command needs. Set it to accept clients from other machines, or Kafka or MQTT clients.",
             "");
@@ -208,6 +208,16 @@ public final class SettingsHelp {
                             "Whether an MQTT or Kafka listener without TLS checks passwords from other machines, which anyone"
                                     + " on the path can read. Set it for devices without TLS, or behind a load balancer that ends TLS.",
                             ""),
+                    new Entry(
+                            "listeners[].trusted.proxies",
+                            "",
+                            "",
+                            "a list of IP addresses and networks, such as 10.0.0.0/24",
+                            "The load balancers that name their clients to an MQTT or Kafka listener with the PROXY protocol, version 1"
+                                    + " or 2. Each connection from them must begin with a header of at most 2,048 bytes within 5 s,"
+                                    + " and a header from any other address is refused. ACLs, limits and logs use the address in"
+                                    + " the header, except that a loopback address becomes 0.0.0.0.",
+                            "none"),
                     new Entry(
                             "listeners[].connections.per.address",
                             "",

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import io.varve.broker.data.ReplicaSelector;
+import io.varve.transport.TrustedProxies;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -116,7 +117,7 @@ class ConfigReaderTest {
                         kafka,
                         true,
                         false,
-                        new ListenerConfig.Admission(false, null, false),
+                        new ListenerConfig.Admission(false, null, false, TrustedProxies.NONE),
                         null));
         assertThat(problems(MINIMAL + "listeners: [{protocol: amqp, bind: \"127.0.0.1:1\"}]\n"))
                 .singleElement()

@@ -59,6 +59,29 @@ class MqttKeysTest {
     }
 
     @Test
+    void shouldTrustOnlyTheProxiesThatAListenerNames() throws ConfigException {
+        String text = "127.0.0.1:7171,mqtt:mqtt=127.0.0.1:1883?trusted.proxies=10.0.0.0/24&trusted.proxies=::1";
+        String yaml = LISTENERS.replace("connections.per.address: 50_000", "trusted.proxies: [10.0.0.0/24, \"::1\"]");
+        NetworkConfig network =
+                withEnvironment(Map.of("VARVE_NODE_LISTENERS", text)).network();
+        List<String> named = List.of("10.0.0.0/24", "::1");
+
+        assertThat(network.listeners())
+                .extracting(listener -> listener.admission().proxies().networks())
+                .containsExactly(List.of(), named);
+        assertThat(network.unprotected(false)).contains("listener mqtt at 127.0.0.1:1883");
+        assertThat(read(yaml).network().listeners())
+                .extracting(listener -> listener.admission().proxies().networks())
+                .containsExactly(List.of(), named, List.of());
+        assertThat(problems(yaml.replace("::1", "balancer")))
+                .singleElement()
+                .asString()
+                .contains("trusted.proxies", "'balancer'");
+        assertThatThrownBy(() -> withEnvironment(Map.of("VARVE_NODE_LISTENERS", "127.0.0.1:7171?trusted.proxies=::1")))
+                .isInstanceOf(ConfigException.class);
+    }
+
+    @Test
     void shouldProtectMqttListenersWhenSecurityIsOn() throws ConfigException {
         assertThat(read(LISTENERS + "security: on\n").network().listeners())
                 .hasSize(3)

@@ -78,7 +78,8 @@ class NodeSettingsReferenceTest {
             ```
 
             In `VARVE_NODE_LISTENERS`, write each listener as `NAME[:PROTOCOL]=BIND[@ADVERTISED][?OPTIONS]`, with commas between
-            listeners. The options are `tls`, `auth`, `tls.directory`, `passwords.without.tls` and `connections.per.address`, as in `?tls=on&auth=required`.
+            listeners. The options are `tls`, `auth`, `tls.directory`, `passwords.without.tls`, `trusted.proxies` and `connections.per.address`, as in
+            `?tls=on&auth=required`. Repeat `trusted.proxies` for each address or network.
 
             """;
 

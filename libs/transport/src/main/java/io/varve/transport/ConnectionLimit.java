@@ -31,7 +31,16 @@ public final class ConnectionLimit {
 
     /** Whether a connection that was just accepted stays. */
     boolean admit(Channel accepted) {
-        if (perAddress == 0 || !(accepted.remoteAddress() instanceof InetSocketAddress remote)) {
+        if (!(accepted.remoteAddress() instanceof InetSocketAddress remote) || admit(accepted, remote)) {
+            return true;
+        }
+        accepted.unsafe().closeForcibly(); // it has no event loop yet
+        return false;
+    }
+
+    /** Counts a connection for this client until it closes. Returns false if the caller must close it instead. */
+    boolean admit(Channel accepted, InetSocketAddress remote) {
+        if (perAddress == 0) {
             return true;
         }
         InetAddress from = remote.getAddress();
@@ -40,7 +49,6 @@ public final class ConnectionLimit {
             refused.increment();
             OpeningGuard.tell(
                     remote, "its address already has " + perAddress + " connections (connections.per.address)");
-            accepted.unsafe().closeForcibly(); // it has no event loop yet
             return false;
         }
         var unused = accepted.closeFuture().addListener(gone -> closed(from));

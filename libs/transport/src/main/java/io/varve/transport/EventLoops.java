@@ -82,14 +82,17 @@ public final class EventLoops implements AutoCloseable {
     }
 
     /** Server sockets that see each connection before anybody reads from it. */
-    ChannelFactory<ServerChannel> serverSockets(ConnectionLimit limit, Consumer<Channel> admitted) {
+    ChannelFactory<ServerChannel> serverSockets(ListenerSocket at, Consumer<Channel> admitted) {
         return () -> {
             ServerChannel socket = plainServerSockets().newChannel();
             socket.pipeline().addLast(new ChannelInboundHandlerAdapter() {
                 @Override
                 public void channelRead(ChannelHandlerContext ctx, Object accepted) {
-                    if (limit.admit((Channel) accepted)) {
-                        admitted.accept((Channel) accepted);
+                    Channel channel = (Channel) accepted;
+                    // A proxy's connection is counted when its header has named the client.
+                    if (at.proxies().contains(channel.remoteAddress())
+                            || at.limit().admit(channel)) {
+                        admitted.accept(channel);
                         ctx.fireChannelRead(accepted);
                     }
                 }

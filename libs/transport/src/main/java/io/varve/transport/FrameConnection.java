@@ -30,7 +30,7 @@ public final class FrameConnection {
     FrameConnection(Channel channel, Runnable resume) {
         this.resume = resume;
         this.channel = channel;
-        this.remote = (InetSocketAddress) channel.remoteAddress();
+        this.remote = SocketServer.client(channel);
     }
 
     public InetAddress remoteAddress() {

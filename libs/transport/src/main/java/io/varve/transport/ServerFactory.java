@@ -57,7 +57,7 @@ public final class ServerFactory {
         NettyServerBuilder builder = builder(socket.address())
                 .addStreamTracerFactory(inbound)
                 .addTransportFilter(connections)
-                .channelFactory(loops.serverSockets(socket.limit(), accepted -> {
+                .channelFactory(loops.serverSockets(socket, accepted -> {
                     connections.watch(accepted);
                     accepted.pipeline().addLast(certificate == null ? new PrefaceGuard() : new TlsGuard());
                     if (certificate == null) {

@@ -13,6 +13,7 @@ import io.netty.channel.group.DefaultChannelGroup;
 import io.netty.channel.socket.DuplexChannel;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslHandler;
+import io.netty.util.AttributeKey;
 import io.netty.util.concurrent.GlobalEventExecutor;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -21,12 +22,14 @@ import java.security.cert.X509Certificate;
 import java.util.List;
 import java.util.function.Consumer;
 
-/** Accepts TCP connections for any protocol, with TLS and the limit per address. <i>Thread-safe.</i> */
+/** Accepts TCP connections for any protocol, with the PROXY protocol, TLS and the limit per address. <i>Thread-safe.</i> */
 public final class SocketServer implements AutoCloseable {
     /** Low, because every connection can hold this much in responses besides the one that crosses the mark. */
     private static final WriteBufferWaterMark WATER_MARK = new WriteBufferWaterMark(16 << 10, 32 << 10);
 
     private static final int BACKLOG = 4096;
+
+    static final AttributeKey<InetSocketAddress> PROXIED_CLIENT = AttributeKey.valueOf(SocketServer.class, "client");
 
     private final Channel socket;
     private final ChannelGroup connections;
@@ -49,7 +52,7 @@ public final class SocketServer implements AutoCloseable {
         ChannelGroup connections = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE, true);
         var bound = new ServerBootstrap()
                 .group(loops.boss(), loops.workers())
-                .channelFactory(loops.serverSockets(at.limit(), accepted -> {}))
+                .channelFactory(loops.serverSockets(at, accepted -> {}))
                 .option(ChannelOption.SO_BACKLOG, BACKLOG)
                 .option(ChannelOption.SO_REUSEADDR, true)
                 .childOption(ChannelOption.TCP_NODELAY, true)
@@ -61,6 +64,11 @@ public final class SocketServer implements AutoCloseable {
                     @Override
                     protected void initChannel(Channel channel) {
                         connections.add(channel);
+                        boolean isProxied = at.proxies().contains(channel.remoteAddress());
+                        channel.pipeline().addLast(new ProxySignatureGuard(isProxied));
+                        if (isProxied) {
+                            ProxyHeader.addTo(channel.pipeline(), at.limit());
+                        }
                         if (tls != null) {
                             channel.pipeline().addLast(tls.newHandler(channel.alloc()));
                         }
@@ -79,6 +87,13 @@ public final class SocketServer implements AutoCloseable {
 
     public int port() {
         return ((InetSocketAddress) socket.localAddress()).getPort();
+    }
+
+    /** Returns the client's address. Behind a trusted proxy, it is known once the connection is active for the protocol's handlers. */
+    public static InetSocketAddress client(Channel connection) {
+        return connection.hasAttr(PROXIED_CLIENT)
+                ? connection.attr(PROXIED_CLIENT).get()
+                : (InetSocketAddress) connection.remoteAddress();
     }
 
     /** Returns the client's certificates (see {@link ClientCertificates#shown}), which are known once it has sent data. */

@@ -37,9 +37,9 @@ final class ChannelWire extends ChannelInboundHandlerAdapter implements Wire {
     private static final long ORIGIN_NANOS = System.nanoTime();
 
     private final Channel channel;
-    private final InetSocketAddress remote;
     private final @Nullable WebSocketStream webSocket;
     private final ConnectionCore core;
+    private InetSocketAddress remote;
     private List<X509Certificate> certificates = List.of();
     private boolean hasRead;
 
@@ -54,6 +54,12 @@ final class ChannelWire extends ChannelInboundHandlerAdapter implements Wire {
     public void handlerAdded(ChannelHandlerContext ctx) {
         channel.config().setRecvByteBufAllocator(new Reads());
         core.start();
+    }
+
+    /** A trusted proxy has named its client by now. */
+    @Override
+    public void channelActive(ChannelHandlerContext ctx) {
+        remote = SocketServer.client(channel);
     }
 
     @Override

@@ -18,6 +18,7 @@ import io.varve.pubsub.device.FromDevice;
 import io.varve.transport.ConnectionLimit;
 import io.varve.transport.ListenerSocket;
 import io.varve.transport.ServerCertificate;
+import io.varve.transport.TrustedProxies;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -55,6 +56,7 @@ class MqttListenerTest {
     private MqttListener listener;
     private @Nullable SSLContext tls;
     private boolean webSocket;
+    private String proxyHeader = "";
 
     @BeforeEach
     void start() {
@@ -99,6 +101,29 @@ class MqttListenerTest {
         client.setSoLinger(reset, 0);
         client.close();
         await().atMost(TIMEOUT).until(() -> node.disconnects.contains(DeviceObserver.Disconnect.CONNECTION_LOST));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"false, false", "true, false", "false, true", "true, true"})
+    void shouldKnowAClientByTheAddressThatATrustedProxyNames(boolean withTls, boolean withWebSocket) throws Exception {
+        proxyHeader = "PROXY TCP4 192.0.2.1 192.0.2.9 4000 1883\r\n";
+        listen(withTls, withWebSocket);
+
+        connect();
+
+        assertThat(node.session().connect.getAddress()).isEqualTo("192.0.2.1");
+    }
+
+    @Test
+    void shouldCheckNoUnencryptedPasswordOfAProxiedClientThatClaimsLoopback() throws Exception {
+        proxyHeader = "PROXY TCP4 127.0.0.1 127.0.0.1 4000 1883\r\n";
+        node.data.security.user("ann");
+        listen(false, false);
+        Socket client = open();
+
+        send(client, "10['MQTT' 04 C2 0000 'c' 'ann' 'secret']");
+
+        expect(client, "20[0005]");
     }
 
     @Test
@@ -166,7 +191,10 @@ class MqttListenerTest {
         listener = MqttListener.start(
                 new ListenerPolicy("mqtt", withTls, withTls && !withWebSocket),
                 new ListenerSocket(
-                        new InetSocketAddress(HOST, 0), withTls ? certificates() : null, ConnectionLimit.none()),
+                        new InetSocketAddress(HOST, 0),
+                        withTls ? certificates() : null,
+                        ConnectionLimit.none(),
+                        new TrustedProxies(proxyHeader.isEmpty() ? List.of() : List.of("127.0.0.1"))),
                 webSocket,
                 node.data.eventLoops,
                 node.devices);
@@ -188,9 +216,11 @@ class MqttListenerTest {
     }
 
     private Socket open() throws IOException {
+        Socket plain = new Socket(HOST, listener.port());
+        plain.getOutputStream().write(proxyHeader.getBytes(UTF_8));
         Socket socket = tls == null
-                ? new Socket(HOST, listener.port())
-                : tls.getSocketFactory().createSocket(HOST, listener.port());
+                ? plain
+                : tls.getSocketFactory().createSocket(plain, HOST.getHostAddress(), listener.port(), true);
         sockets.add(socket);
         socket.setTcpNoDelay(true);
         socket.setSoTimeout((int) TIMEOUT.toMillis());
