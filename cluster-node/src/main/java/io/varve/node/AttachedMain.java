@@ -26,7 +26,6 @@ public final class AttachedMain {
     /** Half a second of a start, in the order in which they are needed: another core can have them ready. */
     private static final List<String> SLOW_TO_LOAD = List.of(
             "io.netty.buffer.PooledByteBufAllocator",
-            "org.apache.ratis.thirdparty.io.netty.handler.ssl.OpenSsl",
             "org.apache.kafka.common.protocol.ApiKeys",
             "io.varve.proto.v1.ClusterServiceOuterClass");
 

@@ -12,7 +12,7 @@ import io.varve.node.console.SameSite;
 import io.varve.transport.ServerCertificate;
 import org.jspecify.annotations.Nullable;
 
-/** The console at the HTTP port: one more way to the public services, so it comes after them. */
+/** Adds the console to the HTTP port. The console calls the public services, so it starts after them. */
 final class ConsoleStep implements NodeStep {
     private final NetworkConfig network;
     private final HttpStep http;

@@ -36,6 +36,9 @@ final class RatisStart {
     static {
         // Ratis asks for it, or prints a warning about performance at each start.
         System.setProperty("org.apache.ratis.thirdparty.io.netty.allocator.useCacheForAllThreads", "false");
+        // Voters use the JDK's TLS, but Ratis would still load its own BoringSSL, which is linked against glibc's
+        // loader.
+        System.setProperty("org.apache.ratis.thirdparty.io.netty.handler.ssl.noOpenSsl", "true");
         // Ratis ends the process when it cannot bind, and when any thread, not only its own, lets an exception escape.
         // Whether to end the process is for the node to say.
         var handler = Thread.getDefaultUncaughtExceptionHandler();
