@@ -58,6 +58,11 @@ final class NodeLauncher {
 
     /** Begins to format the node's directory; its voters are those of the configuration. */
     Formatting format(LocalNode node, Path config, String clusterId, Path log) {
+        if (ProcessStat.of(ProcessHandle.current().pid()).isEmpty()) {
+            throw CommandFailure.usage(
+                    "a local cluster needs Linux, whose /proc shows which nodes are running",
+                    "start a cluster with docker compose up -d instead");
+        }
         try {
             long logged = Files.exists(log) ? Files.size(log) : 0;
             List<String> command =
