@@ -14,7 +14,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.varve.broker.fixture.TestDataPlane;
+import io.varve.broker.fixture.TestSecurity;
 import io.varve.kafka.fixture.RecordRequests;
+import io.varve.kafka.fixture.TestConnection;
 import io.varve.kafka.fixture.TestDataListener;
 import io.varve.kafka.wire.ShareRequestParser;
 import io.varve.metadata.image.GroupConfig;
@@ -23,6 +25,7 @@ import io.varve.metadata.image.MetadataRecord;
 import io.varve.proto.v1.Operation;
 import io.varve.proto.v1.Resource;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
@@ -31,6 +34,8 @@ import java.util.Map;
 import java.util.stream.IntStream;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.compress.Compression;
+import org.apache.kafka.common.message.SaslAuthenticateRequestData;
+import org.apache.kafka.common.message.SaslHandshakeRequestData;
 import org.apache.kafka.common.message.ShareAcknowledgeRequestData.AcknowledgeTopic;
 import org.apache.kafka.common.message.ShareAcknowledgeRequestData.AcknowledgeTopicCollection;
 import org.apache.kafka.common.message.ShareFetchRequestData;
@@ -233,6 +238,34 @@ class ShareFetchTest {
         TestMember reconnected = new TestMember(listener.connect(), first.id);
 
         assertThat(reconnected.take(reconnected.fetch(0))).containsExactly("1..4#2");
+    }
+
+    @Test
+    void shouldNotContinueASessionForAnotherUser() throws IOException {
+        TestMember owner = new TestMember(connectAs("alice"), "shared");
+        owner.ask(owner.fetch(0));
+        TestMember other = new TestMember(connectAs("bob"), owner.id);
+        other.epoch = owner.epoch;
+
+        assertThat(other.acknowledge(0, 4, REJECT)).isEqualTo(Errors.SHARE_SESSION_NOT_FOUND);
+        other.epoch = owner.epoch;
+        assertThat(other.ask(other.fetch()).errorCode()).isEqualTo(Errors.SHARE_SESSION_NOT_FOUND.code());
+
+        TestMember again = new TestMember(connectAs("alice"), owner.id);
+        again.epoch = owner.epoch;
+        assertThat(again.acknowledge(0, 4, ACCEPT)).isEqualTo(Errors.NONE);
+    }
+
+    private TestConnection connectAs(String user) throws IOException {
+        listener.node.security.user(user);
+        TestConnection connection = listener.connect();
+        connection.ask((short) 1, new SaslHandshakeRequestData().setMechanism("PLAIN"));
+        byte[] token = ("\0" + user + "\0" + TestSecurity.PASSWORD).getBytes(StandardCharsets.UTF_8);
+        assertThat(connection
+                        .ask((short) 1, new SaslAuthenticateRequestData().setAuthBytes(token))
+                        .errorCounts())
+                .containsOnlyKeys(Errors.NONE);
+        return connection;
     }
 
     @Test
