@@ -18,11 +18,10 @@ import io.varve.proto.v1.ChangeVotersResponse;
 import io.varve.proto.v1.DescribeQuorumResponse;
 import io.varve.proto.v1.QuorumMember;
 import io.varve.proto.v1.QuorumRole;
-import java.time.Duration;
-import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 
 /** What the commands have in common that change who votes. Stateless. */
@@ -30,62 +29,84 @@ final class VoterChange {
     private static final String WAY_OUT =
             "start the voters that still have their disks; if a majority of the disks is lost,"
                     + " stop all nodes and run varve node recover-quorum on one surviving voter (docs/operations/recovery.md)";
-    /** How long a quorum with a majority may take to elect a leader. */
-    private static final Duration ELECTION = Duration.ofSeconds(15);
+    private static final String NOT_STARTED =
+            "if the nodes are still starting, repeat the command; a starting node accepts no clients until the metadata quorum has a"
+                    + " leader, so if they stay unreachable, see their logs and docs/operations/recovery.md#restore-the-metadata-quorum";
 
-    private static final long POLL_NANOS = 300_000_000;
+    private static final long POLL_NANOS = 500_000_000;
 
     private VoterChange() {}
 
     /**
-     * Returns when it is done; until then it says on standard error what is waited for. Interrupted, the change may go on: the same
-     * command again tells, or finishes it.
+     * Returns when the change is done, and reports on standard error what it waits for. An interrupted change may continue; the same command then
+     * reports or finishes it.
      *
      * @param remove node id, 0 for none
      * @param add node id, 0 for none
      */
     static int run(Console console, ConnectionOptions connection, OutputOptions output, int remove, int add) {
+        var request = ChangeVotersRequest.newBuilder().setRemove(remove).setAdd(add);
+        try (WaitIndicator wait = connection.waitFor("the nodes to start and to elect a leader", console)) {
+            retryWhileStarting(() -> change(console, connection, output, request, wait), add != 0, () -> {
+                wait.tick();
+                LockSupport.parkNanos(POLL_NANOS);
+                return wait.elapsed().compareTo(wait.limit()) < 0;
+            });
+        }
+        return ExitStatus.OK.code();
+    }
+
+    /**
+     * Runbooks change the voters directly after they have started the nodes.
+     *
+     * @param pause waits a moment, and returns whether there is time for another attempt
+     */
+    static void retryWhileStarting(Runnable attempt, boolean addsVoter, BooleanSupplier pause) {
+        while (true) {
+            try {
+                attempt.run();
+                return;
+            } catch (CompletionException | VarveException | CommandFailure e) {
+                CommandFailure failure = Failures.of(e);
+                boolean mayBeStarting = switch (failure.reason()) {
+                    case "NETWORK_EXCEPTION", "QUORUM_UNAVAILABLE" -> true;
+                    case "VOTER_UNREACHABLE", "BROKER_ID_NOT_REGISTERED" -> addsVoter;
+                    default -> false;
+                };
+                if (!mayBeStarting || !pause.getAsBoolean()) {
+                    throw withWayOut(failure);
+                }
+            }
+        }
+    }
+
+    private static void change(
+            Console console,
+            ConnectionOptions connection,
+            OutputOptions output,
+            ChangeVotersRequest.Builder request,
+            WaitIndicator wait) {
         try (VarveClient client = connection.client(console)) {
             ClusterMessages messages = AdminMessages.of(client).clusterMessages();
-            requireQuorum(console, connection, messages);
-            ChangeVotersRequest request = ChangeVotersRequest.newBuilder()
-                    .setRemove(remove)
-                    .setAdd(add)
-                    .build();
+            DescribeQuorumResponse quorum = wait.join(messages.describeQuorum());
+            if (quorum.getLeader() == 0) { // The change would go from node to node until its timeout.
+                throw noQuorum(quorum);
+            }
+            wait.clear();
             String told = "";
             while (true) {
-                ChangeVotersRequest question = request;
+                ChangeVotersRequest question = request.build();
                 ChangeVotersResponse answer = connection.ask(
                         console, () -> messages.changeVoters(question).join());
                 if (answer.getDone()) {
                     console.println(output.json() ? ProtoJson.of(answer) : answer.getMessage());
-                    return ExitStatus.OK.code();
+                    return;
                 }
                 if (!answer.getMessage().equals(told) && !output.json()) {
                     console.err().println(answer.getMessage() + " ...");
                 }
                 told = answer.getMessage();
-                request = request.toBuilder().setAgain(true).build();
-            }
-        } catch (CompletionException | VarveException e) {
-            throw withWayOut(Failures.of(e));
-        }
-    }
-
-    /** Without a leader the change would go from node to node until one drops the connection or the timeout ends. */
-    private static void requireQuorum(Console console, ConnectionOptions connection, ClusterMessages messages) {
-        try (WaitIndicator wait = connection.waitFor("a leader of the metadata quorum", console)) {
-            Duration limit = Collections.min(List.of(ELECTION, wait.limit()));
-            while (true) {
-                DescribeQuorumResponse quorum = wait.join(messages.describeQuorum());
-                if (quorum.getLeader() != 0) {
-                    return;
-                }
-                if (wait.elapsed().compareTo(limit) >= 0) {
-                    throw noQuorum(quorum);
-                }
-                wait.tick();
-                LockSupport.parkNanos(POLL_NANOS);
+                request.setAgain(true);
             }
         }
     }
@@ -110,10 +131,7 @@ final class VoterChange {
     static CommandFailure withWayOut(CommandFailure failure) {
         return switch (failure.reason()) {
             case "QUORUM_UNAVAILABLE" -> failure.withHint(WAY_OUT);
-            case "NETWORK_EXCEPTION" ->
-                failure.withHint(
-                        "check varve cluster health first; a starting node accepts no clients while the metadata quorum has no leader, and if that is the cause, "
-                                + WAY_OUT);
+            case "NETWORK_EXCEPTION" -> failure.withHint(NOT_STARTED);
             default -> failure;
         };
     }

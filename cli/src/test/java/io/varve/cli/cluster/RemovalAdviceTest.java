@@ -49,9 +49,11 @@ class RemovalAdviceTest {
 
         assertThat(VoterChange.noQuorum(quorum.build()).message())
                 .contains("2 of the 3 current voters (nodes 1, 2, 3)");
-        assertThat(List.of(VoterChange.noQuorum(quorum.build()), VoterChange.withWayOut(reset)))
-                .allSatisfy(failure ->
-                        assertThat(failure.hint()).contains("start the voters", "varve node recover-quorum"));
+        assertThat(VoterChange.noQuorum(quorum.build()).hint())
+                .contains("start the voters", "varve node recover-quorum");
+        assertThat(VoterChange.withWayOut(reset).hint())
+                .contains("still starting", "#restore-the-metadata-quorum")
+                .doesNotContain("recover-quorum");
     }
 
     private static List<NodeListing> nodes(int voters, int all) {
