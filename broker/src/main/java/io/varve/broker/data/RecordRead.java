@@ -205,7 +205,6 @@ final class RecordRead implements ReadHandle.Listener {
         int taken = 0;
         for (int at = 0; at < bytes.limit(); ) {
             int size = BatchHeader.sizeInBytes(bytes, at);
-            int leaderEpoch = BatchHeader.partitionLeaderEpoch(bytes, at);
             batchEnd = BatchHeader.nextOffset(bytes, at);
             BatchReader records = VisibleBatches.isAborted(aborted, bytes, at)
                     ? null
@@ -215,7 +214,7 @@ final class RecordRead implements ReadHandle.Listener {
                 if (record.offset() < offset) {
                     continue;
                 }
-                StoredRecord stored = StoredRecords.of(record, leaderEpoch);
+                StoredRecord stored = StoredRecords.of(record, bytes, at);
                 taken += stored.getSerializedSize();
                 if (isFull(answer, taken)) {
                     return next;

@@ -3,6 +3,7 @@ package io.varve.broker.data;
 
 import com.google.protobuf.ByteString;
 import io.varve.proto.v1.StoredRecord;
+import io.varve.record.BatchHeader;
 import io.varve.record.LogRecord;
 import io.varve.record.RecordHeader;
 import java.nio.ByteBuffer;
@@ -14,12 +15,13 @@ public final class StoredRecords {
 
     private StoredRecords() {}
 
-    /** Returns a copy that does not refer to the batch's memory. */
-    public static StoredRecord of(LogRecord record, int leaderEpoch) {
+    /** Returns a copy of a record of the batch at this position, which does not refer to the batch's memory. */
+    public static StoredRecord of(LogRecord record, ByteBuffer batches, int at) {
         StoredRecord.Builder stored = StoredRecord.newBuilder()
                 .setOffset(record.offset())
                 .setTimestampMs(record.timestampMs())
-                .setLeaderEpoch(leaderEpoch);
+                .setLeaderEpoch(BatchHeader.partitionLeaderEpoch(batches, at))
+                .setTransactional(BatchHeader.isTransactional(batches, at));
         ByteBuffer key = record.key();
         if (key != null) {
             stored.setKey(ByteString.copyFrom(key.duplicate()));

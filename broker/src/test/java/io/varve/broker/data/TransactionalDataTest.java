@@ -163,6 +163,9 @@ class TransactionalDataTest {
         assertThat(read(0, 0, Isolation.ISOLATION_UNSPECIFIED).getRecordsList())
                 .extracting(StoredRecord::getOffset)
                 .startsWith(0L);
+        assertThat(read(open, 0, Isolation.ISOLATION_UNSPECIFIED).getRecordsList())
+                .extracting(StoredRecord::getTransactional)
+                .containsExactly(true, false);
 
         var end = OffsetQuery.newBuilder().setTopic(TestDataPlane.NAME).setEnd(true);
         List<OffsetQuery> queries = List.of(

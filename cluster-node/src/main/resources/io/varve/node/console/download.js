@@ -63,6 +63,7 @@ export class DownloadAll extends Component {
     const search = await Search.open({ ...query, from, limit: PAGE_SIZES.at(-1) }, signal, position);
     const parts = [];
     let saved = 0;
+    let uncommitted = 0;
     let size = 0;
     const progress = () =>
       this.setState({ message: `Collected ${bytes(size)}; ${plural(search.left, "offset")} left.` });
@@ -74,16 +75,19 @@ export class DownloadAll extends Component {
       if (search.isFull || !search.hasMore) {
         parts.push(new Blob(jsonLines(records)));
         saved += records.length;
+        uncommitted += records.filter(({ outcome }) => outcome && outcome !== "committed").length;
         size += parts.at(-1).size;
       }
     } while (search.hasMore && size < FILE_BYTES);
     save(`${query.topic}${search.hasMore ? "-partial" : ""}.jsonl`, parts);
-    return search.hasMore
+    const summary = search.hasMore
       ? state(
           "warn",
           `Saved only the first ${plural(saved, "record")}: a download ends at ${bytes(FILE_BYTES)}. For more, use varve consume -o jsonl.`,
         )
       : `Saved ${plural(saved, "record")} (${bytes(size)}).`;
+    const warning = `The file has ${plural(uncommitted, "record")} of transactions that were aborted or may be open. Select Read committed to omit them.`;
+    return uncommitted === 0 ? summary : [summary, " ", state("warn", warning)];
   }
 
   render(_props, { run, message }) {

@@ -13,6 +13,7 @@ const BATCH_HEADER_BYTES = 61;
 export const LIST_BYTES = 16 << 20;
 /** With the longest topic name, this many queries still fit in a request. */
 const QUERIES = 150;
+const COMMITTED = "ISOLATION_READ_COMMITTED";
 
 export const sleep = (millis) => new Promise((resolve) => setTimeout(resolve, millis));
 export const isDenied = (error) => error.status === 401 || error.status === 403;
@@ -40,7 +41,7 @@ export class Reader {
   constructor({ topic, partition = "", key, keyContains, valueContains, headerContains, matchCase, committed }) {
     this.topic = topic;
     this.partition = /^\s*(all)?\s*$/i.test(partition) ? null : parseWhole("partition", partition);
-    this.isolation = committed ? "ISOLATION_READ_COMMITTED" : "ISOLATION_READ_UNCOMMITTED";
+    this.isolation = committed ? COMMITTED : "ISOLATION_READ_UNCOMMITTED";
     this.key = key ? toBase64(key) : undefined;
     this.filter = { keyContains, valueContains, headerContains, matchCase: Boolean(matchCase) };
     this.isFiltered = Boolean(key || keyContains || valueContains || headerContains);
@@ -71,17 +72,46 @@ export class Reader {
   }
 
   /** One call, after the wait that the user's quota requires. */
-  async fetch(partition, offset, maxRecords, signal) {
-    const { topic, key, filter, isolation } = this;
+  async ask(partition, offset, maxRecords, isolation, signal) {
+    const { topic, key, filter } = this;
     if (this.throttledUntil > performance.now()) await sleep(this.throttledUntil - performance.now());
     const limits = { maxRecords, maxBytes: this.maxBytes(partition, maxRecords) };
     const answer = await call("Read", { topic, partition, offset, key, filter, isolation, ...limits }, signal);
     if (answer.scannedRecords > 0) this.recordBytes.set(partition, answer.scannedBytes / answer.scannedRecords);
     this.throttledUntil = performance.now() + answer.throttleMs;
+    return answer;
+  }
+
+  async fetch(partition, offset, maxRecords, signal) {
+    const { topic, isolation } = this;
+    const answer = await this.ask(partition, offset, maxRecords, isolation, signal);
     this.scannedRecords += answer.scannedRecords;
     this.scannedBytes += answer.scannedBytes;
     const records = answer.records.map((record) => ({ topic, partition, size: recordSize(record), ...record }));
+    if (isolation !== COMMITTED) await this.findOutcomes(partition, records, Number(answer.lastStableOffset), signal);
     return { records, next: Number(answer.nextOffset) };
+  }
+
+  /**
+   * Sets `outcome` on each transactional record: "committed", "aborted" or "unknown". A record is aborted if a committed
+   * read passes its offset without returning it, and no such read passes the last stable offset.
+   */
+  async findOutcomes(partition, records, lastStableOffset, signal) {
+    const transactional = records.filter((record) => record.transactional);
+    for (const record of transactional) record.outcome = "unknown";
+    let left = transactional.filter((record) => Number(record.offset) < lastStableOffset);
+    while (left.length > 0) {
+      const from = Number(left[0].offset);
+      const span = Math.min(Number(left.at(-1).offset) - from + 1, READ_RECORDS);
+      const answer = await this.ask(partition, from, span, COMMITTED, signal);
+      const next = Number(answer.nextOffset);
+      if (next <= from) return;
+      const committed = new Set(answer.records.map((record) => record.offset));
+      for (const record of left) {
+        if (Number(record.offset) < next) record.outcome = committed.has(record.offset) ? "committed" : "aborted";
+      }
+      left = left.filter((record) => Number(record.offset) >= next);
+    }
   }
 
   /** Reads the beginning of a range. `deleted` counts its offsets that retention has removed in the meantime. */

@@ -4,13 +4,14 @@ import { button, Paged, pagedText, plural } from "./controls.js";
 import { jsonLines, save } from "./download.js";
 import { bytes, count, parseWhole, time } from "./format.js";
 import { isJson, jsonTree } from "./json.js";
-import { failure, link, quiet } from "./parts.js";
+import { failure, link, quiet, state } from "./parts.js";
 import { hexDump, isReadable, sizeOf, toBytes, toHex, toText } from "./payload.js";
 import { Component, h } from "./preact.js";
 import { Reader } from "./reader.js";
 
 const PREVIEW = { base64: 320, hexBytes: 32, headers: 3, headerName: 80 };
 const PAGE = { characters: 8000, bytes: 512, headers: 20 };
+const OUTCOMES = { aborted: ["bad", "aborted transaction"], unknown: ["warn", "transaction outcome not yet known"] };
 
 const fileName = ({ topic, partition, offset }) => `${topic}-${partition}-${offset}`;
 
@@ -125,6 +126,7 @@ class Record extends Component {
         null,
         h("p", null, link(`partition ${partition}, offset ${count(offset)}`, "record", { topic, partition, offset })),
         quiet(`${time(record.timestampMs)} · ${bytes(record.size)}`),
+        OUTCOMES[record.outcome] && h("p", null, state(...OUTCOMES[record.outcome])),
       ),
       h(
         "div",

@@ -133,7 +133,9 @@ class ConsoleRecordsIT {
         }
         produce(nodes, 0, 3000);
         assertThat(browser.sees("Received 1 record", "value number 1999")).doesNotContain("Skipped", "aborted");
-        browser.click("committed").click("Search").sees("2 records; no more results", "aborted");
+        browser.click("committed")
+                .click("Search")
+                .sees("2 records; no more results", "aborted number", "aborted transaction");
     }
 
     @Test

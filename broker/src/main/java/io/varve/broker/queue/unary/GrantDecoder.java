@@ -77,7 +77,7 @@ final class GrantDecoder {
             var receipt =
                     new TextReceipt(acquired.topicId(), acquired.partition(), record.offset(), acquired.receipt());
             ReceivedRecord received = ReceivedRecord.newBuilder()
-                    .setRecord(StoredRecords.of(record, BatchHeader.partitionLeaderEpoch(batch, 0)))
+                    .setRecord(StoredRecords.of(record, batch, 0))
                     .setPartition(acquired.partition())
                     .setDeliveryCount(deliveryCount)
                     .setReceipt(receipt.text(queue))
