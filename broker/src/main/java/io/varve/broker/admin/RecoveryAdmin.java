@@ -89,9 +89,10 @@ public final class RecoveryAdmin {
 
     public ListDataLossResponse listDataLoss(Caller caller, ListDataLossRequest request) {
         caller.authorize(request);
-        List<Notice> notices = notices(context.image().get()).toList();
+        MetadataImage image = context.image().get();
+        List<Notice> notices = notices(image).toList();
         return ListDataLossResponse.newBuilder()
-                .addAllNotices(describe(notices))
+                .addAllNotices(describe(image, notices))
                 .setTotal(notices.size())
                 .build();
     }
@@ -112,7 +113,7 @@ public final class RecoveryAdmin {
         }
         return Futures.withBrokerErrors(done)
                 .thenApply(all -> AcknowledgeDataLossResponse.newBuilder()
-                        .addAllNotices(describe(notices))
+                        .addAllNotices(describe(image, notices))
                         .setTotal(notices.size())
                         .build());
     }
@@ -145,14 +146,14 @@ public final class RecoveryAdmin {
         return image.topics().all().stream().sorted(Comparator.comparing(TopicImage::name));
     }
 
-    private static List<DataLossNotice> describe(List<Notice> notices) {
+    private static List<DataLossNotice> describe(MetadataImage image, List<Notice> notices) {
         return notices.stream()
                 .limit(MAX_NOTICES)
-                .map(notice -> describe(notice.topic(), notice.loss()))
+                .map(notice -> describe(image, notice.topic(), notice.loss()))
                 .toList();
     }
 
-    private static DataLossNotice describe(TopicImage topic, DataLoss notice) {
+    private static DataLossNotice describe(MetadataImage image, TopicImage topic, DataLoss notice) {
         return DataLossNotice.newBuilder()
                 .setTopic(topic.name())
                 .setPartition(notice.partition())
@@ -163,6 +164,7 @@ public final class RecoveryAdmin {
                 .setFirstOffsetAtRisk(notice.loss().firstOffsetAtRisk())
                 .setLogEndOffset(notice.loss().logEndOffset())
                 .setKnownLostRecords(notice.loss().knownLostRecords())
+                .setLostAllReplicas(notice.lostAllReplicas(image, topic))
                 .build();
     }
 }

@@ -10,6 +10,8 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
+import java.util.OptionalInt;
+import java.util.stream.Stream;
 
 /** Reports the unclean elections that no operator has acknowledged. */
 final class DataLossNotices {
@@ -20,34 +22,60 @@ final class DataLossNotices {
 
     private DataLossNotices() {}
 
-    private record Entry(TopicImage topic, DataLoss notice) {
+    private record Entry(TopicImage topic, DataLoss notice, boolean lostAllReplicas) {
         long knownLostRecords() {
             return notice.loss().knownLostRecords();
         }
+
+        /** Whether nothing shows that the partition has ever had a record. */
+        boolean seemsEmpty() {
+            return !lostAllReplicas && knownLostRecords() == 0 && notice.loss().logEndOffset() == 0;
+        }
     }
 
-    /** The largest known losses come first. */
+    private static final Comparator<Entry> WORST_FIRST = Comparator.comparing(Entry::lostAllReplicas)
+            .thenComparingLong(Entry::knownLostRecords)
+            .reversed()
+            .thenComparing(Entry::seemsEmpty)
+            .thenComparing(entry -> entry.topic().name());
+
+    /** Returns the notices of the cluster, the worst first. */
     static List<ClusterProblem> of(MetadataImage image, long nowMillis) {
-        List<Entry> all = image.topics().all().stream()
-                .flatMap(topic -> topic.dataLoss().values().stream().map(notice -> new Entry(topic, notice)))
-                .sorted(Comparator.comparingLong(Entry::knownLostRecords)
-                        .reversed()
-                        .thenComparing(entry -> entry.topic().name()))
-                .toList();
-        int listed = all.size() <= MAX_LISTED + 1 ? all.size() : MAX_LISTED;
+        Stream<Entry> all = image.topics().all().stream().flatMap(topic -> entries(image, topic));
+        return problems(all, MAX_LISTED, nowMillis);
+    }
+
+    /** Returns the notices of one partition, or of all partitions of the topic if that is empty. */
+    static List<ClusterProblem> of(
+            MetadataImage image, TopicImage topic, OptionalInt partition, int maxListed, long nowMillis) {
+        Stream<Entry> chosen = entries(image, topic)
+                .filter(entry -> partition.isEmpty() || entry.notice().partition() == partition.getAsInt());
+        return problems(chosen, maxListed, nowMillis);
+    }
+
+    private static Stream<Entry> entries(MetadataImage image, TopicImage topic) {
+        return topic.dataLoss().values().stream()
+                .map(notice -> new Entry(topic, notice, notice.lostAllReplicas(image, topic)));
+    }
+
+    private static List<ClusterProblem> problems(Stream<Entry> entries, int maxListed, long nowMillis) {
+        List<Entry> all = entries.sorted(WORST_FIRST).toList();
+        int listed = all.size() <= maxListed + 1 ? all.size() : maxListed;
         List<ClusterProblem> notices = new ArrayList<>();
-        all.subList(0, listed).forEach(entry -> notices.add(of(entry.topic(), entry.notice(), nowMillis)));
+        all.subList(0, listed).forEach(entry -> notices.add(problem(entry, nowMillis)));
         if (listed < all.size()) {
             notices.add(summary(all.subList(listed, all.size()), nowMillis));
         }
         return notices;
     }
 
-    static ClusterProblem of(TopicImage topic, DataLoss notice, long nowMillis) {
+    private static ClusterProblem problem(Entry entry, long nowMillis) {
+        TopicImage topic = entry.topic();
+        DataLoss notice = entry.notice();
         String name = topic.name() + "/" + notice.partition();
         LossEstimate loss = notice.loss();
         boolean once = notice.elections() == 1;
-        String message = "%s had %s node %d at offset %d: acknowledged records from offset %d on may be lost"
+        String message = "%s had %s node %d at offset %d: %s"
                 .formatted(
                         name,
                         once
@@ -55,7 +83,9 @@ final class DataLossNotices {
                                 : notice.elections() + " unclean elections and last continued on",
                         notice.leader(),
                         loss.logEndOffset(),
-                        loss.firstOffsetAtRisk());
+                        entry.lostAllReplicas()
+                                ? "the disks of all its replicas were replaced, so every record that it had is lost"
+                                : "acknowledged records from offset " + loss.firstOffsetAtRisk() + " on may be lost");
         String offsets = once
                 ? " (offsets %d to %d)"
                         .formatted(loss.logEndOffset(), loss.logEndOffset() + loss.knownLostRecords() - 1)
@@ -71,6 +101,7 @@ final class DataLossNotices {
 
     private static ClusterProblem summary(List<Entry> rest, long nowMillis) {
         long lost = rest.stream().mapToLong(Entry::knownLostRecords).sum();
+        long emptied = rest.stream().filter(Entry::lostAllReplicas).count();
         long latest = rest.stream()
                 .mapToLong(entry -> entry.notice().timeMillis())
                 .max()
@@ -79,7 +110,8 @@ final class DataLossNotices {
                 REASON,
                 "",
                 rest.size() + " more partitions had unclean elections: acknowledged records may be lost"
-                        + (lost == 0 ? "" : certain(lost)),
+                        + (lost == 0 ? "" : certain(lost))
+                        + (emptied == 0 ? "" : "; " + emptied + " of them lost the disks of all replicas"),
                 age(latest, nowMillis),
                 rest.size(),
                 "`varve cluster acknowledge` lists the partitions, and `varve cluster acknowledge --all` clears the notices");

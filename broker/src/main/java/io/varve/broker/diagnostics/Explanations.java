@@ -21,6 +21,8 @@ import io.varve.proto.v1.DescribePartitionResponse;
 import io.varve.proto.v1.ExplainResponse;
 import io.varve.proto.v1.NodeDiskStatus;
 import io.varve.proto.v1.ReplicaState;
+import io.varve.replication.leader.LeaderSettings.Steadiness;
+import io.varve.storage.Durability;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -28,6 +30,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -139,10 +142,7 @@ final class Explanations {
                 .filter(p -> p.move().isPresent())
                 .limit(MAX_PARTITIONS)
                 .forEach(p -> notices.add(moving(image, topic, p)));
-        all.stream()
-                .flatMap(p -> Stream.ofNullable(topic.dataLoss().get(p.partition())))
-                .limit(MAX_PARTITIONS)
-                .forEach(loss -> notices.add(DataLossNotices.of(topic, loss, System.currentTimeMillis())));
+        notices.addAll(DataLossNotices.of(image, topic, partition, MAX_PARTITIONS, System.currentTimeMillis()));
         List<Integer> leaders =
                 all.stream().map(PartitionImage::leader).distinct().toList();
         // A leader without memory or disk space affects a topic whose replicas are all in sync.
@@ -245,7 +245,7 @@ final class Explanations {
                                 ? ", and needs " + p.effectiveMinIsr() + " for writes with acks=all, which are blocked"
                                 : " and should have " + (inSync + missing.size()))
                         + ": " + lags.stream().map(Lag::cause).collect(Collectors.joining("; ")),
-                since(missing),
+                Math.max(since(missing), behindMillis(missing, seen)),
                 1,
                 steps.isEmpty() ? "no action is needed while it makes progress: " + watch(label) : steps);
     }
@@ -283,7 +283,8 @@ final class Explanations {
                 .findFirst()
                 .orElse(ReplicaState.getDefaultInstance());
         return switch (state.getSession()) {
-            case REPLICA_SESSION_CATCH_UP, REPLICA_SESSION_STREAM -> streaming(name, state, check);
+            case REPLICA_SESSION_CATCH_UP, REPLICA_SESSION_STREAM ->
+                state.getLagRecords() <= 0 ? caughtUp(topic, p, state, check) : streaming(name, state, check);
             case REPLICA_SESSION_PROBE, REPLICA_SESSION_TRUNCATING ->
                 new Lag(
                         name + " and its leader, node " + p.leader()
@@ -293,11 +294,48 @@ final class Explanations {
         };
     }
 
+    /** Names the condition of P19 that keeps a replica with every record out of the ISR. */
+    private Lag caughtUp(TopicImage topic, PartitionImage p, ReplicaState state, String check) {
+        int node = state.getNodeId();
+        String start = "node " + node + " has every record, but ";
+        if (cluster.isStale()) {
+            return new Lag(start + "the ISR cannot change without the controller", check);
+        }
+        if (!image.isEligible(node)) {
+            return new Lag(start + "is fenced or shutting down", "`varve why " + node + "`");
+        }
+        if (p.durability() == Durability.FLUSHED && state.getFlushedEndOffset() < state.getLogEndOffset()) {
+            return new Lag(
+                    start + "has not flushed the last " + (state.getLogEndOffset() - state.getFlushedEndOffset()),
+                    "if this lasts, check the disk of node " + node);
+        }
+        if (p.isr().size() < p.effectiveMinIsr()) { // P23: there is no waiting period below the minimum.
+            return new Lag(
+                    start + "the controller has not added it yet, which normally takes less than a second", check);
+        }
+        Steadiness wait = Steadiness.DEFAULT;
+        return new Lag(
+                start
+                        + ("is not in the ISR yet; that takes about a second, unless it has left repeatedly or its"
+                                        + " flushes have stalled, in which case it must first keep up for %d to %d s")
+                                .formatted(
+                                        TimeUnit.NANOSECONDS.toSeconds(wait.firstNanos()),
+                                        TimeUnit.NANOSECONDS.toSeconds(wait.longestNanos())),
+                watch(topic.name() + ":" + p.partition())
+                        + "; if it takes longer, check the disk and the network of node " + node);
+    }
+
+    /** Returns the longest time for which the leader has seen one of these replicas behind. */
+    private static long behindMillis(List<Integer> nodes, DescribePartitionResponse seen) {
+        return seen.getReplicasList().stream()
+                .filter(replica -> nodes.contains(replica.getNodeId()) && replica.getLagMs() > 0)
+                .mapToLong(ReplicaState::getLagMs)
+                .max()
+                .orElse(UNKNOWN);
+    }
+
     /** Only a measured rate that shrinks the lag counts as progress. */
     private static Lag streaming(String name, ReplicaState state, String check) {
-        if (state.getLagRecords() <= 0) {
-            return new Lag(name + " has every record, but has not rejoined the ISR yet", check);
-        }
         String behind = name + " is " + state.getLagRecords() + " records behind";
         if (state.getFallsBehind() && state.getBytesPerSecond() > 0) {
             return new Lag(

@@ -144,7 +144,8 @@ class CallerNoticesTest {
     @Test
     void shouldReportARemovedNodeThatHasRejoined() {
         BrokerImage node = image.get().broker(3).orElseThrow();
-        var rejoined = new BrokerImage.Liveness(false, false, 0, false, BrokerImage.Duty.ALL, true, Optional.empty());
+        var rejoined =
+                new BrokerImage.Liveness(false, false, 0, false, BrokerImage.Duty.ALL, true, false, Optional.empty());
         image.plus(new BrokerRecord(new BrokerImage(
                 3, node.epoch(), node.identity(), node.endpoints(), "", node.features(), rejoined, List.of())));
 

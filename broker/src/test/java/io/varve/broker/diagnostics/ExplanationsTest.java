@@ -10,9 +10,12 @@ import io.varve.broker.fixture.TestImage;
 import io.varve.broker.inspection.NodeSurvey;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.proto.internal.v1.InspectPartitionResponse;
+import io.varve.proto.v1.ClusterProblem;
 import io.varve.proto.v1.DescribeClusterResponse;
 import io.varve.proto.v1.DescribeQuorumResponse;
 import io.varve.proto.v1.ExplainResponse;
+import io.varve.proto.v1.ReplicaSession;
+import io.varve.proto.v1.ReplicaState;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalInt;
@@ -73,5 +76,50 @@ class ExplanationsTest {
         return new Explanations(cluster, new FencedNodeTracker(() -> image, () -> 0))
                 .ofTopic("orders", partition, descriptions)
                 .join();
+    }
+
+    @Test
+    void shouldSayWhyAReplicaWithEveryRecordIsOutOfTheIsrAndForHowLong() {
+        assertThat(aboutNode3(List.of(1, 2), ReplicaState.newBuilder()).getMessage())
+                .contains("node 3 has every record", "has left repeatedly", "must first keep up for 30 to 240 s");
+        assertThat(aboutNode3(List.of(1), ReplicaState.newBuilder()).getMessage())
+                .contains("node 3 has every record, but the controller has not added it yet");
+        assertThat(aboutNode3(
+                                List.of(1, 2),
+                                ReplicaState.newBuilder().setLogEndOffset(9).setFlushedEndOffset(5))
+                        .getMessage())
+                .endsWith("node 3 has every record, but has not flushed the last 4");
+    }
+
+    @Test
+    void shouldSayForHowLongALiveReplicaHasBeenBehind() {
+        assertThat(aboutNode3(
+                                List.of(1, 2),
+                                ReplicaState.newBuilder().setLagRecords(7).setLagMs(42_000))
+                        .getSinceMs())
+                .isEqualTo(42_000);
+    }
+
+    private static ClusterProblem aboutNode3(List<Integer> isr, ReplicaState.Builder state) {
+        MetadataImage now = new TestImage()
+                .nodes(1, 2, 3)
+                .topic("orders")
+                .partition("orders", 1, ALL, isr)
+                .get();
+        var snapshot = new ClusterSnapshot(
+                now,
+                Set.of(1),
+                DescribeQuorumResponse.newBuilder().setLeader(1).build(),
+                new NodeSurvey(1, Map.of(), Map.of()));
+        var seen = InspectPartitionResponse.newBuilder()
+                .addReplicas(state.setNodeId(3).setSession(ReplicaSession.REPLICA_SESSION_STREAM))
+                .build();
+        return new Explanations(snapshot, new FencedNodeTracker(() -> now, () -> 0))
+                .ofTopic(
+                        "orders",
+                        OptionalInt.empty(),
+                        new PartitionDescriptions((topic, any) -> CompletableFuture.completedFuture(seen)))
+                .join()
+                .getProblems(0);
     }
 }

@@ -19,6 +19,7 @@ import io.varve.proto.v1.DataLossNotice;
 import io.varve.proto.v1.ListDataLossResponse;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
+import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -111,10 +112,13 @@ final class ClusterAcknowledge implements Callable<Integer> {
         return Units.grouped(notices) + (notices == 1 ? " notice" : " notices");
     }
 
-    private static String table(List<DataLossNotice> notices) {
+    /** Certain losses come last, where a long table leaves them on the screen. */
+    static String table(List<DataLossNotice> notices) {
         Table table = new Table(
                 "PARTITION", "TIME", ">LEADER", ">ELECTIONS", ">CONTINUED-AT", ">AT-RISK-FROM", "RECORDS-LOST");
-        for (DataLossNotice notice : notices) {
+        for (DataLossNotice notice : notices.stream()
+                .sorted(Comparator.comparing(one -> one.getLostAllReplicas() || one.getKnownLostRecords() > 0))
+                .toList()) {
             table.row(
                     notice.getTopic() + "/" + notice.getPartition(),
                     Instant.ofEpochMilli(notice.getTimeMs()).truncatedTo(ChronoUnit.SECONDS),
@@ -122,10 +126,15 @@ final class ClusterAcknowledge implements Callable<Integer> {
                     notice.getElections(),
                     notice.getLogEndOffset(),
                     notice.getFirstOffsetAtRisk(),
-                    notice.getKnownLostRecords() == 0
-                            ? "unknown"
-                            : "at least " + Units.grouped(notice.getKnownLostRecords()));
+                    lost(notice));
         }
         return table.render();
+    }
+
+    private static String lost(DataLossNotice notice) {
+        if (notice.getKnownLostRecords() > 0) {
+            return "at least " + Units.grouped(notice.getKnownLostRecords());
+        }
+        return notice.getLostAllReplicas() ? "all: no replica's disk is left" : "unknown";
     }
 }

@@ -45,6 +45,7 @@ public record BrokerImage(
      * @param directoryOffline whether its directory failed under this registration, which therefore stays fenced
      * @param duty what it is to do beside keeping what it has
      * @param rejoined whether it registered with its old directory after it was removed, and no operator has kept or removed it since
+     * @param diskReplaced whether it has registered with a new directory since the last recovery of the quorum, or ever if there was none
      * @param slowness present while it is marked as slow (P51)
      */
     public record Liveness(
@@ -54,10 +55,11 @@ public record BrokerImage(
             boolean directoryOffline,
             Duty duty,
             boolean rejoined,
+            boolean diskReplaced,
             Optional<Slowness> slowness) {
         public Liveness(
                 boolean fenced, boolean shuttingDown, long lastUnfencedEpoch, boolean directoryOffline, Duty duty) {
-            this(fenced, shuttingDown, lastUnfencedEpoch, directoryOffline, duty, false, Optional.empty());
+            this(fenced, shuttingDown, lastUnfencedEpoch, directoryOffline, duty, false, false, Optional.empty());
         }
 
         public Liveness(boolean fenced, boolean shuttingDown, long lastUnfencedEpoch) {
@@ -65,7 +67,8 @@ public record BrokerImage(
         }
 
         private Liveness fenced(boolean next, long nextUnfencedEpoch) {
-            return new Liveness(next, shuttingDown, nextUnfencedEpoch, directoryOffline, duty, rejoined, slowness);
+            return new Liveness(
+                    next, shuttingDown, nextUnfencedEpoch, directoryOffline, duty, rejoined, diskReplaced, slowness);
         }
     }
 
@@ -116,6 +119,7 @@ public record BrokerImage(
                 liveness.directoryOffline(),
                 liveness.duty(),
                 liveness.rejoined(),
+                liveness.diskReplaced(),
                 liveness.slowness()));
     }
 
@@ -127,6 +131,7 @@ public record BrokerImage(
                 true,
                 liveness.duty(),
                 liveness.rejoined(),
+                liveness.diskReplaced(),
                 liveness.slowness()));
     }
 
@@ -139,6 +144,7 @@ public record BrokerImage(
                 liveness.directoryOffline(),
                 duty,
                 liveness.rejoined() && duty == Duty.FOLLOW,
+                liveness.diskReplaced(),
                 liveness.slowness()));
     }
 
@@ -154,6 +160,7 @@ public record BrokerImage(
                 liveness.directoryOffline(),
                 liveness.duty(),
                 liveness.rejoined(),
+                liveness.diskReplaced(),
                 slowness));
     }
 

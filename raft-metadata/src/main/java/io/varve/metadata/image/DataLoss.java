@@ -10,6 +10,18 @@ package io.varve.metadata.image;
  */
 public record DataLoss(int partition, long timeMillis, int leader, int leaderEpoch, int elections, LossEstimate loss) {
 
+    /**
+     * Whether the partition began again at offset 0, and all its replicas are on replaced disks. Such a partition has lost every record that it had,
+     * whereas one with a surviving disk was probably empty. The logs alone do not tell the two apart.
+     */
+    public boolean lostAllReplicas(MetadataImage image, TopicImage topic) {
+        return loss.logEndOffset() == 0
+                && topic.partition(partition).orElseThrow().replicas().stream()
+                        .allMatch(node -> image.broker(node)
+                                .map(broker -> broker.liveness().diskReplaced())
+                                .orElse(false));
+    }
+
     /** Merges a later notice of the same partition into this one. */
     public DataLoss plus(DataLoss later) {
         return new DataLoss(

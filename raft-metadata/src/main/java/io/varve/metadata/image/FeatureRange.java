@@ -44,6 +44,9 @@ public record FeatureRange(int min, int max) {
      * MQTT gains pages of subscriptions, packets above 1,000,000 bytes, reservations for retained messages, and routes with publisher order. */
     public static final int MEMORY_BOUNDS = 9;
 
+    /** From here on the metadata records which nodes have replaced their disks. */
+    public static final int REPLACED_DISKS = 9;
+
     /** What this software understands. */
     public static final FeatureRange SUPPORTED = new FeatureRange(1, MEMORY_BOUNDS);
 

@@ -163,6 +163,7 @@ public final class RecordCodec {
                 .setDirectoryOffline(b.liveness().directoryOffline())
                 .setLastUnfencedEpoch(b.liveness().lastUnfencedEpoch())
                 .setRejoined(b.liveness().rejoined())
+                .setDiskReplaced(b.liveness().diskReplaced())
                 .setDuty(duty(b.duty()));
         b.liveness().slowness().ifPresent(slow -> out.setSlowness(slowness(slow)));
         b.endpoints().forEach(e -> out.addEndpoints(endpoint(e)));
@@ -185,6 +186,7 @@ public final class RecordCodec {
                         b.getDirectoryOffline(),
                         duty(b.getDuty()),
                         b.getRejoined(),
+                        b.getDiskReplaced(),
                         b.hasSlowness() ? Optional.of(slowness(b.getSlowness())) : Optional.empty()),
                 replicas(b.getDamagedList()));
     }

@@ -66,6 +66,9 @@ final class BrokerCommands {
         // An unknown node whose directory has a stored epoch was registered before. Level 4 has no field for that.
         boolean rejoined = old.map(b -> b.liveness().rejoined())
                 .orElse(c.previousBrokerEpoch() > 0 && draft.image().featureLevel() >= FeatureRange.KAFKA_TOPICS);
+        boolean otherDisk = old.map(b -> !sameDirectory(b, c)).orElse(false);
+        boolean replaced = old.map(b -> b.liveness().diskReplaced()).orElse(false)
+                || (otherDisk && draft.image().featureLevel() >= FeatureRange.REPLACED_DISKS);
         // P51: a restart repairs neither a disk nor a link.
         var slowness =
                 old.filter(b -> sameDirectory(b, c)).flatMap(b -> b.liveness().slowness());
@@ -76,10 +79,9 @@ final class BrokerCommands {
                 c.endpoints(),
                 c.rack(),
                 c.features(),
-                new BrokerImage.Liveness(true, false, lastUnfenced, false, duty, rejoined, slowness),
+                new BrokerImage.Liveness(true, false, lastUnfenced, false, duty, rejoined, replaced, slowness),
                 c.damaged())));
         var leaving = Set.of(c.nodeId());
-        boolean otherDisk = old.map(b -> !sameDirectory(b, c)).orElse(false);
         // A lower epoch than one it was unfenced under: the disk is an older copy of itself (P29).
         boolean diskUnclean = otherDisk || c.previousBrokerEpoch() < lastUnfenced;
         draft.eachReplica(c.nodeId(), (id, p) -> {

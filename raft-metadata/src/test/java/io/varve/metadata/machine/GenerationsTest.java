@@ -90,6 +90,30 @@ class GenerationsTest {
                 .contains(ErrorReason.ERROR_REASON_NOT_CONTROLLER);
     }
 
+    @Test
+    void shouldRememberWhichNodesHaveReplacedTheirDisksSinceTheLastRecovery() throws Exception {
+        World recovered = World.from(Generations.next(world.image()));
+        recovered.atLevel(FeatureRange.REPLACED_DISKS - 1);
+        recovered.apply(withNewDisk(3, "first"));
+        recovered.atLevel(FeatureRange.REPLACED_DISKS);
+        recovered.apply(registration(1, 0));
+        recovered.apply(withNewDisk(2, "first"));
+        recovered.apply(withNewDisk(2, "second"));
+
+        MetadataImage image = SnapshotCodec.decode(SnapshotCodec.encode(recovered.image()));
+
+        assertThat(image.brokers().values())
+                .extracting(node -> node.liveness().diskReplaced())
+                .containsExactly(false, true, false);
+        assertThat(Generations.next(image).brokers().values())
+                .noneMatch(node -> node.liveness().diskReplaced());
+    }
+
+    private static RegisterBroker withNewDisk(int node, String process) {
+        var identity = new Identity(World.uuid("new" + node), World.uuid(process + node));
+        return new RegisterBroker(node, identity, List.of(), "", FeatureRange.SUPPORTED, 0, true, List.of());
+    }
+
     private static RegisterBroker registration(int node, long previousEpoch) {
         var identity = new Identity(World.uuid("dir" + node), World.uuid("restarted" + node));
         return new RegisterBroker(
