@@ -141,6 +141,11 @@ public final class InternalTopic {
         }
     }
 
+    /** Reports whether the node has lost contact with the controller. */
+    public void onIsolated(boolean isolated) {
+        coordinator.onIsolated(isolated);
+    }
+
     private boolean isShard(Partition partition) {
         return partition.name().equals(topic.partitionName(partition.id().partition()));
     }

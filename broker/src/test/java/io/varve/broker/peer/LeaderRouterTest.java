@@ -81,7 +81,7 @@ class LeaderRouterTest {
         data.close();
     }
 
-    static Stream<Arguments> calls() {
+    static Stream<Arguments> recordCalls() {
         var record = NewRecord.newBuilder().setValueText("v");
         return Stream.of(
                 call(
@@ -121,7 +121,11 @@ class LeaderRouterTest {
                                                 .build()),
                                         Caller.cluster().timeLeft())
                                 .thenApply(results -> results.get(0).getError())),
-                call("DeleteRecords", OUTCOME_INDETERMINATE, LeaderRouterTest::deleteRecords),
+                call("DeleteRecords", OUTCOME_INDETERMINATE, LeaderRouterTest::deleteRecords));
+    }
+
+    static Stream<Arguments> groupCalls() {
+        return Stream.of(
                 call(
                         "CommitOffsets",
                         OUTCOME_INDETERMINATE,
@@ -159,7 +163,11 @@ class LeaderRouterTest {
                         node -> node.broker
                                 .groups()
                                 .listGroups(Caller.cluster(), ListGroupsRequest.getDefaultInstance())
-                                .thenApply(response -> response.getErrors(0))),
+                                .thenApply(response -> response.getErrors(0))));
+    }
+
+    static Stream<Arguments> transactionAndQueueCalls() {
+        return Stream.of(
                 call(
                         "EndTransaction",
                         OUTCOME_INDETERMINATE,
@@ -230,7 +238,7 @@ class LeaderRouterTest {
     }
 
     @ParameterizedTest(name = "{0}")
-    @MethodSource("calls")
+    @MethodSource({"recordCalls", "groupCalls", "transactionAndQueueCalls"})
     void shouldEndACallToAFrozenLeaderAsSoonAsItIsReplaced(
             String name, Outcome outcome, Function<TestBroker, CompletableFuture<?>> start) {
         data.peers.service = (request, timeout) -> new CompletableFuture<>();
@@ -250,7 +258,7 @@ class LeaderRouterTest {
     }
 
     @ParameterizedTest(name = "{0}")
-    @MethodSource("calls")
+    @MethodSource({"recordCalls", "groupCalls", "transactionAndQueueCalls"})
     void shouldReportALostQueryAsNotAppliedAndALostChangeAsIndeterminate(
             String name, Outcome outcome, Function<TestBroker, CompletableFuture<?>> start) {
         data.peers.service = (request, timeout) ->

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.bootstrap;
 
-import io.varve.broker.data.PartitionWriter;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.SlowReplicas;
 import io.varve.metadata.ratis.RaftStartException;
@@ -13,7 +12,6 @@ import io.varve.node.config.NodeConfig;
 import io.varve.node.health.NodeHealth;
 import io.varve.node.health.RecentRefusals;
 import io.varve.node.metrics.CallMetrics;
-import io.varve.node.metrics.GroupMetrics;
 import io.varve.node.metrics.NodeGauges;
 import io.varve.node.metrics.NodeMetrics;
 import io.varve.node.metrics.PartitionMetrics;
@@ -26,12 +24,13 @@ import io.varve.proto.Release;
 import io.varve.storage.file.FileStore;
 import io.varve.storage.file.RealFiles;
 import io.varve.storage.file.TimedFiles;
-import io.varve.transport.BufferPool;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -53,7 +52,7 @@ public final class ClusterNode implements AutoCloseable {
     private final HttpStep http;
     private final BrokerStep broker;
     private final CoreSteps base;
-    private final GroupsStep groups;
+
     private final PartitionsStep partitions;
     private final ListenersStep listeners;
     private final StepSequence steps;
@@ -62,7 +61,7 @@ public final class ClusterNode implements AutoCloseable {
     private volatile boolean serving; // volatile: set by the starting thread, read by whoever stops
     private volatile boolean stopWanted; // volatile: set by whoever stops, read by the starting thread
 
-    private ClusterNode(LoadedConfig loaded, FileStore files) {
+    private ClusterNode(LoadedConfig loaded, FileStore files, List<Function<FeatureContext, Feature>> furtherFeatures) {
         this.config = loaded.config();
         this.metrics = new NodeMetrics(config.identity().id(), Release.VERSION);
         var certificate = new CertificateStep(config, health, tasks);
@@ -93,44 +92,20 @@ public final class ClusterNode implements AutoCloseable {
         var access = new AccessStep(config.network(), metadata, controller, certificate, changes, health, tasks);
         this.base = new CoreSteps(config, threads, data, peers, metadata, controller, broker, access);
         var push = new PushStep(base);
-        this.groups = new GroupsStep(base);
-        var transactions = new TransactionsStep(base, groups, metrics, health);
-        var queues = new QueuesStep(base, metrics);
-        var writer = new PartitionWriter(disk, config.memory().maxBatchBytes(), BufferPool.DEFAULT, System::nanoTime);
-        var mqtt = new MqttStep(base, transactions::replica, writer, metrics);
-        var coordinators = new CoordinatorSteps(groups, transactions, queues, mqtt);
-        this.partitions = new PartitionsStep(base, push, coordinators, changes, () -> stopWanted, this::metadataLost);
+        var features = new Features(new FeatureContext(base, disk, metrics, health), furtherFeatures);
+        this.partitions = new PartitionsStep(base, push, features, changes, () -> stopWanted, this::metadataLost);
         var upkeep = new UpkeepStep(config, data, partitions, disk, health, threads.stateMemory(), tasks);
         var scrub = new ScrubStep(config.storage().scrub(), data, metrics, tasks);
-        var services = new ServicesStep(base, partitions, groups, changes, disk, health, metrics, loaded.settings());
+        var services = new ServicesStep(base, partitions, features, changes, disk, health, metrics, loaded.settings());
         this.listeners = new ListenersStep(config, addresses, threads, services, certificate, access, calls);
+        List<NodeStep> sequence = new ArrayList<>(List.of(certificate, http, addresses, threads, data, peers));
+        sequence.addAll(List.of(new StatusStep(base, push, health), quorum, metadata, controller, broker, push));
+        sequence.addAll(features.all);
+        sequence.addAll(
+                List.of(partitions, upkeep, scrub, new LatencyStep(base, push, tasks), access, services, listeners));
+        sequence.add(new ConsoleStep(config.network(), http, services, access, calls));
         this.steps = new StepSequence(
-                List.of(
-                        certificate,
-                        http,
-                        addresses,
-                        threads,
-                        data,
-                        peers,
-                        new StatusStep(base, push, health),
-                        quorum,
-                        metadata,
-                        controller,
-                        broker,
-                        push,
-                        groups,
-                        transactions,
-                        queues,
-                        mqtt,
-                        partitions,
-                        upkeep,
-                        scrub,
-                        new LatencyStep(base, push, tasks),
-                        access,
-                        services,
-                        listeners,
-                        new ConsoleStep(config.network(), http, services, access, calls)),
-                step -> health.report(COMPONENT, "STARTING", "the node is starting: " + step));
+                sequence, step -> health.report(COMPONENT, "STARTING", "the node is starting: " + step));
     }
 
     private DiskWatch diskWatch(ThreadsStep threads) {
@@ -144,7 +119,7 @@ public final class ClusterNode implements AutoCloseable {
 
     /** A node that is not started. */
     public static ClusterNode of(LoadedConfig loaded) {
-        return new ClusterNode(loaded, new RealFiles());
+        return new ClusterNode(loaded, new RealFiles(), List.of());
     }
 
     /** A node that cannot tell where its settings come from, for tests. */
@@ -154,7 +129,12 @@ public final class ClusterNode implements AutoCloseable {
 
     /** The same with its logs on another kind of file system, for tests of what becomes of them. */
     public static ClusterNode of(NodeConfig config, FileStore files) {
-        return new ClusterNode(new LoadedConfig(config, List.of()), files);
+        return new ClusterNode(new LoadedConfig(config, List.of()), files, List.of());
+    }
+
+    /** A node with one more feature, which starts after its own. */
+    public static ClusterNode with(NodeConfig config, Function<FeatureContext, Feature> feature) {
+        return new ClusterNode(new LoadedConfig(config, List.of()), new RealFiles(), List.of(feature));
     }
 
     /**
@@ -258,7 +238,7 @@ public final class ClusterNode implements AutoCloseable {
                 base.controller()::isActive);
         replication.bindCounts(metrics.registry());
         metrics.collect(replication);
-        metrics.collect(new GroupMetrics(groups::groups));
+
         NodeGauges.bindTasks(metrics.registry(), tasks);
         NodeGauges.bindDisk(metrics.registry(), disk, config.storage().directory());
         NodeGauges.bindMetadata(metrics.registry(), partitions.partitions().follower());

@@ -7,9 +7,9 @@ import io.varve.broker.data.DataPlane;
 import io.varve.broker.data.DataResources;
 import io.varve.broker.data.MemoryBudget;
 import io.varve.broker.data.PartitionLookup;
-import io.varve.broker.data.PartitionWriter;
 import io.varve.broker.data.ProducerIdThrottle;
 import io.varve.broker.data.ProducerIds;
+import io.varve.broker.transaction.WriteAdmissions;
 import io.varve.node.config.MemoryConfig;
 import io.varve.node.metrics.BudgetMetrics;
 import io.varve.node.metrics.NodeMetrics;
@@ -25,29 +25,26 @@ import java.time.InstantSource;
 final class DataPlanes {
     private DataPlanes() {}
 
-    static DataPlane create(
-            CoreSteps base,
-            PartitionLookup lookup,
-            TransactionsStep transactions,
-            PartitionWriter writer,
-            NodeMetrics metrics) {
+    static DataPlane create(FeatureContext node, PartitionLookup lookup, WriteAdmissions admissions) {
+        CoreSteps base = node.base;
+        NodeMetrics metrics = node.metrics();
         ThreadsStep threads = base.threads();
         var resources =
                 new DataResources(threads.network().workers(), threads.calls(), threads.codecs(), BufferPool.DEFAULT);
         var throttle = new ProducerIdThrottle(threads.producerMemory(), InstantSource.system(), resources::schedule);
-        ProducerIdBlocks blocks = transactions.producerIds();
+        ProducerIdBlocks blocks = node.producerIds;
         ProducerIds producerIds = new ProducerIds(blocks::next, blocks::retireBelow, throttle::turn);
         base.metadata().source().listen(producerIds);
         MemoryConfig memory = base.config().memory();
         DataPlane plane = new DataPlane(
                 lookup,
-                transactions.router(),
-                writer,
+                node.router(),
+                node.writer,
                 producerIds,
                 resources,
                 new DataLimits(memory.maxBatchBytes(), memory.chunkBudgetBytes(), memory.readBudgetBytes()),
                 new DataMetrics(metrics.times(), new RefusedBatchMetrics(metrics.registry(), metrics.refusals())),
-                transactions.transactions().admissions());
+                admissions);
         plane.budget(MemoryBudget.Kind.READ).lendTo(threads.backlogReads().cache());
         metrics.collect(new BudgetMetrics(plane.budgets()));
         base.peers().listener().add(ForwardGrpcService.of(plane));

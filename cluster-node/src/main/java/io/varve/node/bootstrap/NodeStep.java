@@ -6,7 +6,7 @@ package io.varve.node.bootstrap;
  * accessors work between start and stop, from any thread; everything else is <i>confined to the thread that starts and
  * stops the node</i>.
  */
-interface NodeStep {
+public interface NodeStep {
 
     /** Returns a short name for the log and the readiness check. */
     String name();

@@ -44,7 +44,7 @@ final class PartitionsStep implements NodeStep {
 
     private final CoreSteps base;
     private final PushStep push;
-    private final CoordinatorSteps steps;
+    private final Features features;
     private final ChangeBell changes;
     private final BooleanSupplier stopWanted;
     private final Consumer<Throwable> onFatal;
@@ -76,13 +76,13 @@ final class PartitionsStep implements NodeStep {
     PartitionsStep(
             CoreSteps base,
             PushStep push,
-            CoordinatorSteps steps,
+            Features features,
             ChangeBell changes,
             BooleanSupplier stopWanted,
             Consumer<Throwable> onFatal) {
         this.base = base;
         this.push = push;
-        this.steps = steps;
+        this.features = features;
         this.changes = changes;
         this.stopWanted = stopWanted;
         this.onFatal = onFatal;
@@ -99,7 +99,8 @@ final class PartitionsStep implements NodeStep {
         DamagedReplicas damaged = new DamagedReplicas(
                 () -> base.broker().broker(), base.controller().controller()::report);
         Resignations resignations = new Resignations(base.threads().timer(), new ToController(), damaged::found);
-        List<InternalTopic> coordinators = steps.topics();
+        List<InternalTopic> coordinators =
+                features.all.stream().map(Feature::topic).toList();
         PartitionRuntime runtime = new PartitionRuntime(
                 base.threads().loops(),
                 base.threads().coldReads(),
@@ -116,18 +117,17 @@ final class PartitionsStep implements NodeStep {
                 damaged,
                 image -> {
                     push.imageApplied(image);
-                    coordinators.forEach(InternalTopic::imageChanged);
-                    mqtt().node().imageChanged();
+                    features.imageChanged();
                     session.imageApplied(image);
                     changes.ring();
                 },
                 onFatal);
         partitions = made;
-        transactions().use(made.table());
+        features.node.use(made.table());
         push.carry(made);
         base.broker().onIsolated(isolated -> {
             base.threads().loops().isolated(isolated);
-            steps.onIsolated(isolated);
+            features.onIsolated(isolated);
         });
         var reports = new ReplicaReports(
                 base.data().directory(),
@@ -156,18 +156,6 @@ final class PartitionsStep implements NodeStep {
 
     MetadataImage image() {
         return base.metadata().source().image();
-    }
-
-    TransactionsStep transactions() {
-        return steps.transactions();
-    }
-
-    QueuesStep queues() {
-        return steps.queues();
-    }
-
-    MqttStep mqtt() {
-        return steps.mqtt();
     }
 
     NodePartitions partitions() {

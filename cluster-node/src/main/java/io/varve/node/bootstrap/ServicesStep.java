@@ -5,17 +5,14 @@ import io.varve.broker.Broker;
 import io.varve.broker.admin.AdminContext;
 import io.varve.broker.admin.NodeProfile;
 import io.varve.broker.admin.OwnerDelegation;
-import io.varve.broker.coordinator.InternalTopicCreator;
 import io.varve.broker.data.DataPlane;
 import io.varve.broker.data.PartitionLookup;
 import io.varve.broker.group.GroupLagSampler;
-import io.varve.broker.group.LocalGroups;
 import io.varve.broker.history.HistoryQueries;
 import io.varve.broker.history.NodeHistory;
 import io.varve.broker.inspection.LocalNodeState;
-import io.varve.broker.mqtt.admin.MqttAdmin;
 import io.varve.broker.mqtt.device.Devices;
-import io.varve.broker.peer.PeerCalls;
+import io.varve.broker.transaction.WriteAdmissions;
 import io.varve.grpc.PublicServices;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.node.bootstrap.PartitionsStep.ChangeBell;
@@ -40,7 +37,7 @@ final class ServicesStep implements NodeStep {
     private final CoreSteps base;
     private final NodeConfig config;
     private final PartitionsStep partitions;
-    private final GroupsStep groups;
+    private final Features features;
     private final ChangeBell changes;
     private final DiskWatch disk;
     private final NodeHealth health;
@@ -57,7 +54,7 @@ final class ServicesStep implements NodeStep {
     ServicesStep(
             CoreSteps base,
             PartitionsStep partitions,
-            GroupsStep groups,
+            Features features,
             ChangeBell changes,
             DiskWatch disk,
             NodeHealth health,
@@ -66,7 +63,7 @@ final class ServicesStep implements NodeStep {
         this.base = base;
         this.config = base.config();
         this.partitions = partitions;
-        this.groups = groups;
+        this.features = features;
         this.changes = changes;
         this.disk = disk;
         this.health = health;
@@ -87,50 +84,43 @@ final class ServicesStep implements NodeStep {
         int self = config.identity().id();
         Executor calls = base.threads().calls();
         AccessStep access = base.access();
-        TransactionsStep transactions = partitions.transactions();
-        PeerCalls peers = transactions.router().peers();
+        FeatureContext node = features.node;
         PartitionLookup lookup = new PartitionLookup(
-                self, transactions::replica, image, base.config().identity().replicaSelector());
-        InternalTopicCreator offsetsTopic = groups.offsetsTopic();
-        LocalGroups localGroups = groups.local(transactions.transactions().admissions());
-        DataPlane data =
-                DataPlanes.create(base, lookup, transactions, partitions.mqtt().writer(), metrics);
+                self, node::replica, image, base.config().identity().replicaSelector());
+        WriteAdmissions admissions = features.transactions.transactions().admissions();
+        DataPlane data = DataPlanes.create(node, lookup, admissions);
         stopMemoryReports = MemoryReports.start(memory, base, data.budgets(), metrics);
         LocalNodeState local = new NodeInspector(
                 base, partitions.partitions(), disk, health, metrics, settings, data.budgets(), memory);
-        AdminContext context =
-                new AdminContext(profile(), image, base.controller().controller(), local, peers, calls);
-        broker = Broker.create(
+        AdminContext context = new AdminContext(
+                profile(),
+                image,
+                base.controller().controller(),
+                local,
+                node.router().peers(),
+                calls);
+        Broker assembled = Broker.create(
                 context,
                 access.authentication(),
                 access.control(),
                 data,
                 lookup,
-                localGroups,
-                offsetsTopic,
-                transactions.operations(offsetsTopic),
-                partitions.queues().connect(data, lookup),
-                new MqttAdmin(
-                        context,
-                        data,
-                        access.control().audit(),
-                        partitions.mqtt().node().cores()::ask),
+                features.groups.connect(admissions),
+                features.groups.creator(),
+                features.transactions.operations(),
+                features.queues.connect(data, lookup),
+                features.mqtt.admin(context, data),
                 base.threads().tasks());
-        changes.listen(broker::imageChanged);
-        partitions.queues().serve(broker);
-        devices = partitions.mqtt().devices(context, data);
-        HistoryQueries history = startHistory(context, data, groups.startSampling(localGroups, data.queries()));
-        var owner = new OwnerDelegation(
-                access.authentication(),
-                context.image(),
-                peers,
-                access.control().audit());
-        set = new PublicServices(
-                broker, history, owner, base.threads().network().workers(), calls);
+        broker = assembled;
+        changes.listen(assembled::imageChanged);
+        features.all.forEach(feature -> feature.serve(assembled));
+        devices = features.mqtt.devices(context, data);
+        HistoryQueries history = startHistory(context, data, features.groups.sampler());
+        var owner = new OwnerDelegation(access.authentication(), context.image(), context.peers(), access.control().audit());
+set = new PublicServices(broker, history, owner, base.threads().network().workers(), calls);
         InspectionServices.of(local, access.control().denials(), calls)
                 .forEach(base.peers().listener()::add);
-        base.peers().listener().add(InspectionServices.ofGroups(localGroups, access.authentication(), calls));
-        base.peers().listener().add(InspectionServices.ofOwners(access.authentication(), calls));
+base.peers().listener().add(InspectionServices.ofOwners(access.authentication(), calls));
     }
 
     private HistoryQueries startHistory(AdminContext context, DataPlane data, GroupLagSampler lags) {
@@ -169,7 +159,7 @@ final class ServicesStep implements NodeStep {
     }
 
     void endStreams() {
-        partitions.queues().closeCores();
+        features.all.forEach(Feature::beforeListenersStop);
         if (set != null) {
             set.endStreams();
         }

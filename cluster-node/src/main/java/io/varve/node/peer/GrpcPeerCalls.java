@@ -5,6 +5,7 @@ import com.google.protobuf.Message;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.MethodDescriptor;
+import io.grpc.ServiceDescriptor;
 import io.grpc.Status;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.StreamObserver;
@@ -13,50 +14,39 @@ import io.varve.broker.peer.PeerCalls;
 import io.varve.proto.ErrorReasons;
 import io.varve.proto.internal.v1.CertificateServiceGrpc;
 import io.varve.proto.internal.v1.ForwardServiceGrpc;
-import io.varve.proto.internal.v1.GroupForwardServiceGrpc;
 import io.varve.proto.internal.v1.InspectionServiceGrpc;
 import io.varve.proto.internal.v1.OwnerTokenServiceGrpc;
-import io.varve.proto.internal.v1.QueueForwardServiceGrpc;
-import io.varve.proto.internal.v1.QueueStateServiceGrpc;
 import io.varve.proto.internal.v1.RefusalServiceGrpc;
 import io.varve.proto.internal.v1.ReplicaServiceGrpc;
 import io.varve.proto.internal.v1.SampleServiceGrpc;
 import io.varve.proto.internal.v1.SettingsServiceGrpc;
-import io.varve.proto.internal.v1.TransactionPeerServiceGrpc;
 import io.varve.proto.internal.v1.VoteServiceGrpc;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntFunction;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /** {@link PeerCalls} over the peer port. <i>Thread-safe.</i> */
 public final class GrpcPeerCalls implements PeerCalls {
-    /** Each method has a request type of its own. */
-    private static final Map<Class<?>, MethodDescriptor<?, ?>> METHODS = Stream.of(
-                    ForwardServiceGrpc.getServiceDescriptor(),
-                    GroupForwardServiceGrpc.getServiceDescriptor(),
-                    InspectionServiceGrpc.getServiceDescriptor(),
-                    ReplicaServiceGrpc.getServiceDescriptor(),
-                    SampleServiceGrpc.getServiceDescriptor(),
-                    SettingsServiceGrpc.getServiceDescriptor(),
-                    RefusalServiceGrpc.getServiceDescriptor(),
-                    CertificateServiceGrpc.getServiceDescriptor(),
-                    OwnerTokenServiceGrpc.getServiceDescriptor(),
-                    TransactionPeerServiceGrpc.getServiceDescriptor(),
-                    QueueStateServiceGrpc.getServiceDescriptor(),
-                    QueueForwardServiceGrpc.getServiceDescriptor(),
-                    ForwardGrpcService.CONDITIONAL_APPENDS,
-                    VoteServiceGrpc.getServiceDescriptor())
-            .flatMap(service -> service.getMethods().stream())
-            .collect(Collectors.toUnmodifiableMap(
-                    method -> ((MethodDescriptor.ReflectableMarshaller<?>) method.getRequestMarshaller())
-                            .getMessageClass(),
-                    method -> method));
+    /** The services that belong to no feature. */
+    private static final List<ServiceDescriptor> SERVICES = List.of(
+            ForwardServiceGrpc.getServiceDescriptor(),
+            InspectionServiceGrpc.getServiceDescriptor(),
+            ReplicaServiceGrpc.getServiceDescriptor(),
+            SampleServiceGrpc.getServiceDescriptor(),
+            SettingsServiceGrpc.getServiceDescriptor(),
+            RefusalServiceGrpc.getServiceDescriptor(),
+            CertificateServiceGrpc.getServiceDescriptor(),
+            OwnerTokenServiceGrpc.getServiceDescriptor(),
+ForwardGrpcService.CONDITIONAL_APPENDS,
+            VoteServiceGrpc.getServiceDescriptor());
+
+    private final Map<Class<?>, MethodDescriptor<?, ?>> methods = new ConcurrentHashMap<>();
 
     private final int self;
     private final IntFunction<? extends Optional<? extends Channel>> channels;
@@ -65,6 +55,18 @@ public final class GrpcPeerCalls implements PeerCalls {
     public GrpcPeerCalls(int self, IntFunction<? extends Optional<? extends Channel>> channels) {
         this.self = self;
         this.channels = channels;
+        SERVICES.forEach(this::add);
+    }
+
+    /** Makes the methods of a service callable. The type of a request selects its method, so no two methods may share one. */
+    public void add(ServiceDescriptor service) {
+        for (MethodDescriptor<?, ?> method : service.getMethods()) {
+            Class<?> request =
+                    ((MethodDescriptor.ReflectableMarshaller<?>) method.getRequestMarshaller()).getMessageClass();
+            if (methods.putIfAbsent(request, method) != null) {
+                throw new IllegalArgumentException("two peer methods take a " + request.getSimpleName());
+            }
+        }
     }
 
     @Override
@@ -80,7 +82,7 @@ public final class GrpcPeerCalls implements PeerCalls {
         if (channel.isEmpty()) {
             return CompletableFuture.failedFuture(new Unreachable("its address is not known", null));
         }
-        var method = (MethodDescriptor<Message, R>) Objects.requireNonNull(METHODS.get(request.getClass()));
+        var method = (MethodDescriptor<Message, R>) Objects.requireNonNull(methods.get(request.getClass()));
         CallOptions options = CallOptions.DEFAULT.withDeadlineAfter(timeout.toNanos(), TimeUnit.NANOSECONDS);
         CompletableFuture<R> response = new CompletableFuture<>();
         ClientCalls.asyncUnaryCall(channel.get().newCall(method, options), request, new StreamObserver<R>() {

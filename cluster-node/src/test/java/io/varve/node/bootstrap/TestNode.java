@@ -31,6 +31,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 
 /** A node in this process, on ports of the system's choice, with generated stubs to talk to it. */
 final class TestNode implements AutoCloseable {
@@ -61,6 +62,15 @@ final class TestNode implements AutoCloseable {
         NodeConfig config = config(directory);
         NodeFormat.format(config, Optional.empty(), InitialVoterSpec.derived(), true);
         ClusterNode node = ClusterNode.of(config, files);
+        node.start();
+        return new TestNode(node);
+    }
+
+    /** The same with one more feature. */
+    static TestNode startWith(Path directory, Function<FeatureContext, Feature> feature) throws Exception {
+        NodeConfig config = config(directory);
+        format(config);
+        ClusterNode node = ClusterNode.with(config, feature);
         node.start();
         return new TestNode(node);
     }

@@ -283,14 +283,10 @@ class QueueAdminTest {
         fixture.create();
         fixture.node.leader(1, 2);
         fixture.node.peers.isFrozen = true;
-        var deleted = admin.deleteQueues(
-                root(), DeleteQueuesRequest.newBuilder().addQueues(QUEUE).build());
-        fixture.node.peers.frozenCall.join();
+        var replaced = fixture.node.peers.frozenCall.thenRun(() -> fixture.node.leader(1, 1));
+        var unused = replaced.thenRun(fixture.node.router::imageChanged);
 
-        fixture.node.leader(1, 1);
-        fixture.node.router.imageChanged();
-
-        assertThat(deleted.join().getResults(0).getError().getMessage()).contains("node 2 was replaced");
+        assertThat(delete().getError().getMessage()).contains("node 2 was replaced");
     }
 
     @Test

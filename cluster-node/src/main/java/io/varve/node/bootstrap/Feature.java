@@ -1,0 +1,34 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.node.bootstrap;
+
+import io.grpc.ServiceDescriptor;
+import io.varve.broker.Broker;
+import io.varve.broker.coordinator.InternalTopic;
+import java.util.List;
+
+/**
+ * A part of the node that keeps its state in an internal topic. It gets a {@link FeatureContext}, where it also registers its peer services,
+ * health checks and metrics. It starts before the first partition leads, and stops after the last has closed. No method other than start and
+ * stop may block.
+ */
+public interface Feature extends NodeStep {
+    /** Returns the internal topic of the started feature. The node reports leaderships, metadata changes and isolation to its coordinator. */
+    InternalTopic topic();
+
+    /** Returns the services that the feature calls on other nodes. Each method needs a request type of its own. It is called before the start. */
+    default List<ServiceDescriptor> peerServices() {
+        return List.of();
+    }
+
+    /** Starts what needs the whole broker. It is called once, before the listeners accept clients. */
+    default void serve(Broker broker) {}
+
+    /** Reports a new image, after the topic has seen it. Any thread. */
+    default void imageChanged() {}
+
+    /** Reports that the node has lost or regained contact with the controller. Any thread. */
+    default void onIsolated(boolean isolated) {}
+
+    /** Reports that the listeners are about to end their connections. It may be called more than once. */
+    default void beforeListenersStop() {}
+}

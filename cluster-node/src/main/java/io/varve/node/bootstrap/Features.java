@@ -1,0 +1,44 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.node.bootstrap;
+
+import java.util.List;
+import java.util.function.Function;
+import java.util.stream.Stream;
+
+/** The features of a node, in the order of their start. Those that the listeners serve have fields, from which the broker is assembled. */
+final class Features {
+    final FeatureContext node;
+    final GroupsFeature groups;
+    final TransactionsFeature transactions;
+    final QueuesFeature queues;
+    final MqttFeature mqtt;
+    final List<Feature> all;
+
+    Features(FeatureContext node, List<Function<FeatureContext, Feature>> further) {
+        this.node = node;
+        this.groups = new GroupsFeature(node);
+        this.transactions = new TransactionsFeature(node, groups);
+        this.queues = new QueuesFeature(node);
+        this.mqtt = new MqttFeature(node);
+        this.all = Stream.<Feature>concat(
+                        Stream.of(groups, transactions, queues, mqtt),
+                        further.stream().map(create -> create.apply(node)))
+                .toList();
+        all.forEach(feature -> feature.peerServices().forEach(node::allowCalls));
+    }
+
+    void imageChanged() {
+
+        for (Feature feature : all) {
+            feature.topic().imageChanged();
+            feature.imageChanged();
+        }
+    }
+
+    void onIsolated(boolean isolated) {
+        for (Feature feature : all) {
+            feature.topic().onIsolated(isolated);
+            feature.onIsolated(isolated);
+        }
+    }
+}

@@ -1,0 +1,100 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.node.bootstrap;
+
+import io.grpc.ServiceDescriptor;
+import io.varve.broker.coordinator.InternalTopic;
+import io.varve.broker.transaction.NodeTransactions;
+import io.varve.broker.transaction.TransactionOperations;
+import io.varve.metadata.image.FeatureRange;
+import io.varve.node.health.HangingTransactionCheck;
+import io.varve.node.metrics.TransactionMetrics;
+import io.varve.node.partition.HostedPartition;
+import io.varve.node.peer.TransactionPeerGrpcService;
+import io.varve.proto.internal.v1.TransactionPeerServiceGrpc;
+import io.varve.replication.Role;
+import io.varve.transaction.machine.TransactionSettings;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/** The transaction coordinator, and the check for hanging transactions. */
+final class TransactionsFeature implements Feature {
+    private static final Duration HANGING_CHECK = Duration.ofSeconds(10);
+
+    private final FeatureContext node;
+    private final GroupsFeature groups;
+    private @Nullable NodeTransactions transactions;
+
+    TransactionsFeature(FeatureContext node, GroupsFeature groups) {
+        this.node = node;
+        this.groups = groups;
+    }
+
+    @Override
+    public String name() {
+        return "transactions";
+    }
+
+    @Override
+    public List<ServiceDescriptor> peerServices() {
+        return List.of(TransactionPeerServiceGrpc.getServiceDescriptor());
+    }
+
+    @Override
+    public void start() {
+        TransactionSettings settings = node.config().cluster().transactions();
+        TransactionMetrics observer = new TransactionMetrics(node.metrics().registry());
+        NodeTransactions started = new NodeTransactions(
+                new NodeTransactions.Limits(settings, node.memory()),
+                node::image,
+                node.router(),
+                node::replica,
+                groups::coordinator,
+                node.producerIds::next,
+                observer,
+                FeatureContext::log);
+        transactions = started;
+        observer.bind(started.coordinator());
+        node.serve(TransactionPeerGrpcService.of(started, node.calls()));
+        var check = new HangingTransactionCheck(node.health(), settings.maxTimeout());
+        node.every(
+                "checking for hanging transactions",
+                HANGING_CHECK,
+                () -> check.update(oldestTransactions(), System.currentTimeMillis()));
+    }
+
+    @Override
+    public InternalTopic topic() {
+        return transactions().local().topic();
+    }
+
+    private Map<String, Long> oldestTransactions() {
+        Map<String, Long> startMillis = new HashMap<>();
+        for (HostedPartition hosted : node.replicas()) {
+            long oldest = hosted.partition().oldestTransactionMillis();
+            if (oldest >= 0 && hosted.partition().status().state() == Role.LEADING) {
+                startMillis.put(hosted.topic() + ":" + hosted.number(), oldest);
+            }
+        }
+        return startMillis;
+    }
+
+    NodeTransactions transactions() {
+        return Objects.requireNonNull(transactions);
+    }
+
+    TransactionOperations operations() {
+        return new TransactionOperations(
+                transactions(), node.creator(TransactionSettings.TOPIC, FeatureRange.TRANSACTIONS), groups.creator());
+    }
+
+    @Override
+    public void stop() {
+        if (transactions != null) {
+            transactions.close();
+        }
+    }
+}

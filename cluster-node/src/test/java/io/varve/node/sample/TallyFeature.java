@@ -1,0 +1,110 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.node.sample;
+
+import io.micrometer.core.instrument.Gauge;
+import io.varve.broker.coordinator.InternalTopic;
+import io.varve.broker.coordinator.InternalTopicCreator;
+import io.varve.coordinator.Coordinator;
+import io.varve.coordinator.CoordinatorTopic;
+import io.varve.coordinator.core.Entry;
+import io.varve.coordinator.core.StateMachine;
+import io.varve.coordinator.core.Step;
+import io.varve.coordinator.core.TopicsChange;
+import io.varve.coordinator.core.TopicsView;
+import io.varve.loop.LoopThread;
+import io.varve.metadata.image.FeatureRange;
+import io.varve.node.bootstrap.Feature;
+import io.varve.node.bootstrap.FeatureContext;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
+
+/** Stores marks in an internal topic. It is in a package of its own, so it can use only what the node offers to every feature. */
+public final class TallyFeature implements Feature {
+    public static final CoordinatorTopic TOPIC = new CoordinatorTopic("__varve_tally", 1, "tally");
+
+    private final FeatureContext node;
+    private final AtomicLong marks = new AtomicLong();
+    private Coordinator<Tally> coordinator;
+    private InternalTopic topic;
+    private InternalTopicCreator creator;
+
+    public TallyFeature(FeatureContext node) {
+        this.node = node;
+    }
+
+    @Override
+    public String name() {
+        return "tally";
+    }
+
+    @Override
+    public void start() {
+        coordinator = new Coordinator<>(
+                TOPIC,
+                (shard, timers) -> new Tally(),
+                LoopThread.factory(),
+                () -> {},
+                error -> {},
+                FeatureContext::failed);
+        topic = node.topic(coordinator);
+        creator = node.creator(TOPIC, FeatureRange.GROUPS);
+        Gauge.builder("tally.marks", marks::get).register(node.metrics().registry());
+        node.every("checking the tally", Duration.ofMillis(20), () -> {
+            if (marks.get() > 0) {
+                node.health().warn(name(), "TALLY_NOT_EMPTY", "the tally has " + marks + " marks");
+            }
+        });
+    }
+
+    @Override
+    public InternalTopic topic() {
+        return topic;
+    }
+
+    /** Completes when the mark is committed, and fails while the shard is not loaded. */
+    public CompletableFuture<Boolean> mark() {
+        Mark mark = new Mark(new byte[] {1}, new byte[] {1});
+        return creator.ready().thenCompose(ready -> coordinator.write(0, tally -> Step.of(List.of(mark), true)));
+    }
+
+    @Override
+    public void stop() {
+        coordinator.close();
+    }
+
+    private record Mark(byte[] key, byte[] value) implements Entry {}
+
+    /** No write fails in the test, so it needs no snapshots. */
+    private final class Tally implements StateMachine {
+        @Override
+        public void load(long offset, ByteBuffer key, ByteBuffer value) {
+            marks.set(offset + 1);
+        }
+
+        @Override
+        public void replay(long offset, Entry entry) {
+            marks.set(offset + 1);
+        }
+
+        @Override
+        public void begin(TopicsView topics) {}
+
+        @Override
+        public void snapshot(long offset) {}
+
+        @Override
+        public void revertTo(long offset) {}
+
+        @Override
+        public void forgetBefore(long offset) {}
+
+        @Override
+        public void topicsChanged(TopicsChange change) {}
+
+        @Override
+        public void end() {}
+    }
+}
