@@ -44,6 +44,9 @@ public final class PartitionLogs implements DataLogs {
     /** M11: the most reads whose batches are in memory and not parsed yet. */
     public static final int UNPARSED_READS_MAX = 8;
 
+    /** The dispatcher decompresses no batch to more than this, so a larger message stays uncompressed. */
+    private static final int CONVERTED_BYTES_MAX = 16 << 20;
+
     private static final int READ_BYTES = 256 << 10;
     private static final long APPEND_TIMEOUT_MILLIS = 30_000;
 
@@ -125,8 +128,9 @@ public final class PartitionLogs implements DataLogs {
             appending.onFailed(refusal.error().getMessage());
             return;
         }
-        BatchCodec codec =
-                image.get().topic(id.topicId()).map(PartitionWriter::codec).orElse(null);
+        BatchCodec codec = batch.remaining() > CONVERTED_BYTES_MAX
+                ? null
+                : image.get().topic(id.topicId()).map(PartitionWriter::codec).orElse(null);
         long deadlineNanos = writer.deadlineNanos(APPEND_TIMEOUT_MILLIS);
         // M5: a lane has one append in flight, so each batch can be a source of its own, and waits for no other topic.
         writer.source(PartitionWriter.Origin.MQTT, codecs)
