@@ -163,14 +163,14 @@ final class AbortedIndex {
                     file.endOffset(),
                     e.getMessage());
         }
-        long logStart = log.logStartOffset();
+        long localStart = log.localStartOffset();
         List<AbortedRange> ranges = ProducerReplay.aborted(log, owner, file);
         rebuilds.incrementAndGet(); // before another reader can find the file
         requireRetained(fromOffset);
-        if (log.logStartOffset() == logStart) {
+        if (log.localStartOffset() == localStart) {
             try {
                 // The ranges below the log start are unknown, which matters only if a crash reverts that start.
-                boolean isComplete = logStart <= Math.max(file.startOffset(), log.durableStartOffset());
+                boolean isComplete = localStart <= Math.max(file.startOffset(), log.durableStartOffset());
                 if (isComplete) {
                     log.abortedFiles().write(file.startOffset(), file.endOffset(), ranges);
                 }

@@ -64,7 +64,7 @@ public final class LogStarts {
             long nowMillis,
             boolean checked)
             throws LogException {
-        long wanted = Math.max(offset, log.logStartOffset());
+        long wanted = Math.max(offset, log.localStartOffset());
         long base = wanted;
         ByteBuf first = log.read(wanted, 1, log.writtenEndOffset(), allocator);
         try {
@@ -86,7 +86,7 @@ public final class LogStarts {
 
     /** Whether a replay up to {@code endOffset} knows the deleted batches. A checked replay fails if it does not. */
     private static boolean isComplete(PartitionLog log, long endOffset) throws LogException {
-        if (log.producerSnapshot(endOffset).map(ProducerSnapshot::endOffset).orElse(0L) >= log.logStartOffset()) {
+        if (log.producerSnapshot(endOffset).map(ProducerSnapshot::endOffset).orElse(0L) >= log.localStartOffset()) {
             return true;
         }
         try {

@@ -59,7 +59,7 @@ public final class ProducerReplay {
     /** Returns the ranges of a lost file, as far as their markers are still in the log (T18). */
     static List<AbortedRange> aborted(PartitionLog log, ProducerOwner owner, AbortedRanges.File file)
             throws LogException {
-        long snapshotOffset = Math.max(file.startOffset(), log.logStartOffset());
+        long snapshotOffset = Math.max(file.startOffset(), log.localStartOffset());
         ProducerStates states = new ProducerReplay(log, owner, true, 0).run(snapshotOffset, file.endOffset(), false);
         states.release();
         Transactions transactions = states.transactions();
@@ -85,7 +85,7 @@ public final class ProducerReplay {
 
     /** Returns the offset from which the log must be replayed. */
     private long load(long snapshotOffset, boolean checked) throws LogException {
-        long from = log.logStartOffset();
+        long from = log.localStartOffset();
         Optional<ProducerSnapshot> snapshot = log.producerSnapshot(snapshotOffset);
         if (checked && snapshot.map(ProducerSnapshot::endOffset).orElse(0L) < from) {
             log.checkProducersAtStart();
@@ -95,7 +95,7 @@ public final class ProducerReplay {
                 states.decode(snapshot.get().state(), highWatermark, nowMillis);
                 from = snapshot.get().endOffset();
                 // T19: they are all decided, and their aborted records so far are gone. Later records open them again.
-                if (Math.max(from, log.logStartOffset()) < log.compactedEndOffset()) {
+                if (Math.max(from, log.localStartOffset()) < log.compactedEndOffset()) {
                     states.forgetOpenTransactions();
                 }
             } catch (IllegalArgumentException e) {

@@ -102,7 +102,7 @@ final class SuspectHeaders {
             long offset = suspects.first();
             suspects.remove(offset);
             try {
-                log.read(Math.max(offset, log.logStartOffset()), 1, Long.MAX_VALUE, UnpooledByteBufAllocator.DEFAULT)
+                log.read(Math.max(offset, log.localStartOffset()), 1, Long.MAX_VALUE, UnpooledByteBufAllocator.DEFAULT)
                         .release();
             } catch (LogException e) {
                 if (e.kind() != LogException.Kind.OUT_OF_RANGE) { // Otherwise retention has deleted it meanwhile.

@@ -79,6 +79,14 @@ public interface PartitionLog {
     /** Returns the first offset that is served. */
     long logStartOffset();
 
+    /**
+     * Returns the first offset that can be read from this node's segments. Code that reads or replays the files starts here, and code that answers
+     * a client or a replica uses {@link #logStartOffset()}. The two are equal, because all records are stored locally.
+     */
+    default long localStartOffset() {
+        return logStartOffset();
+    }
+
     /** Returns a log start offset that is known to survive a power loss. It is at most {@link #logStartOffset()}. */
     long durableStartOffset();
 
@@ -137,7 +145,7 @@ public interface PartitionLog {
      *
      * @return a new buffer from the allocator, which the caller owns; it is empty if {@code offset} is at or beyond
      *     {@code endOffsetExclusive}
-     * @throws LogException OUT_OF_RANGE if {@code offset} is below {@link #logStartOffset()} or above
+     * @throws LogException OUT_OF_RANGE if {@code offset} is below {@link #localStartOffset()} or above
      *     {@link #writtenEndOffset()}; otherwise DAMAGED, IO or CLOSED
      */
     default ByteBuf read(long offset, int maxBytes, long endOffsetExclusive, ByteBufAllocator allocator)
