@@ -9,7 +9,6 @@ import io.varve.broker.mqtt.MqttSetup;
 import io.varve.broker.mqtt.NodeMqtt;
 import io.varve.broker.mqtt.PartitionLogs;
 import io.varve.broker.mqtt.admin.MqttAdmin;
-import io.varve.broker.mqtt.device.DeviceLimits;
 import io.varve.broker.mqtt.device.Devices;
 import io.varve.loop.BoundedPool;
 import io.varve.loop.LoopThread;
@@ -58,11 +57,15 @@ final class MqttFeature implements Feature {
                 new MqttNode.Ports(network, logs, node.metrics().mqtt()),
                 LoopThread.factory(),
                 FeatureContext::failed);
-        mqtt = new NodeMqtt(cores, self, node.config().memory().maxBatchBytes() - MqttView.BATCH_OVERHEAD_BYTES, node::image, FeatureContext::log);
+        mqtt = new NodeMqtt(
+                cores,
+                self,
+                node.config().memory().maxBatchBytes() - MqttView.BATCH_OVERHEAD_BYTES,
+                node::image,
+                FeatureContext::log);
         node.metrics().collect(new MqttGauges(cores::status, node.config().mqtt()));
         node.serve(new MqttLinkGrpcService(cores::receive, cores.runtime()::execute));
     }
-
 
     /** Frames that wait for a slow node use the heap that stored state leaves free. */
     private long queuedFrameBytes() {

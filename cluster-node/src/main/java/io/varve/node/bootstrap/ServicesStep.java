@@ -116,11 +116,16 @@ final class ServicesStep implements NodeStep {
         features.all.forEach(feature -> feature.serve(assembled));
         devices = features.mqtt.devices(context, data);
         HistoryQueries history = startHistory(context, data, features.groups.sampler());
-        var owner = new OwnerDelegation(access.authentication(), context.image(), context.peers(), access.control().audit());
-set = new PublicServices(broker, history, owner, base.threads().network().workers(), calls);
+        var owner = new OwnerDelegation(
+                access.authentication(),
+                context.image(),
+                context.peers(),
+                access.control().audit());
+        set = new PublicServices(
+                broker, history, owner, base.threads().network().workers(), calls);
         InspectionServices.of(local, access.control().denials(), calls)
                 .forEach(base.peers().listener()::add);
-base.peers().listener().add(InspectionServices.ofOwners(access.authentication(), calls));
+        base.peers().listener().add(InspectionServices.ofOwners(access.authentication(), calls));
     }
 
     private HistoryQueries startHistory(AdminContext context, DataPlane data, GroupLagSampler lags) {

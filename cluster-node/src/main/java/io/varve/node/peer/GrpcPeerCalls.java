@@ -43,7 +43,7 @@ public final class GrpcPeerCalls implements PeerCalls {
             RefusalServiceGrpc.getServiceDescriptor(),
             CertificateServiceGrpc.getServiceDescriptor(),
             OwnerTokenServiceGrpc.getServiceDescriptor(),
-ForwardGrpcService.CONDITIONAL_APPENDS,
+            ForwardGrpcService.CONDITIONAL_APPENDS,
             VoteServiceGrpc.getServiceDescriptor());
 
     private final Map<Class<?>, MethodDescriptor<?, ?>> methods = new ConcurrentHashMap<>();
