@@ -73,21 +73,9 @@
         <artifactId>protobuf-maven-plugin</artifactId>
         <configuration>
           <protocVersion>${protobuf.version}</protocVersion>
-          <!-- For the tests of the protocol: comments included. -->
-          <outputDescriptorFile>${project.build.directory}/descriptors/varve.binpb</outputDescriptorFile>
-          <outputDescriptorIncludeImports>true</outputDescriptorIncludeImports>
-          <outputDescriptorIncludeSourceInfo>true</outputDescriptorIncludeSourceInfo>
           <sourceDirectories>
             <sourceDirectory>${project.basedir}/src/main/proto</sourceDirectory>
           </sourceDirectories>
-          <binaryMavenPlugins>
-            <binaryMavenPlugin>
-              <groupId>io.grpc</groupId>
-              <artifactId>protoc-gen-grpc-java</artifactId>
-              <version>${grpc.version}</version>
-              <options>@generated=omit</options>
-            </binaryMavenPlugin>
-          </binaryMavenPlugins>
         </configuration>
         <executions>
           <execution>
@@ -95,6 +83,36 @@
             <goals>
               <goal>generate</goal>
             </goals>
+            <configuration>
+              <binaryMavenPlugins>
+                <binaryMavenPlugin>
+                  <groupId>io.grpc</groupId>
+                  <artifactId>protoc-gen-grpc-java</artifactId>
+                  <version>${grpc.version}</version>
+                  <options>@generated=omit</options>
+                </binaryMavenPlugin>
+              </binaryMavenPlugins>
+            </configuration>
+          </execution>
+          <execution>
+            <!--
+              The tests of the protocol read the descriptors, comments included. An execution that writes descriptors is never
+              incremental, so this one must not write sources: every module would be compiled again in every build.
+            -->
+            <id>descriptors</id>
+            <phase>generate-test-resources</phase>
+            <goals>
+              <goal>generate</goal>
+            </goals>
+            <configuration>
+              <javaEnabled>false</javaEnabled>
+              <failOnMissingTargets>false</failOnMissingTargets>
+              <incrementalCompilation>false</incrementalCompilation>
+              <registerAsCompilationRoot>false</registerAsCompilationRoot>
+              <outputDescriptorFile>${project.build.directory}/descriptors/varve.binpb</outputDescriptorFile>
+              <outputDescriptorIncludeImports>true</outputDescriptorIncludeImports>
+              <outputDescriptorIncludeSourceInfo>true</outputDescriptorIncludeSourceInfo>
+            </configuration>
           </execution>
         </executions>
       </plugin>
