@@ -3,6 +3,7 @@ package io.varve.it.kafka;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.awaitility.Awaitility.await;
 
 import io.varve.client.Credentials;
@@ -23,6 +24,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import org.apache.kafka.clients.admin.Admin;
@@ -155,7 +157,11 @@ class KafkaShareConsumerIT {
 
     private void assertDenied(String group, String topic, Class<? extends Exception> denial) {
         try (var consumer = consumer(group, topic)) {
-            assertThatThrownBy(() -> consumer.poll(TIMEOUT)).isInstanceOf(denial);
+            // A poll reports a refused heartbeat only when its timeout ends.
+            Throwable thrown = await().atMost(TIMEOUT)
+                    .pollInSameThread()
+                    .until(() -> catchThrowable(() -> consumer.poll(POLL)), Objects::nonNull);
+            assertThat(thrown).isInstanceOf(denial);
             consumer.close(POLL); // It would repeat its refused heartbeat for the default 30 s.
         }
     }
