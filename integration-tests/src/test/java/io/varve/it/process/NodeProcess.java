@@ -2,7 +2,10 @@
 package io.varve.it.process;
 
 import io.netty.handler.ssl.util.InsecureTrustManagerFactory;
+import io.varve.node.NodeMain;
 import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.StringWriter;
 import java.io.UncheckedIOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -22,6 +25,7 @@ import java.util.function.BooleanSupplier;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
+import picocli.CommandLine;
 
 /**
  * A node in a process of its own, started as a user's launcher starts it, but small and quick. Confined to one thread.
@@ -82,13 +86,19 @@ public final class NodeProcess implements AutoCloseable {
         format(files, List.of("--standalone"));
     }
 
-    /** The same with other options of {@code node format}. */
+    /** Runs {@code node format} with these options, in this process. */
     public static void format(NodeFiles files, List<String> options) throws IOException {
-        String configuration = files.writeConfiguration().toString();
-        List<String> command = command(MAIN, List.of());
-        command.addAll(List.of("format", "--config", configuration));
-        command.addAll(options);
-        Commands.run(command, environment(List.of()));
+        List<String> arguments = new ArrayList<>(
+                List.of("format", "--config", files.writeConfiguration().toString()));
+        arguments.addAll(options);
+        StringWriter output = new StringWriter();
+        int exitCode = new CommandLine(NodeMain.class)
+                .setOut(new PrintWriter(output))
+                .setErr(new PrintWriter(output))
+                .execute(arguments.toArray(String[]::new));
+        if (exitCode != 0) {
+            throw new IOException(arguments + " ended with " + exitCode + ": " + output);
+        }
     }
 
     /** Starts the process and returns at once. */
