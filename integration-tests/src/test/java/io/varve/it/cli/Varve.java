@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.it.cli;
 
+import io.varve.it.process.NodeProcess;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -49,6 +50,8 @@ final class Varve {
                 Map.of(
                         "VARVE_BUILD",
                         "never",
+                        "VARVE_JAVA_OPTS",
+                        NodeProcess.C1_ONLY,
                         "XDG_CONFIG_HOME",
                         workDirectory.resolve("config").toString()));
     }

@@ -31,6 +31,9 @@ import picocli.CommandLine;
  * A node in a process of its own, started as a user's launcher starts it, but small and quick. Confined to one thread.
  */
 public final class NodeProcess implements AutoCloseable {
+    /** For short-lived processes: C2 would take a third of their CPU time, and they end before that pays off. */
+    public static final String C1_ONLY = "-XX:TieredStopAtLevel=1";
+
     /** Three starts at once on a busy machine take most of a minute. */
     private static final Duration READY_TIMEOUT = Duration.ofSeconds(120);
 
@@ -63,7 +66,7 @@ public final class NodeProcess implements AutoCloseable {
             "-Xmx128m",
             "-XX:MaxDirectMemorySize=160m",
             "-XX:+UseSerialGC",
-            "-XX:TieredStopAtLevel=1",
+            C1_ONLY,
             "--enable-native-access=ALL-UNNAMED",
             "-Dsun.misc.unsafe.memory.access=allow",
             "-XX:-UsePerfData",
