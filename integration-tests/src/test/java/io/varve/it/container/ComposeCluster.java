@@ -2,6 +2,7 @@
 package io.varve.it.container;
 
 import io.varve.client.VarveClient;
+import io.varve.it.process.NodeProcess;
 import io.varve.proto.Ports;
 import java.io.File;
 import java.io.IOException;
@@ -45,14 +46,20 @@ final class ComposeCluster implements BeforeAllCallback, AfterAllCallback, AutoC
 
     @Override
     public void beforeAll(ExtensionContext context) throws IOException {
-        start();
+        start(Map.of("VARVE_JAVA_OPTS", NodeProcess.C1_ONLY));
     }
 
-    /** Builds the image, and returns when the three nodes are healthy. */
+    /** Builds the image, and returns when the three nodes are healthy. They have the JVM options of production. */
     void start() throws IOException {
+        start(Map.of());
+    }
+
+    private void start(Map<String, String> variables) throws IOException {
         var there = ContainerEngine.compose();
         int firstPort = Ports.run(PORTS);
-        var unnamed = new ComposeProject(there.command(), "", environment(firstPort));
+        Map<String, String> environment = environment(firstPort);
+        environment.putAll(variables);
+        var unnamed = new ComposeProject(there.command(), "", environment);
         if (unnamed.isPlugin()) {
             ComposeContainer containers = new ComposeContainer("varve-it", List.of(file()))
                     .withEnv(unnamed.environment())

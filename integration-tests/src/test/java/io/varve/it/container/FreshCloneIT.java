@@ -4,6 +4,7 @@ package io.varve.it.container;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.varve.it.process.Commands;
+import io.varve.it.process.NodeProcess;
 import io.varve.proto.Ports;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -51,6 +52,7 @@ class FreshCloneIT {
         String name = "varve-it-" + UUID.randomUUID();
         Map<String, String> variables = new HashMap<>(ComposeCluster.environment(Ports.run(ComposeCluster.PORTS)));
         variables.put("VARVE_IMAGE", name);
+        variables.put("VARVE_JAVA_OPTS", NodeProcess.C1_ONLY);
         variables.put("VARVE_BUILD_IMAGE", name + "-builder");
         variables.put("VARVE_BASE_IMAGE", ContainerEngine.java17Image());
         var compose = new ComposeProject(ContainerEngine.compose().command(), name, Map.copyOf(variables));

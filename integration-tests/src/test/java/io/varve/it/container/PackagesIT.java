@@ -3,6 +3,7 @@ package io.varve.it.container;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.varve.it.process.NodeProcess;
 import java.io.IOException;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
@@ -36,6 +37,7 @@ class PackagesIT {
     @BeforeEach
     void start() {
         machine.withCommand("sleep", "infinity")
+                .withEnv("VARVE_JAVA_OPTS", NodeProcess.C1_ONLY)
                 .withCopyFileToContainer(
                         MountableFile.forHostPath(ComposeProject.SOURCES.resolve("distribution/target/packages")),
                         "/packages")

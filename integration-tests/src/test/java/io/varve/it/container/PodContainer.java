@@ -3,6 +3,7 @@ package io.varve.it.container;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.varve.it.process.Commands;
+import io.varve.it.process.NodeProcess;
 import io.varve.proto.Ports;
 import java.io.IOException;
 import java.net.URI;
@@ -79,6 +80,7 @@ final class PodContainer {
         String name = pod.at("/metadata/name").asText();
         Map<String, String> variables = new HashMap<>(Map.of(
                 "KUBERNETES_SERVICE_HOST", ControlPlane.HOST, "KUBERNETES_SERVICE_PORT", "" + ControlPlane.PORT));
+        variables.put("VARVE_JAVA_OPTS", NodeProcess.C1_ONLY);
         for (JsonNode variable : container.path("env")) {
             String value = switch (variable.at("/valueFrom/fieldRef/fieldPath").asText()) {
                 case "metadata.name" -> name;
