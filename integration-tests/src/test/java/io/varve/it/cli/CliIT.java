@@ -30,13 +30,14 @@ class CliIT {
     static final LocalCluster CLUSTER = new LocalCluster();
 
     private final Varve varve = CLUSTER.varve();
+    private final Varve inProcess = varve.inProcess();
     private final String topic = "t-" + UUID.randomUUID().toString().substring(0, 8);
 
     @ParameterizedTest
     @CsvSource({"LF,true", "LF,false", "CRLF,true", "CRLF,false"})
     void shouldGiveBackAFileByteForByte(String lineEnd, boolean finalLineEnd) throws IOException {
         byte[] file = LogFile.of(11, lineEnd.equals("LF") ? "\n" : "\r\n", finalLineEnd);
-        varve.ok("topic", "create", topic);
+        inProcess.ok("topic", "create", topic);
 
         Varve.Ended produced =
                 varve.run("produce", topic, "--from-file", write(file).toString());
@@ -49,7 +50,7 @@ class CliIT {
     @Test
     void shouldGiveBackAFileOfManyPartitionsAsAMultiset() throws IOException {
         byte[] file = LogFile.of(12, "\r\n", false);
-        varve.ok("topic", "create", topic, "-p", "6");
+        inProcess.ok("topic", "create", topic, "-p", "6");
 
         varve.ok("produce", topic, "--from-file", write(file).toString(), "-z", "zstd");
 
@@ -59,7 +60,7 @@ class CliIT {
     @Test
     void shouldTakeStandardInputAndKeepEveryByte() throws IOException {
         byte[] file = LogFile.binary(13);
-        varve.ok("topic", "create", topic);
+        inProcess.ok("topic", "create", topic);
 
         assertThat(varve.feed(file, "produce", topic).exitCode()).isZero();
 
@@ -68,11 +69,11 @@ class CliIT {
 
     @Test
     void shouldPrintKeysHeadersAndPlacesAsTheFormatSays() throws IOException {
-        varve.ok("topic", "create", topic);
-        varve.ok("produce", topic, "-k", "order-1", "-H", "source=cli", "-H", "x=", "{\"id\":1}");
-        varve.feed("k2\tv2\nk3\tv3".getBytes(UTF_8), "produce", topic, "-f", "%k\\t%v\\n");
+        inProcess.ok("topic", "create", topic);
+        inProcess.ok("produce", topic, "-k", "order-1", "-H", "source=cli", "-H", "x=", "{\"id\":1}");
+        inProcess.feed("k2\tv2\nk3\tv3".getBytes(UTF_8), "produce", topic, "-f", "%k\\t%v\\n");
 
-        byte[] printed = varve.ok("consume", topic, "-f", "%t/%p:%o %k %h{%k=%v,} %v %V\\n");
+        byte[] printed = inProcess.ok("consume", topic, "-f", "%t/%p:%o %k %h{%k=%v,} %v %V\\n");
 
         assertThat(new String(printed, UTF_8))
                 .isEqualTo("%1$s/0:0 order-1 source=cli,x=, {\"id\":1} 8%n%1$s/0:1 k2  v2 2%n%1$s/0:2 k3  v3 2%n"
@@ -81,7 +82,7 @@ class CliIT {
 
     @Test
     void shouldPrintOneObjectPerLine() throws IOException {
-        varve.ok("topic", "create", topic);
+        inProcess.ok("topic", "create", topic);
         varve.ok("produce", topic, "-k", "k", "caf\u00e9");
         varve.feed(new byte[] {(byte) 0xff}, "produce", topic);
 
@@ -96,16 +97,16 @@ class CliIT {
 
     @Test
     void shouldCopyATopicExactly() throws IOException {
-        varve.ok("topic", "create", topic, "-p", "2");
-        varve.ok("produce", topic, "-k", "@nobody", "-H", "at=@home", "@team");
-        varve.ok("produce", topic, "-k", "@nobody", "--tombstone");
-        varve.feed(new byte[] {(byte) 0xff, 0, '\r'}, "produce", topic, "-p", "1", "-H", "empty=");
-        varve.feed("%V,%v".getBytes(UTF_8), "produce", topic, "-p", "1", "-f", "%v");
+        inProcess.ok("topic", "create", topic, "-p", "2");
+        inProcess.ok("produce", topic, "-k", "@nobody", "-H", "at=@home", "@team");
+        inProcess.ok("produce", topic, "-k", "@nobody", "--tombstone");
+        inProcess.feed(new byte[] {(byte) 0xff, 0, '\r'}, "produce", topic, "-p", "1", "-H", "empty=");
+        inProcess.feed("%V,%v".getBytes(UTF_8), "produce", topic, "-p", "1", "-f", "%v");
         String lengths = "%p %d %K %V %H %k%v%h{%K %V %k%v}\\n";
-        byte[] original = varve.ok("consume", topic, "-f", lengths);
+        byte[] original = inProcess.ok("consume", topic, "-f", lengths);
         assertThat(new String(original, UTF_8)).contains(" 7 5 1 @nobody@team2 5 at@home", " 7 -1 0 @nobody");
 
-        copy(varve.ok("consume", topic, "-o", "jsonl"), "jsonl", topic + "-json", original);
+        copy(inProcess.ok("consume", topic, "-o", "jsonl"), "jsonl", topic + "-json", original);
         copy(original, lengths, topic + "-lengths", original);
 
         Path data = CLUSTER.nodeDirectory().resolve("data");
@@ -119,16 +120,17 @@ class CliIT {
     }
 
     private void copy(byte[] records, String format, String to, byte[] original) throws IOException {
-        varve.ok("topic", "create", to, "-p", "2");
-        assertThat(varve.feed(records, "produce", to, "-f", format).exitCode()).isZero();
-        assertThat(LogFile.sortedLines(varve.ok("consume", to, "-f", "%p %d %K %V %H %k%v%h{%K %V %k%v}\\n")))
+        inProcess.ok("topic", "create", to, "-p", "2");
+        assertThat(inProcess.feed(records, "produce", to, "-f", format).exitCode())
+                .isZero();
+        assertThat(LogFile.sortedLines(inProcess.ok("consume", to, "-f", "%p %d %K %V %H %k%v%h{%K %V %k%v}\\n")))
                 .isEqualTo(LogFile.sortedLines(original));
     }
 
     @Test
     void shouldPrintTheLastRecordsOfEachPartition() throws IOException {
-        varve.ok("topic", "create", topic, "-p", "2");
-        varve.feed("0 a\n0 b\n0 c\n1 d\n".getBytes(UTF_8), "produce", topic, "-f", "%p %v\\n");
+        inProcess.ok("topic", "create", topic, "-p", "2");
+        inProcess.feed("0 a\n0 b\n0 c\n1 d\n".getBytes(UTF_8), "produce", topic, "-f", "%p %v\\n");
 
         assertThat(consumed("--tail", "2").lines()).containsExactlyInAnyOrder("b", "c", "d");
         assertThat(consumed("--tail", "0")).isEmpty();
@@ -136,9 +138,9 @@ class CliIT {
 
     @Test
     void shouldReadBetweenPositions() throws IOException {
-        varve.ok("topic", "create", topic);
-        varve.feed("0\n1\n2\n3\n4\n".getBytes(UTF_8), "produce", topic, "-f", "%v\\n");
-        varve.feed("1000 5\n2000 6\n".getBytes(UTF_8), "produce", topic, "-f", "%d %v\\n");
+        inProcess.ok("topic", "create", topic);
+        inProcess.feed("0\n1\n2\n3\n4\n".getBytes(UTF_8), "produce", topic, "-f", "%v\\n");
+        inProcess.feed("1000 5\n2000 6\n".getBytes(UTF_8), "produce", topic, "-f", "%d %v\\n");
 
         assertThat(consumed("--from", "2", "--to", "4")).isEqualTo("2\n3\n");
         assertThat(consumed("-n", "2")).isEqualTo("0\n1\n");
@@ -149,7 +151,7 @@ class CliIT {
 
     @Test
     void shouldFollowUntilItIsInterrupted() throws IOException, InterruptedException {
-        varve.ok("topic", "create", topic);
+        inProcess.ok("topic", "create", topic);
         varve.ok("produce", topic, "before");
         Process follower = varve.start("consume", topic, "-F");
         try (BufferedReader out = new BufferedReader(new InputStreamReader(follower.getInputStream(), UTF_8))) {
@@ -173,7 +175,7 @@ class CliIT {
 
     @Test
     void shouldEndQuietlyWhenNobodyReadsItsOutput() throws IOException {
-        varve.ok("topic", "create", topic);
+        inProcess.ok("topic", "create", topic);
         varve.ok(
                 "produce",
                 topic,
@@ -195,9 +197,9 @@ class CliIT {
         JsonNode created = json("topic", "create", topic, "-p", "3", "-c", "retention.ms=1d", "-o", "json");
         assertThat(created.at("/results/0/partitions").asInt()).isEqualTo(3);
 
-        assertThat(json("topics", "ls", "-o", "json").get("topics").findValuesAsText("name"))
+        assertThat(json(inProcess, "topics", "ls", "-o", "json").get("topics").findValuesAsText("name"))
                 .contains(topic);
-        assertThat(new String(varve.ok("topic", "list", "-r", "^" + topic), UTF_8)
+        assertThat(new String(inProcess.ok("topic", "list", "-r", "^" + topic), UTF_8)
                         .lines()
                         .toList())
                 .hasSize(2)
@@ -208,18 +210,18 @@ class CliIT {
         assertThat(described.get("partitions")).hasSize(3);
         assertThat(described.at("/partitions/0/highWatermark").asText()).isEqualTo("0");
         assertThat(described.get("durability").asText()).isEqualTo("flushed");
-        assertThat(new String(varve.ok("topic", "describe", topic), UTF_8))
+        assertThat(new String(inProcess.ok("topic", "describe", topic), UTF_8))
                 .contains("TOPIC " + topic, "CONFIG retention.ms=86400000");
 
-        varve.ok("topic", "rm", topic, "-y");
+        inProcess.ok("topic", "rm", topic, "-y");
 
-        assertThat(json("topic", "list", "-o", "json").get("topics").findValuesAsText("name"))
+        assertThat(json(inProcess, "topic", "list", "-o", "json").get("topics").findValuesAsText("name"))
                 .doesNotContain(topic);
     }
 
     @Test
     void shouldShowTheBatchesInAFileOfTheLog() throws IOException {
-        varve.ok("topic", "create", topic);
+        inProcess.ok("topic", "create", topic);
         varve.feed("a\nb\n".getBytes(UTF_8), "produce", topic);
         String id = json("topic", "get", topic, "-o", "json")
                 .at("/topics/0/topicId")
@@ -323,7 +325,7 @@ class CliIT {
 
     @Test
     void shouldTellHowTheClusterIs() throws IOException {
-        varve.ok("topic", "create", topic, "--assignment", "1:1");
+        inProcess.ok("topic", "create", topic, "--assignment", "1:1");
 
         JsonNode health = json("cluster", "health", "-o", "json");
         assertThat(health.get("healthy").asBoolean()).isTrue();
@@ -337,16 +339,16 @@ class CliIT {
 
     @Test
     void shouldTellHowPartitionsAre() throws IOException {
-        varve.ok("topic", "create", topic, "-p", "2");
-        varve.ok("produce", topic, "-p", "1", "value");
+        inProcess.ok("topic", "create", topic, "-p", "2");
+        inProcess.ok("produce", topic, "-p", "1", "value");
 
-        assertThat(json("partition", "list", topic, "--leader", "1", "-o", "json")
+        assertThat(json(inProcess, "partition", "list", topic, "--leader", "1", "-o", "json")
                         .get("partitions"))
                 .hasSize(2);
-        assertThat(json("partition", "list", topic, "--under-replicated", "-o", "json")
+        assertThat(json(inProcess, "partition", "list", topic, "--under-replicated", "-o", "json")
                         .get("partitions"))
                 .isEmpty();
-        JsonNode state = json("partition", "state", topic + ":1", "-o", "json");
+        JsonNode state = json(inProcess, "partition", "state", topic + ":1", "-o", "json");
         assertThat(state.at("/leaderView/highWatermark").asText()).isEqualTo("1");
         assertThat(state.at("/leaderView/epochs/0/startOffset").asText()).isEqualTo("0");
         assertThat(state.at("/replicas/0/session").asText()).isEqualTo("REPLICA_SESSION_LEADER");
@@ -411,13 +413,17 @@ class CliIT {
     }
 
     private JsonNode json(String... arguments) throws IOException {
-        return JSON.readTree(varve.ok(arguments));
+        return json(varve, arguments);
+    }
+
+    private static JsonNode json(Varve runner, String... arguments) throws IOException {
+        return JSON.readTree(runner.ok(arguments));
     }
 
     private String consumed(String... options) throws IOException {
         List<String> arguments = new java.util.ArrayList<>(List.of("consume", topic));
         arguments.addAll(List.of(options));
-        return new String(varve.ok(arguments.toArray(String[]::new)), UTF_8);
+        return new String(inProcess.ok(arguments.toArray(String[]::new)), UTF_8);
     }
 
     private static Path write(byte[] content) throws IOException {

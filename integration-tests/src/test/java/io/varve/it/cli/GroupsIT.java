@@ -33,6 +33,7 @@ class GroupsIT {
     private static final Duration POLL = Duration.ofSeconds(20);
 
     private final Varve varve = CLUSTER.varve();
+    private final Varve inProcess = varve.inProcess();
     private VarveClient client;
 
     @BeforeEach
@@ -47,12 +48,12 @@ class GroupsIT {
 
     @Test
     void shouldGoOnWhereTheGroupWasAndMoveItWhenTold() throws IOException {
-        varve.ok("topic", "create", "orders", "-p", "2");
-        varve.ok("produce", "orders", "-p", "0", "a");
-        varve.ok("produce", "orders", "-p", "1", "b");
+        inProcess.ok("topic", "create", "orders", "-p", "2");
+        inProcess.ok("produce", "orders", "-p", "0", "a");
+        inProcess.ok("produce", "orders", "-p", "1", "b");
 
         assertThat(text("consume", "orders", "-g", "billing").lines()).containsExactlyInAnyOrder("a", "b");
-        varve.ok("produce", "orders", "-p", "1", "c");
+        inProcess.ok("produce", "orders", "-p", "1", "c");
         assertThat(text("group", "lag", "billing")).contains("TOTAL LAG 1");
         assertThat(text("consume", "orders", "-g", "billing").lines()).containsExactly("c");
         assertThat(text("consume", "orders", "-g", "shipping", "-n", "3").lines())
@@ -81,8 +82,8 @@ class GroupsIT {
 
     @Test
     void shouldNameWhatIsWrongInOneSentence() throws IOException {
-        varve.ok("topic", "create", "jobs", "-p", "1");
-        varve.ok("produce", "jobs", "x");
+        inProcess.ok("topic", "create", "jobs", "-p", "1");
+        inProcess.ok("produce", "jobs", "x");
         MistakesIT.expect(varve.run("group", "lag", "nobody"), 3, "GROUP_ID_NOT_FOUND", "nobody");
         MistakesIT.expect(varve.run("consume", "jobs", "-g", ""), 2, "INVALID_GROUP_ID", "empty");
 

@@ -27,6 +27,7 @@ class MistakesIT {
     static final LocalCluster CLUSTER = new LocalCluster();
 
     private final Varve varve = CLUSTER.varve();
+    private final Varve inProcess = varve.inProcess();
     private final String topic = "t-" + UUID.randomUUID().toString().substring(0, 8);
 
     @Test
@@ -40,7 +41,7 @@ class MistakesIT {
 
     @Test
     void shouldNameAnUnknownPartition() throws IOException {
-        varve.ok("topic", "create", topic, "-p", "2");
+        inProcess.ok("topic", "create", topic, "-p", "2");
         expect(
                 varve.run("produce", topic, "v", "-p", "7"),
                 NOT_FOUND,
@@ -70,9 +71,9 @@ class MistakesIT {
 
     @Test
     void shouldRefuseATopicThatExists() throws IOException {
-        varve.ok("topic", "create", topic);
+        inProcess.ok("topic", "create", topic);
         expect(varve.run("topic", "create", topic), CONFLICT, "TOPIC_ALREADY_EXISTS", topic);
-        varve.ok("topic", "create", topic, "--if-not-exists");
+        inProcess.ok("topic", "create", topic, "--if-not-exists");
     }
 
     @Test
@@ -87,7 +88,7 @@ class MistakesIT {
 
     @Test
     void shouldRefuseARecordAboveTheLimit() throws IOException {
-        varve.ok("topic", "create", topic, "-c", "max.message.bytes=10000");
+        inProcess.ok("topic", "create", topic, "-c", "max.message.bytes=10000");
         Path file = Files.writeString(CLUSTER.directory().resolve("large.txt"), "ok\n" + "x".repeat(20_000) + "\n");
         expect(
                 varve.run("produce", topic, "--from-file", file.toString()),
@@ -99,7 +100,7 @@ class MistakesIT {
 
     @Test
     void shouldNameTheRecordThatABatchIsRefusedFor() throws IOException {
-        varve.ok("topic", "create", topic);
+        inProcess.ok("topic", "create", topic);
         long now = System.currentTimeMillis();
         String tomorrow = Long.toString(now + Duration.ofDays(1).toMillis());
         Path file = Files.writeString(
@@ -115,7 +116,7 @@ class MistakesIT {
 
     @Test
     void shouldRefuseARecordWithoutKeyForACompactedTopic() throws IOException {
-        varve.ok("topic", "create", topic, "-c", "cleanup.policy=compact,delete");
+        inProcess.ok("topic", "create", topic, "-c", "cleanup.policy=compact,delete");
         varve.ok("produce", topic, "v", "-k", "k");
         expect(varve.run("produce", topic, "v"), USAGE, "INVALID_RECORD", topic, "key");
         Path file = Files.writeString(CLUSTER.directory().resolve("keyless.txt"), "a\n");
@@ -157,7 +158,7 @@ class MistakesIT {
 
     @Test
     void shouldNamePartitionsAndNodesThatAreNotThere() throws IOException {
-        varve.ok("topic", "create", topic, "-p", "2");
+        inProcess.ok("topic", "create", topic, "-p", "2");
         expect(
                 varve.run("partition", "state", topic + ":7"),
                 NOT_FOUND,
@@ -228,7 +229,7 @@ class MistakesIT {
 
     @Test
     void shouldNotDeleteWithoutBeingToldTo() throws IOException {
-        varve.ok("topic", "create", topic);
+        inProcess.ok("topic", "create", topic);
         expect(varve.run("topic", "delete", topic), USAGE, "USAGE", topic, "-y");
         expect(varve.run("local", "down", "--dir", "cluster", "--wipe"), USAGE, "USAGE", "-y");
         varve.ok("topic", "describe", topic);

@@ -18,13 +18,14 @@ class QueuesIT {
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     private final Varve varve = CLUSTER.varve();
+    private final Varve inProcess = varve.inProcess();
 
     @Test
     void shouldDeadLetterWhatACommandRejectsAndRedriveIt() throws IOException {
-        text("topic create mails");
+        prepare("topic create mails");
         assertThat(text("queue create mailers mails")).contains("created dead-letter topic dlq.mailers");
-        text("produce mails ann@example.org");
-        text("produce mails nobody");
+        prepare("produce mails ann@example.org");
+        prepare("produce mails nobody");
 
         Varve.Ended worker = varve.run("consume", "mails", "--queue", "mailers", "--exec", "grep @ || exit 65");
 
@@ -40,8 +41,8 @@ class QueuesIT {
 
     @Test
     void shouldLeaveWhatItDoesNotPrintAndReplayAfterAReset() throws IOException {
-        text("topic create jobs");
-        varve.feed("a\nb\nc\n".getBytes(StandardCharsets.UTF_8), "produce", "jobs");
+        prepare("topic create jobs");
+        inProcess.feed("a\nb\nc\n".getBytes(StandardCharsets.UTF_8), "produce", "jobs");
 
         assertThat(text("consume jobs --queue workers -n 1")).isEqualTo("a\n");
         assertThat(text("queue describe workers")).contains("BACKLOG 2");
@@ -59,7 +60,7 @@ class QueuesIT {
 
     @Test
     void shouldDelayRecordsOnlyOnATopicWithDelays() throws IOException {
-        text("topic create reminders");
+        prepare("topic create reminders");
         Varve.Ended refused = varve.run("produce", "reminders", "--delay", "1h", "later");
         assertThat(refused.exitCode()).isEqualTo(2);
         assertThat(refused.err()).contains("delayed.delivery");
@@ -73,6 +74,10 @@ class QueuesIT {
 
         assertThat(worker.text()).isEqualTo("overdue\n");
         assertThat(worker.err()).contains("1 record is delayed");
+    }
+
+    private void prepare(String line) throws IOException {
+        inProcess.ok(line.split(" "));
     }
 
     private String text(String line) throws IOException {

@@ -1,10 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.it.cli;
 
+import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
+
+import io.varve.cli.Console;
+import io.varve.cli.VarveCommand;
 import io.varve.it.process.NodeProcess;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.io.PrintStream;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -23,6 +30,7 @@ final class Varve {
     private final Path script;
     private final Path workDirectory;
     private final Map<String, String> environment;
+    private final boolean inProcess;
 
     /**
      * What a command wrote and how it ended.
@@ -35,10 +43,11 @@ final class Varve {
         }
     }
 
-    private Varve(Path script, Path workDirectory, Map<String, String> environment) {
+    private Varve(Path script, Path workDirectory, Map<String, String> environment, boolean inProcess) {
         this.script = script;
         this.workDirectory = workDirectory;
         this.environment = environment;
+        this.inProcess = inProcess;
     }
 
     /** Commands with this directory as their current one. */
@@ -53,7 +62,8 @@ final class Varve {
                         "VARVE_JAVA_OPTS",
                         NodeProcess.C1_ONLY,
                         "XDG_CONFIG_HOME",
-                        workDirectory.resolve("config").toString()));
+                        workDirectory.resolve("config").toString()),
+                false);
     }
 
     static Path launcher() {
@@ -63,12 +73,20 @@ final class Varve {
     Varve with(String variable, String value) {
         Map<String, String> more = new LinkedHashMap<>(environment);
         more.put(variable, value);
-        return new Varve(script, workDirectory, more);
+        return new Varve(script, workDirectory, more, inProcess);
+    }
+
+    /**
+     * Runs the commands in the test's JVM, which saves each of them two CPU seconds. This does not suit a command that uses
+     * relative paths, starts a process or is run by the node's jar, nor a test of the real standard streams.
+     */
+    Varve inProcess() {
+        return new Varve(script, workDirectory, environment, true);
     }
 
     /** The same through another path to the script. */
     Varve through(Path link) {
-        return new Varve(link, workDirectory, environment);
+        return new Varve(link, workDirectory, environment, false);
     }
 
     Ended run(String... arguments) throws IOException {
@@ -86,6 +104,24 @@ final class Varve {
 
     /** Runs a command with these bytes as its standard input. */
     Ended feed(byte[] input, String... arguments) throws IOException {
+        return inProcess ? call(input, arguments) : launch(input, arguments);
+    }
+
+    private Ended call(byte[] input, String... arguments) {
+        long began = System.nanoTime();
+        var out = new ByteArrayOutputStream();
+        var err = new ByteArrayOutputStream();
+        var console = new Console(
+                new ByteArrayInputStream(input),
+                out,
+                new PrintStream(err, true, StandardCharsets.UTF_8),
+                "",
+                environment);
+        int exitCode = assertTimeoutPreemptively(TIMEOUT, () -> VarveCommand.run(console, arguments));
+        return ended(exitCode, out.toByteArray(), err.toByteArray(), began);
+    }
+
+    private Ended launch(byte[] input, String... arguments) throws IOException {
         long began = System.nanoTime();
         Process process = start(arguments);
         CompletableFuture<byte[]> out = CompletableFuture.supplyAsync(() -> readAll(process.getInputStream()));
@@ -104,9 +140,13 @@ final class Varve {
             Thread.currentThread().interrupt();
             throw new IOException("interrupted", e);
         }
-        Duration took = Duration.ofNanos(System.nanoTime() - began);
-        String told = new String(err.join(), StandardCharsets.UTF_8).replaceAll("(?m)^waiting for .*\\R", "");
-        return new Ended(process.exitValue(), out.join(), told, took);
+        return ended(process.exitValue(), out.join(), err.join(), began);
+    }
+
+    private static Ended ended(int exitCode, byte[] out, byte[] err, long beganNanos) {
+        Duration took = Duration.ofNanos(System.nanoTime() - beganNanos);
+        String told = new String(err, StandardCharsets.UTF_8).replaceAll("(?m)^waiting for .*\\R", "");
+        return new Ended(exitCode, out, told, took);
     }
 
     Process start(String... arguments) throws IOException {
