@@ -20,6 +20,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -128,9 +129,13 @@ class ArchitectureTest {
     private static final String WORKER_CORE = "io.varve.client.internal.worker..";
     private static final String MESSAGES = "io.varve.client.internal.messages..";
 
+    /** protoc's output is half of all code, and uses only protobuf and gRPC. The rules still see who uses it. */
+    private static final Pattern GENERATED = Pattern.compile(".*/io/varve/proto/(\\w+/)?v1/.*");
+
     private static final JavaClasses CLASSES = new ClassFileImporter()
             .withImportOption(ImportOption.Predefined.DO_NOT_INCLUDE_TESTS)
             .withImportOption(location -> !location.contains("-tests.jar"))
+            .withImportOption(location -> !location.matches(GENERATED))
             .importPackages("io.varve");
 
     static List<String> modules() {
