@@ -17,7 +17,9 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.FutureTask;
 import java.util.function.IntFunction;
+import java.util.stream.IntStream;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.message.AddOffsetsToTxnRequestData;
@@ -261,18 +263,29 @@ class KafkaVersionsIT {
     }
 
     @Test
-    void shouldHaveMembersOfEveryAge() throws IOException {
+    void shouldHaveMembersOfEveryAge() throws Exception {
         expect(version -> coordinator(version, (byte) 0, "group"), Errors.NONE); // makes the topic that keeps groups
         expect(version -> new ListGroupsRequestData(), Errors.NONE); // all of it is read
-        for (int age = 0; age <= 10; age++) {
-            try (TestConnection talk = new TestConnection(PORT)) {
-                KafkaMember member = new KafkaMember(talk, age);
-                member.joinAndSync();
-                member.beat();
-                member.commit(TOPIC, topicId, age);
-                assertThat(member.committed(TOPIC, topicId)).isEqualTo(age);
-                member.leave();
-            }
+        // The first rebalance of each group waits for 3 s, so the members run concurrently.
+        List<FutureTask<Integer>> members = IntStream.rangeClosed(0, 10)
+                .mapToObj(age -> new FutureTask<>(() -> commitAsMember(age)))
+                .toList();
+        members.forEach(member -> new Thread(member).start());
+        for (int age = 0; age < members.size(); age++) {
+            assertThat(members.get(age).get()).isEqualTo(age);
+        }
+    }
+
+    /** Commits its age as the offset, and returns the offset that it reads back. */
+    private static int commitAsMember(int age) throws IOException {
+        try (TestConnection talk = new TestConnection(PORT)) {
+            KafkaMember member = new KafkaMember(talk, age);
+            member.joinAndSync();
+            member.beat();
+            member.commit(TOPIC, topicId, age);
+            int committed = Math.toIntExact(member.committed(TOPIC, topicId));
+            member.leave();
+            return committed;
         }
     }
 
