@@ -153,7 +153,9 @@ class CliIT {
     void shouldFollowUntilItIsInterrupted() throws IOException, InterruptedException {
         inProcess.ok("topic", "create", topic);
         varve.ok("produce", topic, "before");
-        Process follower = varve.start("consume", topic, "-F");
+        // A build that a script starts in the background ignores SIGINT, and its processes would inherit that.
+        Process follower = varve.through(Path.of("env"))
+                .start("--default-signal=INT", Varve.launcher().toString(), "consume", topic, "-F");
         try (BufferedReader out = new BufferedReader(new InputStreamReader(follower.getInputStream(), UTF_8))) {
             assertThat(out.readLine()).isEqualTo("before");
             varve.ok("produce", topic, "after");
