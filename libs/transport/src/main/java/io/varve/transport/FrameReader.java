@@ -7,6 +7,7 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.socket.ChannelInputShutdownEvent;
 import io.varve.transport.FrameHandler.Admission;
+import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -287,7 +288,13 @@ final class FrameReader extends ChannelInboundHandlerAdapter {
     @Override
     public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
         DirectMemory.countIfFailure(cause);
-        refuse(cause.toString());
+        if (cause instanceof IOException && frames == 0 && lengthBytes == 0) {
+            isRefused =
+                    true; // A load balancer's health check resets its connection every few seconds, which is not worth
+                          // a log line.
+        } else {
+            refuse(cause.toString());
+        }
         var unused = ctx.close();
     }
 }

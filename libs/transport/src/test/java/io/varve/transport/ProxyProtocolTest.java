@@ -5,6 +5,10 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.embedded.EmbeddedChannel;
@@ -20,6 +24,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
@@ -27,6 +32,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.slf4j.LoggerFactory;
 
 @Timeout(60)
 class ProxyProtocolTest {
@@ -40,6 +46,7 @@ class ProxyProtocolTest {
     /** The address that a handler was created with, for each frame. */
     private final BlockingQueue<String> clients = new LinkedBlockingQueue<>();
 
+    private final Semaphore closed = new Semaphore(0);
     private @Nullable FrameServer server;
     private int port;
 
@@ -118,6 +125,29 @@ class ProxyProtocolTest {
     }
 
     @Test
+    void shouldLogNothingForAHealthCheckThatResetsItsConnection() throws Exception {
+        var lines = new ListAppender<ILoggingEvent>();
+        Logger log = (Logger) LoggerFactory.getLogger(FrameConnection.class);
+        Level before = log.getLevel();
+        log.setLevel(Level.INFO);
+        log.addAppender(lines);
+        lines.start();
+        try {
+            listen(ConnectionLimit.none(), "127.0.0.1");
+            Socket check = send(v2("2000", ""));
+            clientOf(V1);
+            check.setSoLinger(true, 0);
+            check.close();
+            closed.acquire();
+
+            assertThat(lines.list).isEmpty();
+        } finally {
+            log.detachAppender(lines);
+            log.setLevel(before);
+        }
+    }
+
+    @Test
     void shouldWaitForAHeaderThatArrivesInPiecesButNotForLong() throws Exception {
         for (String header : List.of(V1, v2("2111", V2_ADDRESSES))) {
             EmbeddedChannel complete = trickle(header);
@@ -191,11 +221,11 @@ class ProxyProtocolTest {
                 loops,
                 new ListenerSocket(at, null, limit, new TrustedProxies(List.of(trusted))),
                 new FrameLimits(Integer.MAX_VALUE, 1 << 20, Duration.ofHours(1)),
-                connection -> new Handler(connection.toString(), clients));
+                connection -> new Handler(connection.toString(), clients, closed));
         port = server.port();
     }
 
-    private record Handler(String client, BlockingQueue<String> clients) implements FrameHandler {
+    private record Handler(String client, BlockingQueue<String> clients, Semaphore closed) implements FrameHandler {
         @Override
         public void onFrame(ByteBuf frame) {
             clients.add(frame.toString(ISO_8859_1).equals("hi") ? client : "a damaged frame");
@@ -206,7 +236,9 @@ class ProxyProtocolTest {
         public void onWritable() {}
 
         @Override
-        public void onClosed() {}
+        public void onClosed() {
+            closed.release();
+        }
     }
 
     private Socket send(String bytes) throws IOException {
