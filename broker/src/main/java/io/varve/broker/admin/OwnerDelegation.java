@@ -13,7 +13,6 @@ import io.varve.proto.internal.v1.IssueOwnerTokenResponse;
 import io.varve.proto.v1.DelegateOwnerRequest;
 import io.varve.proto.v1.DelegateOwnerResponse;
 import io.varve.proto.v1.ErrorReason;
-import io.varve.proto.v1.Outcome;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
@@ -65,11 +64,19 @@ public final class OwnerDelegation {
                             + ", but the cluster is at level " + level,
                     "authenticate as a user, or upgrade all nodes and then run varve cluster upgrade");
         }
-        return peers.forward(
-                nodeId,
-                IssueOwnerTokenRequest.getDefaultInstance(),
-                IssueOwnerTokenResponse.class,
-                caller.timeLeft(),
-                Outcome.OUTCOME_NOT_APPLIED);
+        return peers.call(
+                        nodeId,
+                        IssueOwnerTokenRequest.getDefaultInstance(),
+                        IssueOwnerTokenResponse.class,
+                        caller.timeLeft())
+                .exceptionally(failure -> {
+                    throw BrokerException.unwrap(failure) instanceof PeerCalls.Unreachable lost
+                            ? new BrokerException(
+                                    ErrorReason.ERROR_REASON_NETWORK_EXCEPTION,
+                                    "node " + peers.self() + " could not get an owner's token from node " + nodeId
+                                            + ": " + lost.getMessage(),
+                                    "try again soon")
+                            : new BrokerException(BrokerException.errorOf(failure));
+                });
     }
 }
