@@ -71,6 +71,11 @@ class OwnerDelegationTest {
     }
 
     @Test
+    void shouldNameANodeThatDoesNotAnswer() {
+        assertThatThrownBy(() -> delegate(owner, 3)).hasMessageContaining("could not get an owner's token from node 3");
+    }
+
+    @Test
     void shouldAskNoOtherNodeBeforeTheClusterIsUpgraded() {
         image.plus(new FeatureRecord(FeatureRange.MEMORY_BOUNDS - 1));
 
