@@ -5,6 +5,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.varve.node.bootstrap.InitialVoterSpec;
 import io.varve.node.bootstrap.NodeFormat;
+import io.varve.node.command.ConfigFileOption;
+import io.varve.node.command.RunCommand;
 import io.varve.node.config.LoadedConfig;
 import io.varve.proto.Uuids;
 import java.io.IOException;

@@ -3,6 +3,12 @@ package io.varve.node;
 
 import io.varve.node.bootstrap.StartFailure;
 import io.varve.node.bootstrap.StartFailure.Reason;
+import io.varve.node.command.ConfigFileOption;
+import io.varve.node.command.FormatCommand;
+import io.varve.node.command.PathConverter;
+import io.varve.node.command.RecoverQuorumCommand;
+import io.varve.node.command.RunCommand;
+import io.varve.node.command.SettingsCommand;
 import io.varve.node.peer.NameLookups;
 import io.varve.proto.Release;
 import java.io.PrintWriter;

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node;
+import io.varve.node.command.DebugFailure;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -93,7 +94,7 @@ class DumpRecordsTest {
     void shouldLeadFromAnUnknownNameToTheIdByItsHint() throws IOException {
         Path node = node("one");
         write(node, ORDERS, 0, batch(0, 1, "a"));
-        assertThat(run("dump-records", node, "-t", "orders")).isEqualTo(DebugMain.NOT_FOUND);
+        assertThat(run("dump-records", node, "-t", "orders")).isEqualTo(DebugFailure.EXIT_CODE);
         assertThat(runHint()).isZero();
         String id = out.toString().lines().toList().get(1).split(" +", -1)[1];
 
@@ -121,7 +122,7 @@ class DumpRecordsTest {
         Files.move(log, log.resolveSibling(log.getFileName() + ".1700000000000.stray"));
         new TopicNamesFile(FILES, node).update(Stream.of(new LogId(OTHER, 0)), topics());
 
-        assertThat(run("dump-records", node, "-t", "orders")).isEqualTo(DebugMain.NOT_FOUND);
+        assertThat(run("dump-records", node, "-t", "orders")).isEqualTo(DebugFailure.EXIT_CODE);
         assertThat(runHint()).isZero();
         assertThat(values()).containsExactly("a");
     }

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node;
+import io.varve.node.command.DebugFailure;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -67,7 +68,7 @@ class VerifyDirectoryTest {
 
     @Test
     void shouldSayThatThereIsNoSuchDirectory() {
-        assertThat(verify(parent.resolve("elsewhere").toString())).isEqualTo(DebugMain.NOT_FOUND);
+        assertThat(verify(parent.resolve("elsewhere").toString())).isEqualTo(DebugFailure.EXIT_CODE);
         assertThat(err.toString()).contains("NO_SUCH_FILE");
     }
 }

@@ -42,7 +42,7 @@ class ArchitectureTest {
             "group",
             "transaction",
             "queue",
-            "pubsub",
+            "mqttcoordinator",
             "broker");
 
     private static final String[] LISTENERS = {"io.varve.grpc..", "io.varve.kafka..", "io.varve.mqtt.."};
@@ -61,7 +61,7 @@ class ArchitectureTest {
             Map.entry("group", List.of("loop", "memory", "proto", "record", "coordinator")),
             Map.entry("transaction", List.of("loop", "memory", "proto", "record", "coordinator")),
             Map.entry("queue", List.of("loop", "memory", "proto", "record", "coordinator")),
-            Map.entry("pubsub", List.of("loop", "memory", "proto", "record", "coordinator")),
+            Map.entry("mqttcoordinator", List.of("loop", "memory", "proto", "record", "coordinator")),
             Map.entry(
                     "broker",
                     List.of(
@@ -77,7 +77,7 @@ class ArchitectureTest {
                             "group",
                             "transaction",
                             "queue",
-                            "pubsub")),
+                            "mqttcoordinator")),
             Map.entry("grpc", LISTENER),
             Map.entry("kafka", LISTENER),
             Map.entry("mqtt", LISTENER),
@@ -97,7 +97,7 @@ class ArchitectureTest {
                             "group",
                             "transaction",
                             "queue",
-                            "pubsub",
+                            "mqttcoordinator",
                             "broker",
                             "grpc",
                             "kafka",
@@ -116,7 +116,7 @@ class ArchitectureTest {
                             "group",
                             "transaction",
                             "queue",
-                            "pubsub",
+                            "mqttcoordinator",
                             "broker",
                             "client",
                             "node")),
@@ -198,7 +198,7 @@ class ArchitectureTest {
                 "io.varve.transaction.machine..",
                 "io.varve.queue.core..",
                 "io.varve.queue.state..",
-                "io.varve.pubsub.*..",
+                "io.varve.mqttcoordinator.*..",
                 PRODUCER_CORE,
                 MEMBER_CORE,
                 WORKER_CORE

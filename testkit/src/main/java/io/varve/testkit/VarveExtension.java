@@ -94,7 +94,7 @@ final class VarveExtension implements BeforeEachCallback, AfterEachCallback, Par
                     try {
                         loan.server().empty();
                         // MQTT leaves its default topic, and no test may depend on which test ran before it.
-                        if (!MqttState.exists(loan.server().client().admin().mqtt())) {
+                        if (!MqttReset.exists(loan.server().client().admin().mqtt())) {
                             return loan;
                         }
                         loan.server().close();

@@ -212,9 +212,9 @@ public final class VarveServer implements AutoCloseable {
         restart();
         closeClient();
         Admin admin = client().admin();
-        boolean usedMqtt = MqttState.exists(admin.mqtt());
+        boolean usedMqtt = MqttReset.exists(admin.mqtt());
         if (usedMqtt) {
-            MqttState.delete(admin.mqtt());
+            MqttReset.delete(admin.mqtt());
         }
         deleteQueues(admin.queues());
         for (GroupListing group : admin.groups().list().join().all()) {
@@ -225,7 +225,7 @@ public final class VarveServer implements AutoCloseable {
             admin.deleteTopic(topic.name()).join();
         }
         if (usedMqtt) {
-            MqttState.restoreDefaultRoute(admin);
+            MqttReset.restoreDefaultRoute(admin);
         }
     }
 

@@ -13,6 +13,7 @@ import io.varve.metadata.access.AclIndex;
 import io.varve.metadata.access.ClientPrincipal;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.MqttRoute;
+import io.varve.mqttcoordinator.route.Routes;
 import io.varve.proto.AclWords;
 import io.varve.proto.MqttFilters;
 import io.varve.proto.v1.ClusterProblem;
@@ -21,7 +22,6 @@ import io.varve.proto.v1.ExplainResponse;
 import io.varve.proto.v1.MqttSessionListing;
 import io.varve.proto.v1.MqttSessionState;
 import io.varve.proto.v1.Operation;
-import io.varve.pubsub.route.Routes;
 import java.util.List;
 import java.util.Optional;
 

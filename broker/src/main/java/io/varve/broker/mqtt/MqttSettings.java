@@ -2,7 +2,7 @@
 package io.varve.broker.mqtt;
 
 import io.varve.broker.mqtt.device.DeviceLimits;
-import io.varve.pubsub.link.MqttLimits;
+import io.varve.mqttcoordinator.link.MqttLimits;
 
 /**
  * A node's {@code mqtt.*} settings. <i>Immutable.</i>

@@ -3,7 +3,7 @@ package io.varve.broker.queue;
 
 import io.varve.broker.error.BrokerException;
 import io.varve.broker.queue.admin.QueueAdmin;
-import io.varve.broker.queue.admin.QueueChecks;
+import io.varve.broker.queue.admin.QueueRequestChecks;
 import io.varve.broker.security.Caller;
 import io.varve.memory.StateShare;
 import io.varve.proto.v1.ErrorReason;
@@ -32,8 +32,8 @@ public final class QueueOperations {
      */
     public void authorize(Caller caller, String queue) {
         caller.require(Operation.OPERATION_READ, Resource.RESOURCE_GROUP, queue);
-        QueueChecks.requireFeature(node.image.get());
-        QueueChecks.requireName(queue);
+        QueueRequestChecks.requireFeature(node.image.get());
+        QueueRequestChecks.requireName(queue);
     }
 
     /**

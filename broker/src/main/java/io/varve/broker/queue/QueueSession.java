@@ -4,7 +4,7 @@ package io.varve.broker.queue;
 import io.netty.buffer.ByteBuf;
 import io.varve.broker.data.ReadSession;
 import io.varve.broker.error.BrokerException;
-import io.varve.broker.queue.admin.QueueChecks;
+import io.varve.broker.queue.admin.QueueRequestChecks;
 import io.varve.broker.security.Caller;
 import io.varve.metadata.image.GroupConfigCatalog;
 import io.varve.metadata.image.TopicImage;
@@ -328,7 +328,7 @@ public final class QueueSession {
         client.require(Operation.OPERATION_READ, Resource.RESOURCE_GROUP, queue);
         TopicImage topic = node.topic(partition);
         client.require(Operation.OPERATION_READ, Resource.RESOURCE_TOPIC, topic.name());
-        return QueueChecks.requireOrdinary(topic);
+        return QueueRequestChecks.requireOrdinary(topic);
     }
 
     /** Takes the grant's references, and charges the quota and the budget. */

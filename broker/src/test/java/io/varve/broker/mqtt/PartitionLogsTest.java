@@ -7,8 +7,8 @@ import static org.awaitility.Awaitility.await;
 
 import io.varve.broker.fixture.TestBatch;
 import io.varve.broker.fixture.TestDataPlane;
-import io.varve.pubsub.dispatch.DataLogs;
-import io.varve.pubsub.route.DataPartition;
+import io.varve.mqttcoordinator.dispatch.DataLogs;
+import io.varve.mqttcoordinator.route.DataPartition;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;

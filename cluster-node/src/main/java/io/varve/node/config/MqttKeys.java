@@ -8,7 +8,7 @@ import static io.varve.node.config.SettingKey.whole;
 import com.sun.management.UnixOperatingSystemMXBean;
 import io.varve.broker.mqtt.MqttSettings;
 import io.varve.broker.mqtt.device.DeviceLimits;
-import io.varve.pubsub.link.MqttLimits;
+import io.varve.mqttcoordinator.link.MqttLimits;
 import java.lang.management.ManagementFactory;
 import java.util.ArrayList;
 import java.util.List;

@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.varve.broker.mqtt.MqttSettings;
 import io.varve.broker.mqtt.device.DeviceObserver;
+import io.varve.mqttcoordinator.link.MqttObserver;
+import io.varve.mqttcoordinator.link.MqttStatus;
 import io.varve.proto.v1.MqttTraffic;
-import io.varve.pubsub.link.MqttObserver;
-import io.varve.pubsub.link.MqttStatus;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;

@@ -7,8 +7,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.varve.broker.mqtt.device.DeviceObserver;
+import io.varve.mqttcoordinator.device.FromDevice;
 import io.varve.proto.MqttFilters;
-import io.varve.pubsub.device.FromDevice;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;

@@ -5,8 +5,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.varve.mqttcoordinator.device.ToDevice;
 import io.varve.proto.v1.MqttMessage;
-import io.varve.pubsub.device.ToDevice;
 import java.io.ByteArrayOutputStream;
 import java.util.ArrayDeque;
 import java.util.Deque;

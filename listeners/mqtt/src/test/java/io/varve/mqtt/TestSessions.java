@@ -2,13 +2,13 @@
 package io.varve.mqtt;
 
 import io.varve.broker.mqtt.device.DeviceSessions;
+import io.varve.mqttcoordinator.device.DeviceConnection;
+import io.varve.mqttcoordinator.device.FromDevice;
+import io.varve.mqttcoordinator.device.ToDevice;
+import io.varve.mqttcoordinator.route.Route;
+import io.varve.mqttcoordinator.route.Routes;
 import io.varve.proto.internal.v1.AttachConnection;
 import io.varve.proto.v1.MqttSubscription;
-import io.varve.pubsub.device.DeviceConnection;
-import io.varve.pubsub.device.FromDevice;
-import io.varve.pubsub.device.ToDevice;
-import io.varve.pubsub.route.Route;
-import io.varve.pubsub.route.Routes;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Deque;

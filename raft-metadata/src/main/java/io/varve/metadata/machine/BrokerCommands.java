@@ -85,13 +85,13 @@ final class BrokerCommands {
         // A lower epoch than one it was unfenced under: the disk is an older copy of itself (P29).
         boolean diskUnclean = otherDisk || c.previousBrokerEpoch() < lastUnfenced;
         draft.eachReplica(c.nodeId(), (id, p) -> {
-            var next = Membership.without(p, leaving, draft.image()::isEligible);
+            var next = IsrTransitions.without(p, leaving, draft.image()::isEligible);
             boolean unclean = diskUnclean
                     || (p.durability() == Durability.WRITTEN && !c.clean())
                     || c.damaged().contains(id);
             if (unclean) {
                 draft.distrust(id, c.nodeId());
-                next = Membership.forget(next, c.nodeId());
+                next = IsrTransitions.forget(next, c.nodeId());
             }
             return otherDisk ? moved(next, c.nodeId(), c.identity().directoryId()) : next;
         });
@@ -162,7 +162,7 @@ final class BrokerCommands {
             }
         }
         if (!fenced.isEmpty()) {
-            draft.eachReplica(fenced, (id, p) -> Membership.without(p, fenced, draft.image()::isEligible));
+            draft.eachReplica(fenced, (id, p) -> IsrTransitions.without(p, fenced, draft.image()::isEligible));
         }
         return new Done();
     }
@@ -182,7 +182,7 @@ final class BrokerCommands {
         }
         if (broker.fenced()) {
             draft.emit(new BrokerRecord(broker.unfence()));
-            draft.eachReplica(node, (id, p) -> Membership.elect(p, draft.image()::isEligible));
+            draft.eachReplica(node, (id, p) -> IsrTransitions.elect(p, draft.image()::isEligible));
         }
         return new Done();
     }

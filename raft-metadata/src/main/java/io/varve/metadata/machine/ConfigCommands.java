@@ -46,7 +46,7 @@ final class ConfigCommands {
                 // P24, P25: the elr goes in the entry that changes the minimum, also where that is raised and its
                 // members
                 // are still known to hold everything. Who was in it is still worth asking (P31).
-                draft.emit(topic.id(), p.nextMinIsr(minIsr, Membership.withoutElr(p)));
+                draft.emit(topic.id(), p.nextMinIsr(minIsr, IsrTransitions.withoutElr(p)));
             }
         }
         return new Topics(

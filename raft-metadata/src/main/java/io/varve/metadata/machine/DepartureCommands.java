@@ -35,7 +35,7 @@ final class DepartureCommands {
         if (!broker.liveness().shuttingDown()) {
             draft.emit(new BrokerRecord(broker.shutDown()));
         }
-        draft.eachReplica(node, (id, p) -> Membership.handOver(p, node, draft.image()::isEligible));
+        draft.eachReplica(node, (id, p) -> IsrTransitions.handOver(p, node, draft.image()::isEligible));
         return new Done();
     }
 
@@ -54,12 +54,12 @@ final class DepartureCommands {
             draft.emit(new BrokerRecord(broker.takeDirectoryOffline()));
             var leaving = Set.of(node);
             draft.eachReplica(node, (id, p) -> {
-                var next = Membership.without(p, leaving, draft.image()::isEligible);
+                var next = IsrTransitions.without(p, leaving, draft.image()::isEligible);
                 if (p.durability() != Durability.WRITTEN) {
                     return next;
                 }
                 draft.distrust(id, node);
-                return Membership.forget(next, node);
+                return IsrTransitions.forget(next, node);
             });
         }
         return new Done();
@@ -91,7 +91,7 @@ final class DepartureCommands {
         for (var id : found) {
             var p = draft.image().topics().find(id).orElseThrow();
             draft.distrust(id, node);
-            draft.emit(id.topicId(), Membership.forget(Membership.without(p, Set.of(node), others), node));
+            draft.emit(id.topicId(), IsrTransitions.forget(IsrTransitions.without(p, Set.of(node), others), node));
         }
         return new Done();
     }

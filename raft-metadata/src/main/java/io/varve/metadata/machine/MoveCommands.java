@@ -200,7 +200,7 @@ final class MoveCommands {
             return settled;
         }
         // The epoch has ended already; electing in the same entry needs no second one.
-        var leader = Membership.candidate(settled, draft.image()::isEligible);
+        var leader = IsrTransitions.candidate(settled, draft.image()::isEligible);
         return leader.isEmpty() || !isr.contains(leader.getAsInt())
                 ? settled
                 : p.nextAssignment(next, inSync, new Leadership(leader.getAsInt(), p.leaderEpoch() + 1), minIsr);

@@ -62,11 +62,11 @@ final class PartitionCommands {
 
     private static PartitionImage altered(Draft draft, PartitionImage p, PartitionToAlter proposal) {
         var isr = proposal.newIsr().stream().map(BrokerRef::nodeId).toList();
-        var next = p.next(Membership.inSync(p, isr), p.leadership());
+        var next = p.next(IsrTransitions.inSync(p, isr), p.leadership());
         // A leader on its way out was waiting for somebody to hand over to (P42).
         return draft.image().isEligible(p.leader())
                 ? next
-                : Membership.handOver(next, p.leader(), draft.image()::isEligible);
+                : IsrTransitions.handOver(next, p.leader(), draft.image()::isEligible);
     }
 
     /** In the order of checks that leaders know from Kafka. A leader that is behind must not roll back, but wait. */
@@ -175,16 +175,16 @@ final class PartitionCommands {
         IntPredicate others = n -> n != node && draft.image().isEligible(n);
         if (c.recordsLost()) {
             draft.distrust(new ReplicaId(c.topicId(), c.partition()), node);
-            return Membership.forget(Membership.without(p, Set.of(node), others), node);
+            return IsrTransitions.forget(IsrTransitions.without(p, Set.of(node), others), node);
         }
         if (!p.hasLeader()) {
-            return Membership.elect(p, draft.image()::isEligible);
+            return IsrTransitions.elect(p, draft.image()::isEligible);
         }
-        var next = Membership.candidate(p, others);
+        var next = IsrTransitions.candidate(p, others);
         if (c.reopened()) {
             return p.next(p.inSync(), new Leadership(next.orElse(node), p.leaderEpoch() + 1));
         }
-        return Membership.without(p, Set.of(node), others);
+        return IsrTransitions.without(p, Set.of(node), others);
     }
 
     static PartitionResult missing(Draft draft, UUID topicId, int partition) {

@@ -33,7 +33,7 @@ public final class Leader {
     private final IsrChanges isrChanges;
     private final InFlight uncommitted = new InFlight(); // the appends of all acks levels
     private final PendingAppends pendingAppends;
-    private final Appender appender;
+    private final LeaderAppends appender;
     private long highWatermark;
 
     /**
@@ -63,7 +63,7 @@ public final class Leader {
         this.trims = new Trims(epoch, followers);
         this.isrChanges = new IsrChanges(epoch, followers, trims, settings.durability(), now, nowNanos);
         epoch.isolated = parts.peers().links().isIsolated();
-        this.appender = new Appender(epoch, settings, producers, uncommitted, pendingAppends);
+        this.appender = new LeaderAppends(epoch, settings, producers, uncommitted, pendingAppends);
         epoch.maxBatchBytes = settings.maxBatchBytes();
     }
 

@@ -2,8 +2,8 @@
 package io.varve.broker.mqtt.device;
 
 import io.varve.broker.error.BrokerException;
+import io.varve.mqttcoordinator.device.ReasonCodes;
 import io.varve.proto.v1.Error;
-import io.varve.pubsub.device.ReasonCodes;
 
 /** Ends an MQTT connection with a reason code. Text of the client in its message must be escaped. */
 public final class DeviceRefusal extends RuntimeException {

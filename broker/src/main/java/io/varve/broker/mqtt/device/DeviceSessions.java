@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.broker.mqtt.device;
 
-import io.varve.pubsub.device.DeviceGateway;
-import io.varve.pubsub.route.Routes;
+import io.varve.mqttcoordinator.device.DeviceGateway;
+import io.varve.mqttcoordinator.route.Routes;
 import java.util.concurrent.CompletableFuture;
 
 /** The cluster's MQTT sessions, as one node's connections reach them. No method blocks. <i>Thread-safe.</i> */

@@ -192,12 +192,12 @@ public final class QueueAdmin {
     }
 
     private void check(List<String> queues) {
-        QueueChecks.requireFeature(cluster.image());
+        QueueRequestChecks.requireFeature(cluster.image());
         if (queues.isEmpty() || queues.size() > MAX_ITEMS) {
             throw AdminErrors.invalid(
                     "the request must name 1 to " + MAX_ITEMS + " queues, but names " + queues.size());
         }
-        queues.forEach(QueueChecks::requireName);
+        queues.forEach(QueueRequestChecks::requireName);
     }
 
     private <R> CompletableFuture<R> onCallThread(Caller caller, Supplier<CompletableFuture<R>> operation) {

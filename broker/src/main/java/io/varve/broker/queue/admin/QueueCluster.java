@@ -63,7 +63,7 @@ record QueueCluster(
                         ErrorReason.ERROR_REASON_UNKNOWN_TOPIC_OR_PARTITION,
                         "there is no topic " + name,
                         "list the topics with varve topic list"));
-        return QueueChecks.requireOrdinary(topic);
+        return QueueRequestChecks.requireOrdinary(topic);
     }
 
     CompletableFuture<List<StoredQueuePartition>> stored(Caller caller, String queue) {

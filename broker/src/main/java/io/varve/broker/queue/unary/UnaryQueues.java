@@ -5,7 +5,7 @@ import io.varve.broker.data.DataPlane;
 import io.varve.broker.data.ReadSession;
 import io.varve.broker.error.BrokerException;
 import io.varve.broker.queue.QueueOperations;
-import io.varve.broker.queue.admin.QueueChecks;
+import io.varve.broker.queue.admin.QueueRequestChecks;
 import io.varve.broker.security.Caller;
 import io.varve.metadata.image.TopicImage;
 import io.varve.proto.v1.AckRange;
@@ -76,7 +76,7 @@ public final class UnaryQueues {
             throw AckRanges.invalid("max_wait_ms must be 0 or more, but is " + request.getMaxWaitMs());
         }
         AckRanges.checkLock(request.getLockMs());
-        QueueChecks.requireOrdinary(plane.lookup().topic(request.getTopic()));
+        QueueRequestChecks.requireOrdinary(plane.lookup().topic(request.getTopic()));
     }
 
     /** The future completes on any thread, when every acknowledgement is committed or has failed (Q5). */

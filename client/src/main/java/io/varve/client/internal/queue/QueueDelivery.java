@@ -22,7 +22,7 @@ final class QueueDelivery<K, V> implements Delivery<K, V>, ReturnableDelivery {
     private final Worker worker;
     private final Job job;
     private final ConsumerRecord<K, V> record;
-    private @Nullable Confirmation settled;
+    private @Nullable DecisionOutcome settled;
 
     QueueDelivery(Worker worker, Job job, ConsumerRecord<K, V> record) {
         this.worker = worker;
@@ -77,7 +77,7 @@ final class QueueDelivery<K, V> implements Delivery<K, V>, ReturnableDelivery {
         String text = shortened(reason);
         worker.lock();
         try {
-            Confirmation earlier = settled;
+            DecisionOutcome earlier = settled;
             if (earlier != null && earlier.action != action) {
                 throw new IllegalStateException("offset " + job.offset() + " of " + record.topicPartition()
                         + " is already settled with " + name(earlier.action) + ", so it cannot take " + name(action));
@@ -85,7 +85,7 @@ final class QueueDelivery<K, V> implements Delivery<K, V>, ReturnableDelivery {
             if (earlier != null) {
                 return earlier.future();
             }
-            Confirmation confirmation = new Confirmation(action);
+            DecisionOutcome confirmation = new DecisionOutcome(action);
             CompletableFuture<Void> future = confirmation.future();
             settled = action == AckAction.ACK_ACTION_RENEW ? null : confirmation;
             long now = worker.now();
@@ -99,7 +99,7 @@ final class QueueDelivery<K, V> implements Delivery<K, V>, ReturnableDelivery {
     /** Settles the delivery for a handler that has not done so. The caller holds the worker's lock. */
     void settleByDefault(AckAction action, String reason, long now) {
         if (settled == null) {
-            settled = new Confirmation(action);
+            settled = new DecisionOutcome(action);
             worker.core.decide(new Decision(job, action, Decision.BACK_OFF, reason, settled), false, now);
         }
     }

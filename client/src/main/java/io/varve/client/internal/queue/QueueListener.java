@@ -178,7 +178,7 @@ public final class QueueListener<K, V> implements Subscription {
             threads.forEach(Thread::interrupt);
             context.closed(this);
             try {
-                Confirmation.complete(ended, failure);
+                DecisionOutcome.complete(ended, failure);
             } finally {
                 finished.complete(null);
             }

@@ -340,7 +340,7 @@ final class Worker implements Cluster.News {
             List<CompletableFuture<Void>> futures = new ArrayList<>();
             for (Decision decision : decisions) {
                 CompletableFuture<Void> future =
-                        decision.waiter() instanceof Confirmation confirmation ? confirmation.note(error) : null;
+                        decision.waiter() instanceof DecisionOutcome confirmation ? confirmation.note(error) : null;
                 if (future != null) {
                     futures.add(future);
                 }
@@ -354,7 +354,7 @@ final class Worker implements Cluster.News {
                 awaitedUntilNanos = now() + AWAITED_NANOS;
             }
             if (!futures.isEmpty()) {
-                completions.add(() -> futures.forEach(future -> Confirmation.complete(future, error)));
+                completions.add(() -> futures.forEach(future -> DecisionOutcome.complete(future, error)));
             }
         }
 

@@ -42,7 +42,7 @@ final class Acknowledgements {
 
     private final WorkerSettings settings;
     private final WorkerPort port;
-    private final Leaders leaders;
+    private final LeaderStreams leaders;
     private final BiConsumer<List<Decision>, @Nullable ErrorDetails> completed;
     private List<Decision> collected = new ArrayList<>();
     private boolean isBlocking;
@@ -58,7 +58,7 @@ final class Acknowledgements {
     private long lastNumber;
 
     private static final class Range {
-        final Route route;
+        final WorkerPartition route;
         final AckRange wire;
         final List<Decision> decisions;
         final long deadlineNanos;
@@ -71,7 +71,7 @@ final class Acknowledgements {
         long retryAtNanos;
         String problem = "";
 
-        Range(Route route, AckRange wire, List<Decision> decisions, long deadlineNanos) {
+        Range(WorkerPartition route, AckRange wire, List<Decision> decisions, long deadlineNanos) {
             this.route = route;
             this.wire = wire;
             this.decisions = decisions;
@@ -84,7 +84,7 @@ final class Acknowledgements {
     Acknowledgements(
             WorkerSettings settings,
             WorkerPort port,
-            Leaders leaders,
+            LeaderStreams leaders,
             BiConsumer<List<Decision>, @Nullable ErrorDetails> completed) {
         this.settings = settings;
         this.port = port;
@@ -242,7 +242,7 @@ final class Acknowledgements {
     }
 
     /** The partition's ranges in flight are sent again, because their node may never answer. */
-    void reroute(Route route) {
+    void reroute(WorkerPartition route) {
         for (Iterator<Map.Entry<Long, Message>> all = inFlight.entrySet().iterator(); all.hasNext(); ) {
             Map.Entry<Long, Message> entry = all.next();
             long number = entry.getKey();

@@ -9,7 +9,7 @@ final class Lease {
     private static final long START_WITHIN_NANOS = 1_000_000_000;
 
     final long number;
-    final Route route;
+    final WorkerPartition route;
     final WorkGrant grant;
     final Object payload;
     final int sizeBytes;
@@ -20,7 +20,7 @@ final class Lease {
     private int range;
     private int startedInRange;
 
-    Lease(long number, Route route, WorkGrant grant, Object payload, int sizeBytes, long arrivedNanos) {
+    Lease(long number, WorkerPartition route, WorkGrant grant, Object payload, int sizeBytes, long arrivedNanos) {
         this.number = number;
         this.route = route;
         this.grant = grant;

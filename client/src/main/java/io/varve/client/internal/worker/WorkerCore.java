@@ -27,7 +27,7 @@ public final class WorkerCore {
 
     private final WorkerSettings settings;
     private final WorkerPort port;
-    private final Leaders leaders;
+    private final LeaderStreams leaders;
     private final Credits credits;
     private final Acknowledgements acks;
 
@@ -52,7 +52,7 @@ public final class WorkerCore {
     public WorkerCore(WorkerSettings settings, WorkerPort port) {
         this.settings = settings;
         this.port = port;
-        this.leaders = new Leaders(settings, port, this::locksLost);
+        this.leaders = new LeaderStreams(settings, port, this::locksLost);
         this.credits = new Credits(settings, port, leaders.links());
         this.acks = new Acknowledgements(settings, port, leaders, this::completed);
     }
@@ -76,7 +76,7 @@ public final class WorkerCore {
         }
         link.failures = 0;
         credits.granted(link, Lease.count(grant), sizeBytes, now);
-        Route route = leaders.route(grant.getTopicId(), grant.getPartition());
+        WorkerPartition route = leaders.route(grant.getTopicId(), grant.getPartition());
         if (route == null || grant.getRangesCount() == 0) {
             return;
         }
@@ -99,7 +99,7 @@ public final class WorkerCore {
 
     public void detached(int stream, ByteString topicId, int partition, ErrorDetails error, long now) {
         Link link = leaders.link(stream);
-        Route route = leaders.route(topicId, partition);
+        WorkerPartition route = leaders.route(topicId, partition);
         if (link != null && route != null) {
             leaders.detached(link, route, error, now);
         }
@@ -112,7 +112,7 @@ public final class WorkerCore {
         }
     }
 
-    private void locksLost(Route route) {
+    private void locksLost(WorkerPartition route) {
         hasLostLeases = true;
         acks.reroute(route);
     }

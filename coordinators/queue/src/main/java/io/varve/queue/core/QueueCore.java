@@ -54,7 +54,7 @@ public final class QueueCore {
     private final Dispatcher dispatcher;
     private final Acknowledgements acknowledgements;
     private final DeadLetters deadLetters;
-    private final Retention retention;
+    private final LogStartTracker retention;
     private final Redrives redrives;
     private final Confirmations confirmations;
     private Phase phase = Phase.UNOPENED;
@@ -78,7 +78,7 @@ public final class QueueCore {
         dispatcher = new Dispatcher(context, table, writer, transitions, cache);
         acknowledgements = new Acknowledgements(context, table, transitions, dispatcher);
         deadLetters = new DeadLetters(context, table, writer, transitions);
-        retention = new Retention(context, table, writer, transitions, head);
+        retention = new LogStartTracker(context, table, writer, transitions, head);
         redrives = new Redrives(context, table, writer, head, retention, deadLetters);
         confirmations = new Confirmations(context, writer);
     }

@@ -15,7 +15,7 @@ final class Redrives {
     private final RunTable table;
     private final StateWriter writer;
     private final HeadReader head;
-    private final Retention retention;
+    private final LogStartTracker retention;
     private final DeadLetters deadLetters;
 
     Redrives(
@@ -23,7 +23,7 @@ final class Redrives {
             RunTable table,
             StateWriter writer,
             HeadReader head,
-            Retention retention,
+            LogStartTracker retention,
             DeadLetters deadLetters) {
         this.context = context;
         this.table = table;

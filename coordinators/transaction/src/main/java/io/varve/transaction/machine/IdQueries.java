@@ -25,12 +25,12 @@ final class IdQueries {
             TransactionState.TRANSACTION_STATE_PREPARE_ABORT);
 
     private final UndoMap<String, IdState> ids;
-    private final Deliveries deliveries;
+    private final MarkerDeliveries deliveries;
 
     /** The ids that are not idle. The console lists them periodically, and must not delay commits with a scan of all ids. */
     private final Map<String, IdState> unfinished = new HashMap<>();
 
-    IdQueries(UndoMap<String, IdState> ids, Deliveries deliveries) {
+    IdQueries(UndoMap<String, IdState> ids, MarkerDeliveries deliveries) {
         this.ids = ids;
         this.deliveries = deliveries;
     }

@@ -49,7 +49,7 @@ public final class TransactionMachine implements StateMachine {
     private final TransactionPort port;
     private final CoordinatorMemory memory;
     private final UndoMap<String, IdState> ids = new UndoMap<>(IdState::heapBytes);
-    private final Deliveries deliveries = new Deliveries();
+    private final MarkerDeliveries deliveries = new MarkerDeliveries();
     private final IdQueries queries = new IdQueries(ids, deliveries);
     private TopicsView topics = TopicsView.EMPTY;
     private long nextOffset;

@@ -2,18 +2,18 @@
 package io.varve.simulation.check;
 
 import com.google.protobuf.ByteString;
+import io.varve.mqttcoordinator.MqttNode;
+import io.varve.mqttcoordinator.device.FromDevice;
+import io.varve.mqttcoordinator.device.ReasonCodes;
+import io.varve.mqttcoordinator.device.ToDevice;
+import io.varve.mqttcoordinator.link.MqttObserver;
+import io.varve.mqttcoordinator.link.MqttStatus;
+import io.varve.mqttcoordinator.route.MqttRecords;
 import io.varve.proto.MqttFilters;
 import io.varve.proto.coordinator.v1.ConnectionId;
 import io.varve.proto.internal.v1.AttachConnection;
 import io.varve.proto.v1.MqttMessage;
 import io.varve.proto.v1.MqttSubscription;
-import io.varve.pubsub.MqttNode;
-import io.varve.pubsub.device.FromDevice;
-import io.varve.pubsub.device.ReasonCodes;
-import io.varve.pubsub.device.ToDevice;
-import io.varve.pubsub.link.MqttObserver;
-import io.varve.pubsub.link.MqttStatus;
-import io.varve.pubsub.route.MqttRecords;
 import io.varve.record.BatchReader;
 import io.varve.record.LogRecord;
 import io.varve.record.Murmur2;

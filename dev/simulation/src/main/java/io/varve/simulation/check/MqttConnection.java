@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.simulation.check;
 
+import io.varve.mqttcoordinator.device.FromDevice;
 import io.varve.proto.internal.v1.AttachConnection;
-import io.varve.pubsub.device.FromDevice;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HashSet;

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.simulation.check;
 
+import io.varve.mqttcoordinator.device.ToDevice;
 import io.varve.proto.MqttFilters;
 import io.varve.proto.v1.MqttSubscription;
-import io.varve.pubsub.device.ToDevice;
 import io.varve.simulation.check.MqttTruth.Logged;
 import java.util.HashMap;
 import java.util.HashSet;

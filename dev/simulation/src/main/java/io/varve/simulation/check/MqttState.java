@@ -2,12 +2,12 @@
 package io.varve.simulation.check;
 
 import com.google.protobuf.InvalidProtocolBufferException;
+import io.varve.mqttcoordinator.link.MqttStatus;
 import io.varve.proto.MqttFilters;
 import io.varve.proto.coordinator.v1.MqttRecord;
 import io.varve.proto.coordinator.v1.MqttRecordKey;
 import io.varve.proto.coordinator.v1.StoredSubscriptions;
 import io.varve.proto.v1.MqttSubscription;
-import io.varve.pubsub.link.MqttStatus;
 import io.varve.record.LogRecord;
 import java.nio.ByteBuffer;
 import java.util.HashMap;

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.simulation.check;
 
+import io.varve.mqttcoordinator.link.MqttObserver;
 import io.varve.proto.v1.MqttMessage;
-import io.varve.pubsub.link.MqttObserver;
 import io.varve.record.LogRecord;
 import java.util.ArrayList;
 import java.util.HashMap;

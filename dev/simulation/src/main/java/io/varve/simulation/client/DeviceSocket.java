@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.simulation.client;
 
-import io.varve.pubsub.device.FromDevice;
-import io.varve.pubsub.device.ToDevice;
+import io.varve.mqttcoordinator.device.FromDevice;
+import io.varve.mqttcoordinator.device.ToDevice;
 import io.varve.simulation.check.MqttChecks;
 import io.varve.simulation.check.MqttConnection;
 import io.varve.simulation.engine.NetStream;

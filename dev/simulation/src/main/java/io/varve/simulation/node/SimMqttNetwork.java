@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.simulation.node;
 
+import io.varve.mqttcoordinator.link.MqttNetwork;
 import io.varve.proto.internal.v1.MqttFrame;
-import io.varve.pubsub.link.MqttNetwork;
 import io.varve.simulation.engine.NetStream;
 import io.varve.simulation.engine.SimRandom;
 import io.varve.simulation.engine.StreamHandler;

@@ -3,10 +3,10 @@ package io.varve.mqtt.connection;
 
 import io.varve.broker.mqtt.device.DeviceObserver;
 import io.varve.broker.mqtt.device.Devices;
+import io.varve.mqttcoordinator.device.ToDevice;
 import io.varve.proto.MqttFilters;
 import io.varve.proto.v1.MqttMessage;
 import io.varve.proto.v1.MqttSubscription;
-import io.varve.pubsub.device.ToDevice;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;

@@ -6,9 +6,9 @@ import io.netty.util.collection.IntObjectHashMap;
 import io.varve.broker.mqtt.device.Device;
 import io.varve.broker.mqtt.device.DeviceRefusal;
 import io.varve.mqtt.packet.Packet;
-import io.varve.pubsub.device.FromDevice;
-import io.varve.pubsub.device.ReasonCodes;
-import io.varve.pubsub.device.ToDevice;
+import io.varve.mqttcoordinator.device.FromDevice;
+import io.varve.mqttcoordinator.device.ReasonCodes;
+import io.varve.mqttcoordinator.device.ToDevice;
 import org.jspecify.annotations.Nullable;
 
 /** The deliveries that a client has not finished. Only the acknowledgements that are due reach the cores, so a client cannot flood them (M11). */

@@ -1,0 +1,60 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.mqttcoordinator.link;
+
+import io.varve.coordinator.core.CoordinatorMemory;
+import io.varve.memory.StateMemory;
+import io.varve.memory.StateShare;
+
+/**
+ * The heap of one node's cores (M11). State is charged to the node's pool. The two caches and the messages that wait for an append are not: they
+ * use what is free in the pool, and shrink as it fills, so they never cause a refusal. <i>Confined to the loop.</i>
+ */
+public final class MqttMemory {
+    /** The answer to one fetch must fit into a cache. */
+    public static final long CACHE_BYTES_MIN = 4 << 20;
+
+    private static final long APPEND_BYTES_MIN = 8 << 20;
+
+    private final StateMemory pool;
+    private final MqttLimits limits;
+    private final CoordinatorMemory shards;
+    private final StateMemory.Account filters;
+    private long freeBytes;
+
+    public MqttMemory(StateMemory pool, MqttLimits limits) {
+        this.pool = pool;
+        this.limits = limits;
+        this.shards = new CoordinatorMemory(pool, StateShare.MQTT);
+        this.filters = pool.open(StateShare.MQTT, "filters of other nodes");
+        refresh();
+    }
+
+    /** Returns what charges the shards, and admits their new state. */
+    public CoordinatorMemory shards() {
+        return shards;
+    }
+
+    /** Returns the account of the filters that the dispatcher holds for the shards of other nodes. */
+    public StateMemory.Account filters() {
+        return filters;
+    }
+
+    /** Reads the pool's free bytes for the methods below, which are called for each message. */
+    public void refresh() {
+        freeBytes = pool.freeBytes(StateShare.MQTT);
+    }
+
+    public boolean isFull() {
+        return freeBytes <= 0;
+    }
+
+    /** Returns the size that each cache may have now. */
+    public long cacheBytes() {
+        return Math.min(limits.cacheBytes(), Math.max(CACHE_BYTES_MIN, freeBytes / 4));
+    }
+
+    /** Returns how much may wait for an append now. */
+    public long appendBytes() {
+        return Math.min(limits.appendBytes(), Math.max(APPEND_BYTES_MIN, freeBytes / 2));
+    }
+}

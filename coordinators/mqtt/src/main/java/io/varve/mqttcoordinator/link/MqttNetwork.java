@@ -1,0 +1,13 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.mqttcoordinator.link;
+
+import io.varve.proto.internal.v1.MqttFrame;
+
+/** Carries frames to the cores of other nodes. */
+public interface MqttNetwork {
+    /**
+     * Sends a frame of at most 3 MiB, without blocking. It is called on the cores' loop. The network may lose any frame, such as when its bounded
+     * queue is full, and the cores recover. It must not duplicate frames, and it keeps their order except across a reconnection.
+     */
+    void send(int nodeId, MqttFrame frame);
+}

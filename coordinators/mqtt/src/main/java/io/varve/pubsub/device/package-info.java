@@ -1,6 +1,0 @@
-// SPDX-License-Identifier: Apache-2.0
-/** The interface between a listener, which owns a device's socket, and the MQTT cores. */
-@NullMarked
-package io.varve.pubsub.device;
-
-import org.jspecify.annotations.NullMarked;

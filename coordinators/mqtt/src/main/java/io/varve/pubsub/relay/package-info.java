@@ -1,6 +1,0 @@
-// SPDX-License-Identifier: Apache-2.0
-/** The pure core that connects the sockets of one node to the shards of their sessions. */
-@NullMarked
-package io.varve.pubsub.relay;
-
-import org.jspecify.annotations.NullMarked;
