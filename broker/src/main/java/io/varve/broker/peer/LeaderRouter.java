@@ -196,10 +196,23 @@ public final class LeaderRouter {
             return whileLeading(peers.forward(node, request, responseType, timeout, effect.ifLost()), effect);
         }
 
-        /** Returns the call, and fails it with a retriable error as soon as the node has lost all partitions of this route. */
+        /**
+         * Returns the call, and fails it with a retriable error as soon as the node has lost all partitions of this route. A change waits as long as
+         * the node is neither fenced nor slow.
+         */
         public <R> CompletableFuture<R> whileLeading(CompletableFuture<R> call, Effect effect) {
-            during(call, this::leadsAny, () -> call.completeExceptionally(replaced(effect)));
+            during(
+                    call,
+                    now -> leadsAny(now) || (effect == Effect.CHANGE && isHealthy(now)),
+                    () -> call.completeExceptionally(replaced(effect)));
             return call;
+        }
+
+        /** After a planned move, the previous leader still answers, and only it knows whether it has applied a change. */
+        private boolean isHealthy(MetadataImage now) {
+            return now.broker(node)
+                    .filter(broker -> !broker.fenced() && !broker.isSlow())
+                    .isPresent();
         }
 
         /** A deleted partition has no successor, and its last leader explains that better. */

@@ -250,7 +250,12 @@ class LeaderRouterTest {
         data.leader(1);
         COORDINATORS.forEach(topic -> data.image.leader(topic.name(), 1));
         node.broker.imageChanged();
+        assertThat(call.isDone())
+                .as("a change waits for a previous leader that is healthy")
+                .isEqualTo(outcome == Outcome.OUTCOME_NOT_APPLIED);
 
+        data.image.node(2, true);
+        node.broker.imageChanged();
         assertThat(call).isDone();
         Error error = error(call);
         assertThat(error.getMessage()).contains("node 2 was replaced as the leader");
