@@ -29,6 +29,7 @@ import io.netty.handler.codec.http.TooLongHttpHeaderException;
 import io.netty.handler.codec.http.TooLongHttpLineException;
 import io.netty.handler.ssl.SslCloseCompletionEvent;
 import io.netty.handler.ssl.SslHandler;
+import io.netty.util.AsciiString;
 import io.varve.transport.DirectMemory;
 import io.varve.transport.SocketServer;
 import java.io.ByteArrayOutputStream;
@@ -51,6 +52,8 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
     private static final int LINE_BYTES = 8 << 10;
 
     /** A browser sends the cookies of all programs on localhost. */
+    private static final int HEADERS_MAX = 200;
+
     private static final int HEADER_BYTES = 32 << 10;
 
     private static final int PIPELINED_BYTES = 16 << 10;
@@ -284,6 +287,11 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
         }
     }
 
+    /** Returns the client's address without its port. */
+    String host() {
+        return channel.remoteAddress() instanceof InetSocketAddress remote ? remote.getHostString() : "";
+    }
+
     @Override
     public void userEventTriggered(ChannelHandlerContext ctx, Object event) {
         if (event instanceof ChannelInputShutdownEvent || event instanceof SslCloseCompletionEvent) {
@@ -304,14 +312,26 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
 
     /** Leaves pipelined requests undecoded until their turn. If there are too many, the connection ends after the current response. */
     private final class Decoder extends HttpRequestDecoder {
+        private int headers;
+
         Decoder() {
             super(new HttpDecoderConfig().setMaxInitialLineLength(LINE_BYTES).setMaxHeaderSize(HEADER_BYTES));
+        }
+
+        /** Each header takes far more heap than its bytes. */
+        @Override
+        protected AsciiString splitHeaderName(byte[] line, int start, int length) {
+            if (++headers > HEADERS_MAX) {
+                throw new TooLongHttpHeaderException("the request has more than " + HEADERS_MAX + " headers");
+            }
+            return super.splitHeaderName(line, start, length);
         }
 
         @Override
         protected void decode(ChannelHandlerContext ctx, ByteBuf input, List<Object> parts) throws Exception {
             if (phase == Phase.IDLE) {
                 isHead = false;
+                headers = 0;
                 enter(Phase.RECEIVING);
             }
             if (phase == Phase.RECEIVING) {

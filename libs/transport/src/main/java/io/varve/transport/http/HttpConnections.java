@@ -1,9 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.transport.http;
 
+import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.stream.Collectors;
 
 /**
  * Keeps a server's connections within its limits. It closes those that have waited longest for their clients, because refusing new ones would
@@ -27,9 +30,12 @@ final class HttpConnections {
     void opened(HttpConnection connection) {
         open.add(connection);
         if (open.size() > limits.connections()) {
+            // A client with many connections loses its own first. Of equal ones, max returns the oldest.
+            Map<String, Long> byHost =
+                    open.stream().collect(Collectors.groupingBy(HttpConnection::host, Collectors.counting()));
             open.stream()
                     .filter(HttpConnection::waitsForClient)
-                    .findFirst()
+                    .max(Comparator.comparingLong(one -> byHost.getOrDefault(one.host(), 0L)))
                     .ifPresent(oldest -> oldest.evict("the HTTP port has reached its limit of " + limits.connections()
                             + " connections, and this client was inactive for the longest time"));
         }

@@ -108,6 +108,7 @@ class HttpServerTest implements HttpHandler {
         assertThat(ask("GET /" + "a".repeat(9_000) + " HTTP/1.1\r\n\r\n")).startsWith("HTTP/1.1 414");
         assertThat(ask("GET / HTTP/1.1\r\nCookie: " + "a".repeat(40_000) + "\r\n\r\n"))
                 .startsWith("HTTP/1.1 431");
+        assertThat(ask("GET / HTTP/1.1\r\n" + "a:\r\n".repeat(201) + "\r\n")).startsWith("HTTP/1.1 431");
         assertThat(ask("GET /% HTTP/1.1\r\n\r\n")).startsWith("HTTP/1.1 400");
         assertThat(ask("hello\r\n\r\n")).startsWith("HTTP/1.1 400");
         assertThat(ask("GET /broken HTTP/1.0\r\n\r\n")).startsWith("HTTP/1.1 500");
