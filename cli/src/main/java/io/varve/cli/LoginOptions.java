@@ -52,7 +52,7 @@ public final class LoginOptions implements ConnectionMixin {
                     + " (default: VARVE_OWNER).")
     private @Nullable Path owner;
 
-    private @Nullable Map<String, String> ownerFile;
+    private @Nullable String knownPassword;
     private final Predicate<String> given;
 
     /** @param given whether the command has this option, which then says more than VARVE_OWNER */
@@ -98,10 +98,12 @@ public final class LoginOptions implements ConnectionMixin {
                 .or(() -> Profile.given(who.passwordFile()).map(Path::of))
                 .or(() -> fileOf("VARVE_PASSWORD", console));
         return Profile.given(who.user()).map(name -> {
-            String now = password(console, file.orElse(null), "VARVE_PASSWORD", "Password of " + name);
+            if (knownPassword == null) { // A command may connect several times.
+                knownPassword = password(console, file.orElse(null), "VARVE_PASSWORD", "Password of " + name);
+            }
             // A pipe can be read only once.
             return Credentials.scram(
-                    name, file.filter(Files::isRegularFile).map(Secret::file).orElse(Secret.of(now)));
+                    name, file.filter(Files::isRegularFile).map(Secret::file).orElse(Secret.of(knownPassword)));
         });
     }
 
@@ -144,9 +146,6 @@ public final class LoginOptions implements ConnectionMixin {
     }
 
     private Optional<Map<String, String>> owner(Console console) {
-        if (ownerFile != null) {
-            return Optional.of(ownerFile);
-        }
         boolean isSomebody = user != null || certificate != null || given.test("--profile");
         if (owner != null && isSomebody) {
             throw CommandFailure.usage(
@@ -170,7 +169,6 @@ public final class LoginOptions implements ConnectionMixin {
                     directory.get() + " has no readable file \"owner\": " + e,
                     "set --owner to the storage directory of a node that is running on this machine, and run the command as a user who can read it");
         }
-        ownerFile = found;
         return Optional.of(found);
     }
 }

@@ -96,6 +96,7 @@ final class VoterChange {
             String told = "";
             while (true) {
                 ChangeVotersRequest question = request.build();
+                request.setAgain(true); // The question may be applied even if its answer is lost.
                 ChangeVotersResponse answer = connection.ask(
                         console, () -> messages.changeVoters(question).join());
                 if (answer.getDone()) {
@@ -106,7 +107,6 @@ final class VoterChange {
                     console.err().println(answer.getMessage() + " ...");
                 }
                 told = answer.getMessage();
-                request.setAgain(true);
             }
         }
     }
