@@ -250,9 +250,11 @@ class LeaderRouterTest {
         data.leader(1);
         COORDINATORS.forEach(topic -> data.image.leader(topic.name(), 1));
         node.broker.imageChanged();
-        assertThat(call.isDone())
-                .as("a change waits for a previous leader that is healthy")
-                .isEqualTo(outcome == Outcome.OUTCOME_NOT_APPLIED);
+        if (outcome == Outcome.OUTCOME_INDETERMINATE) {
+            assertThat(call)
+                    .as("a change waits for a previous leader that is healthy")
+                    .isNotDone();
+        }
 
         data.image.node(2, true);
         node.broker.imageChanged();

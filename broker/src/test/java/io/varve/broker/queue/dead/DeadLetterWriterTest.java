@@ -331,7 +331,7 @@ class DeadLetterWriterTest {
         var copy = writer.copy(SOURCE, batch, dead(0));
         node.peers.frozenCall.join();
 
-        node.image.leader("dlq", 1);
+        node.image.node(2, true).leader("dlq", 1);
         node.router.imageChanged();
 
         assertThat(BrokerException.errorOf(catchThrowable(copy::join)).getMessage())

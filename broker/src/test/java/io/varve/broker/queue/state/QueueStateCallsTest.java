@@ -157,7 +157,7 @@ class QueueStateCallsTest {
         router.imageChanged();
         assertThat(write).isNotDone();
 
-        image.leader(STATE, 0);
+        image.node(2, true).leader(STATE, 0);
         router.imageChanged();
 
         assertThat(write).isDone();
