@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node;
-import io.varve.node.command.DebugFailure;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -8,6 +7,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.varve.broker.fixture.TestImage;
 import io.varve.metadata.image.TopicsImage;
+import io.varve.node.command.DebugFailure;
 import io.varve.node.debug.TopicNamesFile;
 import io.varve.record.BatchBuilder;
 import io.varve.record.BatchCodec;

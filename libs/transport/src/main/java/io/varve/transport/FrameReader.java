@@ -291,7 +291,7 @@ final class FrameReader extends ChannelInboundHandlerAdapter {
         if (cause instanceof IOException && frames == 0 && lengthBytes == 0) {
             isRefused =
                     true; // A load balancer's health check resets its connection every few seconds, which is not worth
-                          // a log line.
+            // a log line.
         } else {
             refuse(cause.toString());
         }
