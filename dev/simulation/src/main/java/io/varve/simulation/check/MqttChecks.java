@@ -57,6 +57,7 @@ public final class MqttChecks implements MqttObserver {
     private final Map<String, Set<String>> receivedByGroup = new HashMap<>();
     private final Map<Publisher, MqttConnection> lastPublishers = new HashMap<>();
     private final Map<OrderedTopic, Integer> lastMessages = new HashMap<>();
+    private final Set<String> refused = new HashSet<>();
     private int lastMessage;
 
     MqttChecks(Evidence evidence) {
@@ -176,7 +177,8 @@ public final class MqttChecks implements MqttObserver {
         int number = Integer.parseInt(MqttTruth.idOf(message));
         int highest = lastMessages.merge(
                 new OrderedTopic(from, logged.partition().id, message.getTopic(), message.getQos()), number, Math::max);
-        if (isFirstCopy && highest > number && !hasMoved(logged)) {
+        // A message whose refusal was lost is repeated, and may then be accepted after its successors.
+        if (isFirstCopy && highest > number && !hasMoved(logged) && !refused.contains(MqttTruth.idOf(message))) {
             truth.fail("M5", logged + " of " + from + " follows its later message " + highest);
         }
     }
@@ -204,6 +206,11 @@ public final class MqttChecks implements MqttObserver {
     @Override
     public void dropped(MqttObserver.Drop reason, long messages) {
         truth.counts.merge(MqttTruth.nameOf(reason), messages, Long::sum);
+    }
+
+    @Override
+    public void notRetained(MqttMessage message, String why) {
+        refused.add(MqttTruth.idOf(message));
     }
 
     @Override
