@@ -22,6 +22,7 @@ import io.varve.node.config.HostPort;
 import io.varve.node.peer.PeerChannels.Use;
 import io.varve.proto.internal.v1.ForwardAppendRequest;
 import io.varve.proto.internal.v1.ForwardGroupCallRequest;
+import io.varve.proto.internal.v1.GroupForwardServiceGrpc;
 import io.varve.proto.v1.Outcome;
 import io.varve.transport.ChannelFactory;
 import io.varve.transport.ChannelSettings;
@@ -49,7 +50,8 @@ class PeerChannelsTest {
     void shouldLetAClientRetryWhatWasForwardedToAStartingNode() throws Exception {
         try (PeerListener listener = listener();
                 PeerChannels channels = new PeerChannels(factory, Map.of(1, at(listener)))) {
-            PeerCalls peers = new GrpcPeerCalls(2, node -> channels.channel(node, Use.CALLS));
+            GrpcPeerCalls peers = new GrpcPeerCalls(2, node -> channels.channel(node, Use.CALLS));
+            peers.add(GroupForwardServiceGrpc.getServiceDescriptor());
             assertRetriable(
                     peers, ForwardGroupCallRequest.getDefaultInstance(), "still starting, or runs an older release");
 
