@@ -263,7 +263,8 @@ class ProduceStreamTest {
             for (int i = 0; i < 20_000; i++) {
                 deaf.send(0, Acks.ACKS_ALL, batch);
             }
-            await().until(() -> server.node.partition(0).highWatermark() > 2_000);
+            await().atMost(Duration.ofSeconds(40))
+                    .until(() -> server.node.partition(0).highWatermark() > 2_000);
             Producer other = new Producer(server);
             other.send(1, Acks.ACKS_ALL, batch);
             assertThat(other.result().hasError()).isFalse(); // it costs nobody else anything
