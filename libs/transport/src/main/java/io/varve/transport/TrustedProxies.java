@@ -28,7 +28,7 @@ public record TrustedProxies(List<String> networks) {
     }
 
     private record Network(BigInteger prefix, int addressBytes, int hostBits) {
-        /** Takes no host names: whoever answers their lookups could become a trusted proxy. */
+        /** Rejects host names, because a forged DNS response could make any host a trusted proxy. */
         static Network parse(String text) {
             String[] parts = text.split("/", 2);
             byte[] address = NetUtil.createByteArrayFromIpAddressString(parts[0]);
