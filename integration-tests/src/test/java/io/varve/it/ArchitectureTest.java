@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -28,22 +29,15 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** The arrows between modules, and the rules that keep the cores pure. */
 class ArchitectureTest {
+    /** What a coordinator may see: the runtime, and the modules that the runtime sees. */
+    private static final List<String> COORDINATOR = List.of("loop", "memory", "proto", "record", "coordinator");
+
+    /** The modules that have pure cores, and their dependencies. */
+    private static final List<String> CORES =
+            plus(COORDINATOR, "storage", "replication", "metadata", "group", "transaction", "queue", "mqttcoordinator");
+
     /** What a listener may see: the broker, and the modules that the broker sees. */
-    private static final List<String> LISTENER = List.of(
-            "loop",
-            "memory",
-            "proto",
-            "record",
-            "transport",
-            "storage",
-            "replication",
-            "metadata",
-            "coordinator",
-            "group",
-            "transaction",
-            "queue",
-            "mqttcoordinator",
-            "broker");
+    private static final List<String> LISTENER = plus(CORES, "transport", "broker");
 
     private static final String[] LISTENERS = {"io.varve.grpc..", "io.varve.kafka..", "io.varve.mqtt.."};
 
@@ -58,68 +52,17 @@ class ArchitectureTest {
             Map.entry("replication", List.of("loop", "memory", "record", "storage", "transport")),
             Map.entry("metadata", List.of("loop", "memory", "proto", "storage")),
             Map.entry("coordinator", List.of("loop", "memory", "proto", "record")),
-            Map.entry("group", List.of("loop", "memory", "proto", "record", "coordinator")),
-            Map.entry("transaction", List.of("loop", "memory", "proto", "record", "coordinator")),
-            Map.entry("queue", List.of("loop", "memory", "proto", "record", "coordinator")),
-            Map.entry("mqttcoordinator", List.of("loop", "memory", "proto", "record", "coordinator")),
-            Map.entry(
-                    "broker",
-                    List.of(
-                            "loop",
-                            "memory",
-                            "proto",
-                            "record",
-                            "transport",
-                            "storage",
-                            "replication",
-                            "metadata",
-                            "coordinator",
-                            "group",
-                            "transaction",
-                            "queue",
-                            "mqttcoordinator")),
+            Map.entry("group", COORDINATOR),
+            Map.entry("transaction", COORDINATOR),
+            Map.entry("queue", COORDINATOR),
+            Map.entry("mqttcoordinator", COORDINATOR),
+            Map.entry("broker", plus(CORES, "transport")),
             Map.entry("grpc", LISTENER),
             Map.entry("kafka", LISTENER),
             Map.entry("mqtt", LISTENER),
             Map.entry("client", List.of("proto", "record", "transport")),
-            Map.entry(
-                    "node",
-                    List.of(
-                            "loop",
-                            "memory",
-                            "proto",
-                            "record",
-                            "transport",
-                            "storage",
-                            "replication",
-                            "metadata",
-                            "coordinator",
-                            "group",
-                            "transaction",
-                            "queue",
-                            "mqttcoordinator",
-                            "broker",
-                            "grpc",
-                            "kafka",
-                            "mqtt")),
-            Map.entry(
-                    "simulation",
-                    List.of(
-                            "loop",
-                            "memory",
-                            "record",
-                            "proto",
-                            "storage",
-                            "replication",
-                            "metadata",
-                            "coordinator",
-                            "group",
-                            "transaction",
-                            "queue",
-                            "mqttcoordinator",
-                            "broker",
-                            "client",
-                            "node")),
+            Map.entry("node", plus(LISTENER, "grpc", "kafka", "mqtt")),
+            Map.entry("simulation", plus(CORES, "broker", "client", "node")),
             Map.entry("testkit", List.of("record", "client")),
             Map.entry("testcontainers", List.of()),
             Map.entry("cli", List.of("proto", "client"))));
@@ -137,6 +80,10 @@ class ArchitectureTest {
             .withImportOption(location -> !location.contains("-tests.jar"))
             .withImportOption(location -> !location.matches(GENERATED))
             .importPackages("io.varve");
+
+    private static List<String> plus(List<String> modules, String... more) {
+        return Stream.concat(modules.stream(), Stream.of(more)).toList();
+    }
 
     static List<String> modules() {
         return List.copyOf(ARROWS.keySet());

@@ -139,12 +139,8 @@ final class CrashScenario {
 
     private static void awaitProgress(ProducingLoad load) {
         long before = load.acknowledged();
-        long deadline = System.nanoTime() + PROGRESS_TIMEOUT.toNanos();
-        while (load.acknowledged() == before) {
-            assertThat(System.nanoTime())
-                    .as("no record was acknowledged within %s; failures: %s", PROGRESS_TIMEOUT, load.failures())
-                    .isLessThan(deadline);
-            Pauses.of(Duration.ofMillis(20));
-        }
+        assertThat(Pauses.until(PROGRESS_TIMEOUT, Duration.ofMillis(20), () -> load.acknowledged() > before))
+                .as("an acknowledgement within %s; failures: %s", PROGRESS_TIMEOUT, load.failures())
+                .isTrue();
     }
 }

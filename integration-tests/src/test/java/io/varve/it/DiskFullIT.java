@@ -3,7 +3,6 @@ package io.varve.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.varve.client.NewTopic;
 import io.varve.client.Outcome;
@@ -57,8 +56,7 @@ class DiskFullIT {
     void shouldRecoverFromWritesThatFailForLackOfSpace() throws IOException {
         try (LoopDisk disk = disk(96)) {
             NodeFiles files = NodeFiles.in(directory, disk.directory().resolve("data"))
-                    .with("disk.watermark.soft.bytes", 0)
-                    .with("disk.watermark.hard.bytes", 0)
+                    .withoutWatermarks()
                     .with("raft.directory", directory.resolve("raft"));
 
             fillAndRecover(files, disk, 60, Outcome.INDETERMINATE);
@@ -70,8 +68,7 @@ class DiskFullIT {
             Set.of("DISK_FULL", "FENCED_LEADER_EPOCH", "NOT_LEADER_OR_FOLLOWER", "LEADER_NOT_AVAILABLE");
 
     private LoopDisk disk(int sizeMib) throws IOException {
-        Optional<String> missing = LoopDisk.missing();
-        assumeTrue(missing.isEmpty(), () -> "skipped: " + missing.orElse(""));
+        LoopDisk.assumePossible();
         return LoopDisk.create(directory, sizeMib);
     }
 

@@ -2,7 +2,6 @@
 package io.varve.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.varve.it.CrashScenario.Result;
 import io.varve.it.history.Finding;
@@ -10,7 +9,6 @@ import io.varve.it.process.LoopDisk;
 import io.varve.it.process.NodeFiles;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.Optional;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -28,8 +26,7 @@ class PowerLossIT {
 
     @BeforeEach
     void skipWithoutDisks() {
-        Optional<String> missing = LoopDisk.missing();
-        assumeTrue(missing.isEmpty(), () -> "skipped: " + missing.orElse(""));
+        LoopDisk.assumePossible();
     }
 
     @Test
@@ -71,8 +68,7 @@ class PowerLossIT {
     private CrashScenario scenario(LoopDisk disk, String mainClass, String checkpointInterval) throws IOException {
         NodeFiles files = NodeFiles.in(directory, disk.directory().resolve("data"))
                 .with("checkpoint.interval.ms", checkpointInterval)
-                .with("disk.watermark.soft.bytes", 0)
-                .with("disk.watermark.hard.bytes", 0);
+                .withoutWatermarks();
         CrashScenario.Fault fault = node -> {
             node.freeze();
             disk.powerOff();

@@ -27,7 +27,9 @@ class PythonClientIT {
     @Test
     void shouldAppendAndReadThroughGeneratedStubs(VarveServer node) throws IOException {
         String script = SOURCES.resolve("dev/python-client").toString();
-        assumeTrue(runs(script, "check"), "skipped: dev/python-client install (as root) provides what is missing");
+        assumeTrue(
+                Commands.succeeds(script, "check"),
+                "skipped: dev/python-client install (as root) provides what is missing");
         TopicPartition partition = TopicPartition.of("polyglot", 0);
         try (var producer =
                 node.client().producer(Serde.string(), Serde.string()).build()) {
@@ -50,7 +52,9 @@ class PythonClientIT {
     @Test
     void shouldWorkOnAQueueWithUnaryCallsAlone(VarveServer node) throws IOException {
         String script = SOURCES.resolve("dev/python-client").toString();
-        assumeTrue(runs(script, "check"), "skipped: dev/python-client install (as root) provides what is missing");
+        assumeTrue(
+                Commands.succeeds(script, "check"),
+                "skipped: dev/python-client install (as root) provides what is missing");
         try (var producer =
                 node.client().producer(Serde.string(), Serde.string()).build()) {
             for (String address : List.of("ann@example.org", "busy@example.org", "nobody")) {
@@ -81,14 +85,5 @@ class PythonClientIT {
             }
         }
         return read;
-    }
-
-    private static boolean runs(String... command) {
-        try {
-            Commands.run(List.of(command));
-            return true;
-        } catch (IOException e) {
-            return false;
-        }
     }
 }

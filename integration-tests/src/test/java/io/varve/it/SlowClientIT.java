@@ -56,7 +56,6 @@ class SlowClientIT {
     static final RunningNode NODE =
             new RunningNode(Map.of("chunk.budget.bytes", 16 << 20, "tail.cache.bytes", 8 << 20));
 
-    @SuppressWarnings("NullAway.Init") // before each test
     private ManagedChannel channel;
 
     @BeforeEach
@@ -186,7 +185,6 @@ class SlowClientIT {
 
     /** Never asks for a message. */
     private static final class Deaf<Q, A> implements ClientResponseObserver<Q, A> {
-        @SuppressWarnings("NullAway.Init") // set by gRPC before the call starts
         private volatile ClientCallStreamObserver<Q> stream;
 
         @Override

@@ -3,7 +3,6 @@ package io.varve.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.varve.it.process.LoopDisk;
 import io.varve.metadata.MetadataRejection;
@@ -24,7 +23,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.Properties;
 import java.util.TreeMap;
 import java.util.UUID;
@@ -65,8 +63,7 @@ class VoterPowerLossIT {
 
     @BeforeEach
     void format() throws IOException {
-        Optional<String> missing = LoopDisk.missing();
-        assumeTrue(missing.isEmpty(), () -> "skipped: " + missing.orElse(""));
+        LoopDisk.assumePossible();
         disk = LoopDisk.create(directory, DISK_MIB);
         int port = Ports.run(3);
         List<RaftSettings.Voter> all = new ArrayList<>();

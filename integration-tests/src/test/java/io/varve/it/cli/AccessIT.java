@@ -40,10 +40,9 @@ class AccessIT {
             admin.with("VARVE_NEW_PASSWORD", "pw").ok("user", "create", "billing");
             admin.ok("acl", "allow", "billing", "--produce", "orders", "--consume", "orders", "--group", "billing");
             Varve billing = anybody.with("VARVE_USER", "billing").with("VARVE_PASSWORD", "pw");
-            assertThat(text(billing.ok("user", "whoami"))).isEqualTo("billing\n");
+            assertThat(billing.text("user", "whoami")).isEqualTo("billing\n");
 
-            assertThat(text(owner.ok("user", "whoami", "-b", files.bootstrap())))
-                    .doesNotContain("OWNER");
+            assertThat(owner.text("user", "whoami", "-b", files.bootstrap())).doesNotContain("OWNER");
             assertThat(admin.run("acl", "deny", "billing", "all", "cluster", "--from", "10.0.0.0/8")
                             .err())
                     .contains("one address");
@@ -51,16 +50,16 @@ class AccessIT {
             // What would be refused is seen before it is.
             admin.ok("acl", "mode", "observe");
             anybody.ok("topic", "describe", "payments");
-            assertThat(text(admin.ok("acl", "denied"))).contains("ANONYMOUS", "describe", "topic:payments");
+            assertThat(admin.text("acl", "denied")).contains("ANONYMOUS", "describe", "topic:payments");
 
             admin.ok("acl", "mode", "enforce");
             assertThat(billing.feed("one\n".getBytes(UTF_8), "produce", "orders")
                             .exitCode())
                     .isZero();
-            assertThat(text(billing.ok("consume", "orders"))).contains("one");
-            assertThat(text(billing.ok("consume", "orders", "--group", "billing", "-n", "1")))
+            assertThat(billing.text("consume", "orders")).contains("one");
+            assertThat(billing.text("consume", "orders", "--group", "billing", "-n", "1"))
                     .contains("one");
-            assertThat(text(billing.ok("topic", "list"))).contains("orders").doesNotContain("payments");
+            assertThat(billing.text("topic", "list")).contains("orders").doesNotContain("payments");
 
             Varve.Ended produced = billing.feed("one\n".getBytes(UTF_8), "produce", "payments");
             assertThat(produced.exitCode()).isEqualTo(DENIED);
@@ -88,9 +87,5 @@ class AccessIT {
             owner.ok("acl", "mode", "off");
             anybody.ok("topic", "describe", "payments");
         }
-    }
-
-    private static String text(byte[] output) {
-        return new String(output, UTF_8);
     }
 }

@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.varve.it.process.Commands;
 import io.varve.proto.Ports;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -86,7 +87,7 @@ class CliIT {
         varve.ok("produce", topic, "-k", "k", "caf\u00e9");
         varve.feed(new byte[] {(byte) 0xff}, "produce", topic);
 
-        String[] lines = new String(varve.ok("consume", topic, "-o", "jsonl"), UTF_8).split("\n", -1);
+        String[] lines = varve.text("consume", topic, "-o", "jsonl").split("\n", -1);
 
         assertThat(lines).hasSize(3);
         assertThat(JSON.readTree(lines[0]).get("value").asText()).isEqualTo("caf\u00e9");
@@ -162,9 +163,7 @@ class CliIT {
             assertThat(out.readLine()).isEqualTo("after");
 
             // SIGINT, as Ctrl-C sends it.
-            new ProcessBuilder("kill", "-INT", String.valueOf(follower.pid()))
-                    .start()
-                    .waitFor();
+            Commands.run(List.of("kill", "-INT", String.valueOf(follower.pid())));
 
             assertThat(follower.waitFor(60, TimeUnit.SECONDS)).isTrue();
             assertThat(follower.exitValue()).isEqualTo(130);
@@ -201,9 +200,7 @@ class CliIT {
 
         assertThat(json(inProcess, "topics", "ls", "-o", "json").get("topics").findValuesAsText("name"))
                 .contains(topic);
-        assertThat(new String(inProcess.ok("topic", "list", "-r", "^" + topic), UTF_8)
-                        .lines()
-                        .toList())
+        assertThat(inProcess.text("topic", "list", "-r", "^" + topic).lines().toList())
                 .hasSize(2)
                 .first()
                 .asString()
@@ -212,7 +209,7 @@ class CliIT {
         assertThat(described.get("partitions")).hasSize(3);
         assertThat(described.at("/partitions/0/highWatermark").asText()).isEqualTo("0");
         assertThat(described.get("durability").asText()).isEqualTo("flushed");
-        assertThat(new String(inProcess.ok("topic", "describe", topic), UTF_8))
+        assertThat(inProcess.text("topic", "describe", topic))
                 .contains("TOPIC " + topic, "CONFIG retention.ms=86400000");
 
         inProcess.ok("topic", "rm", topic, "-y");
@@ -230,8 +227,8 @@ class CliIT {
                 .asText();
         Path segment = CLUSTER.nodeDirectory().resolve("data/logs/" + id + "-0/00000000000000000000.log");
 
-        String[] lines =
-                new String(varve.ok("debug", "dump-segment", segment.toString(), "-o", "jsonl"), UTF_8).split("\n", -1);
+        String[] lines = varve.text("debug", "dump-segment", segment.toString(), "-o", "jsonl")
+                .split("\n", -1);
 
         JsonNode first = JSON.readTree(lines[0]);
         assertThat(first.get("baseOffset").asLong()).isZero();
@@ -267,24 +264,21 @@ class CliIT {
             // Without -b: the cluster is in the directory where commands look for one.
             other.ok("topic", "create", "kept");
             other.ok("produce", "kept", "value", "-b", bootstrap);
-            assertThat(new String(other.ok("local", "up"), UTF_8)).contains("already up");
+            assertThat(other.text("local", "up")).contains("already up");
             other.ok("local", "down");
-            assertThat(new String(other.ok("local", "status"), UTF_8)).contains("stopped");
-            new ProcessBuilder("cp", "-a", home.toString(), copy.toString())
-                    .start()
-                    .waitFor();
+            assertThat(other.text("local", "status")).contains("stopped");
+            Commands.run(List.of("cp", "-a", home.toString(), copy.toString()));
 
             other.ok("local", "up");
 
-            assertThat(new String(other.ok("consume", "kept", "-b", bootstrap), UTF_8))
-                    .isEqualTo("value\n");
+            assertThat(other.text("consume", "kept", "-b", bootstrap)).isEqualTo("value\n");
             Varve.Ended beside = Varve.in(copy).run("local", "up");
             assertThat(beside.err())
                     .startsWith("error: ADDRESS_IN_USE: the cluster in " + home.resolve(".varve/local"));
             assertThat(beside.exitCode()).isEqualTo(4);
             // What a copy stops and deletes is its own.
             Varve.in(copy).ok("local", "down");
-            assertThat(new String(other.ok("local", "status"), UTF_8)).contains("ready");
+            assertThat(other.text("local", "status")).contains("ready");
 
             other.ok("local", "down");
             Varve.in(copy).ok("local", "up");
@@ -293,7 +287,7 @@ class CliIT {
             Files.move(home, moved);
             Varve.in(moved).ok("local", "up");
 
-            assertThat(new String(Varve.in(moved).ok("consume", "kept"), UTF_8)).isEqualTo("value\n");
+            assertThat(Varve.in(moved).text("consume", "kept")).isEqualTo("value\n");
         } finally {
             for (Path directory : List.of(home, copy, moved)) {
                 if (Files.exists(directory)) {
@@ -332,7 +326,7 @@ class CliIT {
         JsonNode health = json("cluster", "health", "-o", "json");
         assertThat(health.get("healthy").asBoolean()).isTrue();
         assertThat(health.at("/quorum/leader").asInt()).isEqualTo(1);
-        assertThat(new String(varve.ok("cluster", "status"), UTF_8)).contains("HEALTHY yes", "1/1 alive", "controller");
+        assertThat(varve.text("cluster", "status")).contains("HEALTHY yes", "1/1 alive", "controller");
         assertThat(json("quorum", "status", "-o", "json").at("/members/0/role").asText())
                 .isEqualTo("QUORUM_ROLE_LEADER");
         assertThat(json("broker", "list", "-o", "json").at("/nodes/0/status").asText())
@@ -354,9 +348,9 @@ class CliIT {
         assertThat(state.at("/leaderView/highWatermark").asText()).isEqualTo("1");
         assertThat(state.at("/leaderView/epochs/0/startOffset").asText()).isEqualTo("0");
         assertThat(state.at("/replicas/0/session").asText()).isEqualTo("REPLICA_SESSION_LEADER");
-        assertThat(new String(varve.ok("partition", "transfer-leader", topic + ":1", "--to", "1"), UTF_8))
+        assertThat(varve.text("partition", "transfer-leader", topic + ":1", "--to", "1"))
                 .contains("leads already");
-        assertThat(new String(varve.ok("partition", "elect-preferred", "--all"), UTF_8))
+        assertThat(varve.text("partition", "elect-preferred", "--all"))
                 .contains("every partition has its preferred leader");
     }
 
@@ -425,7 +419,7 @@ class CliIT {
     private String consumed(String... options) throws IOException {
         List<String> arguments = new java.util.ArrayList<>(List.of("consume", topic));
         arguments.addAll(List.of(options));
-        return new String(inProcess.ok(arguments.toArray(String[]::new)), UTF_8);
+        return inProcess.text(arguments.toArray(String[]::new));
     }
 
     private static Path write(byte[] content) throws IOException {

@@ -21,7 +21,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Three processes: configs that change while they run, and are still so after all were restarted. */
-@SuppressWarnings("NullAway.Init")
 class ConfigsIT {
     private static final Duration PATIENCE = Duration.ofSeconds(30);
     private static final ObjectMapper JSON = new ObjectMapper();
@@ -47,14 +46,13 @@ class ConfigsIT {
     @Test
     void shouldBoundAProducerThatIsAtWorkAndForgetNothingOverARestart() throws IOException {
         varve.ok("topic", "create", "orders", "-p", "1", "-r", "3");
-        try (VarveClient client =
-                        VarveClient.builder().bootstrap(cluster.bootstrap()).build();
+        try (VarveClient client = cluster.client();
                 Producer<byte[], byte[]> producer = client.producer().build()) {
             send(producer, 20_000);
-            assertThat(text("topic", "alter", "orders", "--set", "max.message.bytes=10000", "--dry-run"))
+            assertThat(varve.text("topic", "alter", "orders", "--set", "max.message.bytes=10000", "--dry-run"))
                     .contains("WOULD BE", "1048576", "10000");
             send(producer, 20_000);
-            assertThat(text("topic", "alter", "orders", "--set", "max.message.bytes=10000"))
+            assertThat(varve.text("topic", "alter", "orders", "--set", "max.message.bytes=10000"))
                     .contains("max.message.bytes", "1048576", "10000", "with the next batch");
             await().atMost(PATIENCE)
                     .untilAsserted(() ->
@@ -76,7 +74,7 @@ class ConfigsIT {
             assertThat(configs.at("/1/value").asText()).isEqualTo("86400000");
             assertThat(configs.at("/1/source").asText()).isEqualTo("CONFIG_SOURCE_TOPIC");
         }
-        assertThat(text("topic", "describe", "orders")).contains("MIN-ISR 3", "CONFIG retention.ms=86400000");
+        assertThat(varve.text("topic", "describe", "orders")).contains("MIN-ISR 3", "CONFIG retention.ms=86400000");
     }
 
     @Test
@@ -103,23 +101,23 @@ class ConfigsIT {
         assertThat(unknown.exitCode()).isEqualTo(3);
         assertThat(unknown.err()).contains("did you mean retention.ms?");
         assertThat(varve.run("config", "get", "broker", "9").err()).contains("node 9 is not registered");
-        assertThat(text("config", "get", "topic", "kept")).doesNotContain("  topic  ");
+        assertThat(varve.text("config", "get", "topic", "kept")).doesNotContain("  topic  ");
     }
 
     @Test
     void shouldTellWhatEveryNodeWasStartedWith() throws IOException {
         for (int id : cluster.ids()) {
-            String settings = text("config", "get", "broker", String.valueOf(id));
+            String settings = varve.text("config", "get", "broker", String.valueOf(id));
             assertThat(settings)
                     .containsPattern("node\\.id +" + id + " .*node\\.yaml:\\d+ .*restart")
                     .containsPattern("io\\.threads +8 +threads +default +8 +restart");
         }
-        assertThat(text("config", "diff", "broker", "1", "2"))
+        assertThat(varve.text("config", "diff", "broker", "1", "2"))
                 .contains("node.id", "raft.bind")
                 .doesNotContain("io.threads");
-        assertThat(text("config", "explain", "retention.ms"))
+        assertThat(varve.text("config", "explain", "retention.ms"))
                 .contains("DEFAULT       604800000 ms", "varve topic alter TOPIC --set retention.ms=");
-        assertThat(text("config", "explain")).contains("durability", "session.timeout.ms");
+        assertThat(varve.text("config", "explain")).contains("durability", "session.timeout.ms");
     }
 
     @Test
@@ -134,16 +132,17 @@ class ConfigsIT {
         Varve.Ended unasked = varve.run("topic", "trim", "trimmed", "--before", "4");
         assertThat(unasked.exitCode()).isEqualTo(2);
         assertThat(unasked.err()).contains("This permanently deletes 8 records", "trimmed:0 from 0 up to 3", "-y");
-        assertThat(text("topic", "trim", "trimmed", "--before", "4", "--dry-run"))
+        assertThat(varve.text("topic", "trim", "trimmed", "--before", "4", "--dry-run"))
                 .contains("WOULD BE");
-        assertThat(text("consume", "trimmed", "-p", "0")).isEqualTo("a\nb\nc\nd\ne\nf\ng\nh\ni\nj\n");
+        assertThat(varve.text("consume", "trimmed", "-p", "0")).isEqualTo("a\nb\nc\nd\ne\nf\ng\nh\ni\nj\n");
 
-        assertThat(text("topic", "trim", "trimmed:0", "--before", "4", "-y")).containsPattern("trimmed:0 +0 +4");
-        assertThat(text("consume", "trimmed", "-p", "0")).isEqualTo("e\nf\ng\nh\ni\nj\n");
-        assertThat(text("consume", "trimmed", "-p", "1")).isEqualTo("a\nb\nc\nd\ne\nf\ng\nh\ni\nj\n");
+        assertThat(varve.text("topic", "trim", "trimmed:0", "--before", "4", "-y"))
+                .containsPattern("trimmed:0 +0 +4");
+        assertThat(varve.text("consume", "trimmed", "-p", "0")).isEqualTo("e\nf\ng\nh\ni\nj\n");
+        assertThat(varve.text("consume", "trimmed", "-p", "1")).isEqualTo("a\nb\nc\nd\ne\nf\ng\nh\ni\nj\n");
         JsonNode done = JSON.readTree(varve.ok("topic", "trim", "trimmed:1", "--before", "end", "-y", "-o", "json"));
         assertThat(done.at("/results/0/logStartOffset").asText()).isEqualTo("10");
-        assertThat(text("topic", "trim", "trimmed", "--before", "2", "-y"))
+        assertThat(varve.text("topic", "trim", "trimmed", "--before", "2", "-y"))
                 .as("deleted already")
                 .contains("WOULD BE");
 
@@ -153,21 +152,17 @@ class ConfigsIT {
                             .exitCode()
                     == 0) {
                 await().atMost(PATIENCE)
-                        .untilAsserted(() -> assertThat(text("consume", "trimmed", "-p", "0"))
+                        .untilAsserted(() -> assertThat(varve.text("consume", "trimmed", "-p", "0"))
                                 .isEqualTo("e\nf\ng\nh\ni\nj\n"));
             }
         }
         cluster.stopAll();
         cluster.startAll();
-        assertThat(text("consume", "trimmed", "-p", "0")).isEqualTo("e\nf\ng\nh\ni\nj\n");
-        assertThat(text("consume", "trimmed", "-p", "1")).isEmpty();
+        assertThat(varve.text("consume", "trimmed", "-p", "0")).isEqualTo("e\nf\ng\nh\ni\nj\n");
+        assertThat(varve.text("consume", "trimmed", "-p", "1")).isEmpty();
     }
 
     private static void send(Producer<byte[], byte[]> producer, int bytes) {
         producer.sendSync(ProducerRecord.<byte[], byte[]>of("orders", new byte[bytes]));
-    }
-
-    private static String text(String... command) throws IOException {
-        return new String(varve.ok(command), UTF_8);
     }
 }

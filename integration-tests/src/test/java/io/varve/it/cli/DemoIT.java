@@ -3,16 +3,15 @@ package io.varve.it.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.varve.it.process.Pauses;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
-import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -23,7 +22,6 @@ import org.junit.jupiter.api.parallel.Isolated;
 @Isolated
 class DemoIT {
     private static final long LIMIT_SECONDS = 240;
-    private static final long POLL_NANOS = 50_000_000;
 
     @TempDir
     private Path work = Path.of("");
@@ -32,11 +30,13 @@ class DemoIT {
     @TempDir
     private Path temporary = Path.of("");
 
-    private Process demo = none();
+    private Process demo;
 
     @AfterEach
     void endWhatIsLeft() throws InterruptedException {
-        demo.destroyForcibly().waitFor();
+        if (demo != null) {
+            demo.destroyForcibly().waitFor();
+        }
         leftBehind().forEach(ProcessHandle::destroyForcibly);
     }
 
@@ -65,7 +65,13 @@ class DemoIT {
     @Test
     void shouldLeaveNothingBehindWhenItIsInterrupted() throws Exception {
         begin("--records", "600");
-        await(() -> output().contains("sending 600 records"), "records are sent");
+        String sending = "sending 600 records";
+        Pauses.until(
+                Duration.ofSeconds(LIMIT_SECONDS),
+                Duration.ofMillis(50),
+                () -> output().contains(sending) || !demo.isAlive());
+        assertThat(output()).contains(sending);
+        assertThat(demo.isAlive()).as(output()).isTrue();
 
         demo.destroy(); // as Ctrl-C does it: by a signal that can be heard
 
@@ -91,19 +97,6 @@ class DemoIT {
         demo = builder.start();
     }
 
-    private void await(BooleanSupplier condition, String what) {
-        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(LIMIT_SECONDS);
-        while (!condition.getAsBoolean()) {
-            assertThat(demo.isAlive())
-                    .as("waiting until " + what + ": " + output())
-                    .isTrue();
-            assertThat(System.nanoTime() - deadline)
-                    .as("waiting until " + what + ": " + output())
-                    .isNegative();
-            LockSupport.parkNanos(POLL_NANOS);
-        }
-    }
-
     private String output() {
         try {
             return Files.readString(work.resolve("output"), StandardCharsets.UTF_8);
@@ -123,13 +116,5 @@ class DemoIT {
         return ProcessHandle.allProcesses()
                 .filter(process -> process.info().commandLine().orElse("").contains(temporary.toString()))
                 .toList();
-    }
-
-    private static Process none() {
-        try {
-            return new ProcessBuilder("true").start();
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
     }
 }

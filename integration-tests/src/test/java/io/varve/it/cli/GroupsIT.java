@@ -25,7 +25,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Groups of consumers from the command line, and beside members of a Java program. */
-@SuppressWarnings("NullAway.Init")
 class GroupsIT {
     @RegisterExtension
     static final LocalCluster CLUSTER = new LocalCluster();
@@ -52,15 +51,15 @@ class GroupsIT {
         inProcess.ok("produce", "orders", "-p", "0", "a");
         inProcess.ok("produce", "orders", "-p", "1", "b");
 
-        assertThat(text("consume", "orders", "-g", "billing").lines()).containsExactlyInAnyOrder("a", "b");
+        assertThat(varve.text("consume", "orders", "-g", "billing").lines()).containsExactlyInAnyOrder("a", "b");
         inProcess.ok("produce", "orders", "-p", "1", "c");
-        assertThat(text("group", "lag", "billing")).contains("TOTAL LAG 1");
-        assertThat(text("consume", "orders", "-g", "billing").lines()).containsExactly("c");
-        assertThat(text("consume", "orders", "-g", "shipping", "-n", "3").lines())
+        assertThat(varve.text("group", "lag", "billing")).contains("TOTAL LAG 1");
+        assertThat(varve.text("consume", "orders", "-g", "billing").lines()).containsExactly("c");
+        assertThat(varve.text("consume", "orders", "-g", "shipping", "-n", "3").lines())
                 .as("another group sees everything")
                 .hasSize(3);
 
-        assertThat(text("group", "reset-offsets", "billing", "-t", "orders:1", "--to", "-1"))
+        assertThat(varve.text("group", "reset-offsets", "billing", "-t", "orders:1", "--to", "-1"))
                 .as("only shown")
                 .contains("WOULD BE");
         Path file = Files.writeString(
@@ -68,16 +67,16 @@ class GroupsIT {
                 "\ufefftopic;partition;offset\r\norders;1;1\r\n",
                 StandardCharsets.UTF_16LE);
         varve.ok("group", "reset-offsets", "billing", "--to", "file:" + file, "--execute");
-        assertThat(text("consume", "orders", "-g", "billing").lines()).containsExactly("c");
+        assertThat(varve.text("consume", "orders", "-g", "billing").lines()).containsExactly("c");
 
         String hint =
                 varve.run("group", "reset-offsets", "new", "--to", "end").err().strip();
         varve.ok((hint.substring(hint.indexOf("group reset-offsets")).replace("TOPIC", "orders") + " --execute")
                 .split(" ", -1));
-        assertThat(text("group", "lag", "new")).contains("orders", "TOTAL LAG 0");
+        assertThat(varve.text("group", "lag", "new")).contains("orders", "TOTAL LAG 0");
 
         varve.ok("group", "delete", "billing", "-y");
-        assertThat(text("group", "list")).contains("shipping").doesNotContain("billing");
+        assertThat(varve.text("group", "list")).contains("shipping").doesNotContain("billing");
     }
 
     @Test
@@ -113,10 +112,6 @@ class GroupsIT {
             varve.ok("group", "remove-member", "workers", "pod-1", "-y");
             assertThatThrownBy(member::commit).isInstanceOf(UnknownMemberIdException.class);
         }
-    }
-
-    private String text(String... arguments) throws IOException {
-        return new String(varve.ok(arguments), StandardCharsets.UTF_8);
     }
 
     private Consumer<byte[], byte[]> consumer(String instance) {

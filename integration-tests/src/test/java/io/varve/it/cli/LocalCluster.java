@@ -1,12 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.it.cli;
 
+import io.varve.it.process.Directories;
 import io.varve.proto.Ports;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Comparator;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.extension.AfterAllCallback;
 import org.junit.jupiter.api.extension.BeforeAllCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
@@ -29,11 +28,7 @@ final class LocalCluster implements BeforeAllCallback, AfterAllCallback {
     @Override
     public void afterAll(ExtensionContext context) throws IOException {
         varve().ok("local", "down", "--dir", "cluster", "--wipe", "-y");
-        try (Stream<Path> paths = Files.walk(directory)) {
-            for (Path path : paths.sorted(Comparator.reverseOrder()).toList()) {
-                Files.delete(path);
-            }
-        }
+        Directories.delete(directory);
     }
 
     /** Commands that find the cluster by the environment. */

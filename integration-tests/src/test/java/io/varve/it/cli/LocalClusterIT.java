@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.it.cli;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.varve.it.kafka.KafkaStrings;
+import io.varve.it.process.Commands;
 import io.varve.proto.Ports;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -15,9 +16,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import org.apache.kafka.clients.producer.KafkaProducer;
-import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -32,7 +30,7 @@ class LocalClusterIT {
     private Path directory = Path.of("");
 
     @Test
-    void shouldShowThatANodeIsGoneAndBringBackThatNodeOnly() throws IOException, InterruptedException {
+    void shouldShowThatANodeIsGoneAndBringBackThatNodeOnly() throws IOException {
         Varve varve = Varve.in(directory);
         try {
             String started = startWithTheFirstMqttPortTaken(varve);
@@ -46,9 +44,7 @@ class LocalClusterIT {
                     .isZero();
             List<Long> before = pids(varve);
 
-            new ProcessBuilder("kill", "-9", String.valueOf(before.get(0)))
-                    .start()
-                    .waitFor();
+            Commands.run(List.of("kill", "-9", String.valueOf(before.get(0))));
 
             JsonNode sick = awaitProblem(varve);
             assertThat(sick.findValuesAsText("subject")).contains("broker=1");
@@ -60,7 +56,7 @@ class LocalClusterIT {
                     .isEmpty();
             assertThat(varve.run("produce", "orders", "still there").exitCode()).isZero();
 
-            String up = new String(varve.ok("local", "up"), UTF_8);
+            String up = varve.text("local", "up");
 
             assertThat(up).contains("node 1 is up", "node 2 is already up", "node 3 is already up");
             assertThat(pids(varve).subList(1, 3)).isEqualTo(before.subList(1, 3));
@@ -97,11 +93,8 @@ class LocalClusterIT {
     private static void assertKafkaClientsCanStartAtOnce(Varve varve, String started) throws IOException {
         List<String> kafka = json(varve, "local", "status", "-o", "json").findValuesAsText("kafka");
         assertThat(started).contains("bootstrap.servers=" + String.join(",", kafka));
-        assertThat(new String(varve.ok("local", "status"), UTF_8)).contains(kafka);
-        try (var producer = new KafkaProducer<>(
-                Map.<String, Object>of("bootstrap.servers", String.join(",", kafka)),
-                new StringSerializer(),
-                new StringSerializer())) {
+        assertThat(varve.text("local", "status")).contains(kafka);
+        try (var producer = KafkaStrings.producer(String.join(",", kafka))) {
             assertThat(producer.partitionsFor("on-demand").get(0).replicas()).hasSize(3);
         }
         varve.ok("topic", "delete", "on-demand", "-y");

@@ -247,9 +247,7 @@ class MistakesIT {
     }
 
     private static String pid() throws IOException {
-        String state = new String(
-                CLUSTER.varve().ok("local", "status", "--dir", "cluster", "-o", "json"),
-                java.nio.charset.StandardCharsets.UTF_8);
+        String state = CLUSTER.varve().text("local", "status", "--dir", "cluster", "-o", "json");
         return state.replaceAll("(?s).*\"pid\" : (\\d+).*", "$1");
     }
 

@@ -81,6 +81,6 @@ class QueuesIT {
     }
 
     private String text(String line) throws IOException {
-        return new String(varve.ok(line.split(" ")), StandardCharsets.UTF_8);
+        return varve.text(line.split(" "));
     }
 }

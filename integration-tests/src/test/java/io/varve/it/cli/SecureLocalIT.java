@@ -31,7 +31,7 @@ class SecureLocalIT {
     void shouldMakeAClusterThatOnlyItsLoginOpens() throws IOException {
         Varve varve = Varve.in(directory);
         int port = Ports.run(210);
-        assertThat(new String(varve.ok("local", "up", "--secure", "--port-base", String.valueOf(port)), UTF_8))
+        assertThat(varve.text("local", "up", "--secure", "--port-base", String.valueOf(port)))
                 .contains("mqtts://localhost:" + (port + 3), "wss://localhost:" + (port + 4) + "/mqtt");
 
         // In this directory every command finds the cluster, and its login.
@@ -39,9 +39,9 @@ class SecureLocalIT {
         assertNoJvmWarnings(varve);
         assertThat(varve.feed("psst\n".getBytes(UTF_8), "produce", "secrets").exitCode())
                 .isZero();
-        assertThat(new String(varve.ok("consume", "secrets"), UTF_8)).contains("psst");
-        assertThat(new String(varve.ok("user", "whoami"), UTF_8)).isEqualTo("admin, a super user\n");
-        assertThat(new String(varve.ok("cluster", "health"), UTF_8)).doesNotContain("UNPROTECTED");
+        assertThat(varve.text("consume", "secrets")).contains("psst");
+        assertThat(varve.text("user", "whoami")).isEqualTo("admin, a super user\n");
+        assertThat(varve.text("cluster", "health")).doesNotContain("UNPROTECTED");
 
         Varve stranger = varve.with("VARVE_BOOTSTRAP", "localhost:" + port);
         assertThat(stranger.with("VARVE_TIMEOUT", "5s").run("topic", "list").err())
@@ -71,7 +71,7 @@ class SecureLocalIT {
         assertThat(stranger.run("cert", "status", "--profile", "local").text()).contains("from one CA");
 
         // Whoever reads the disk of any node comes in through that node.
-        assertThat(new String(varve.ok("user", "list", "--owner", ".varve/local/node-2/data"), UTF_8))
+        assertThat(varve.text("user", "list", "--owner", ".varve/local/node-2/data"))
                 .contains("admin");
         assertOwnerReachesEveryLeader(varve.with("VARVE_OWNER", ".varve/local/node-2/data"));
     }
@@ -81,7 +81,7 @@ class SecureLocalIT {
         for (String partition : new String[] {"0", "1", "2"}) {
             owner.ok("produce", "spread", "--partition", partition, "value-" + partition);
         }
-        assertThat(new String(owner.ok("consume", "spread"), UTF_8)).contains("value-0", "value-1", "value-2");
+        assertThat(owner.text("consume", "spread")).contains("value-0", "value-1", "value-2");
     }
 
     /** Java 24 and later warn about native code and Unsafe unless the launcher allows them. */

@@ -4,6 +4,7 @@ package io.varve.it.cli;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.varve.it.process.Commands;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -42,11 +43,7 @@ class ShadedClientIT {
 
         int compiled = ToolProvider.getSystemJavaCompiler()
                 .run(null, null, null, "-cp", classPath, "-d", directory.toString(), source.toString());
-        Process program = new ProcessBuilder(
-                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                        "-cp",
-                        classPath + File.pathSeparator + directory,
-                        "First")
+        Process program = new ProcessBuilder(Commands.JAVA, "-cp", classPath + File.pathSeparator + directory, "First")
                 .redirectError(directory.resolve("err").toFile())
                 .start();
         String printed = new String(program.getInputStream().readAllBytes(), UTF_8);
@@ -91,7 +88,7 @@ class ShadedClientIT {
     /** What it prints, run as the README says. */
     private static List<String> example(String name) throws IOException {
         Path run = SOURCES.resolve("examples").resolve("run");
-        return new String(CLUSTER.varve().through(run).ok(name), UTF_8).lines().toList();
+        return CLUSTER.varve().through(run).text(name).lines().toList();
     }
 
     private static String program() throws IOException {

@@ -47,7 +47,7 @@ class TlsIT {
             assertThat(secured.feed("hello\n".getBytes(UTF_8), "produce", "greetings")
                             .exitCode())
                     .isZero();
-            assertThat(new String(secured.ok("consume", "greetings"), UTF_8)).contains("hello");
+            assertThat(secured.text("consume", "greetings")).contains("hello");
             assertThat(readByKafka(kafka)).isEqualTo("hello");
 
             Varve.Ended refused = varve.run("topic", "list", "-b", files.bootstrap());

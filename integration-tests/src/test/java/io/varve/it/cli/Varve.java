@@ -5,14 +5,13 @@ import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 
 import io.varve.cli.Console;
 import io.varve.cli.VarveCommand;
+import io.varve.it.process.Commands;
 import io.varve.it.process.NodeProcess;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.io.InputStream;
 import java.io.OutputStream;
 import java.io.PrintStream;
-import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -21,7 +20,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 
 /** Runs the launcher script of this checkout. Immutable. */
 final class Varve {
@@ -102,6 +100,11 @@ final class Varve {
         return ended.out();
     }
 
+    /** Runs a command that must succeed; returns its standard output as text. */
+    String text(String... arguments) throws IOException {
+        return new String(ok(arguments), StandardCharsets.UTF_8);
+    }
+
     /** Runs a command with these bytes as its standard input. */
     Ended feed(byte[] input, String... arguments) throws IOException {
         return inProcess ? call(input, arguments) : launch(input, arguments);
@@ -124,22 +127,17 @@ final class Varve {
     private Ended launch(byte[] input, String... arguments) throws IOException {
         long began = System.nanoTime();
         Process process = start(arguments);
-        CompletableFuture<byte[]> out = CompletableFuture.supplyAsync(() -> readAll(process.getInputStream()));
-        CompletableFuture<byte[]> err = CompletableFuture.supplyAsync(() -> readAll(process.getErrorStream()));
+        CompletableFuture<byte[]> out = Commands.drain(process.getInputStream());
+        CompletableFuture<byte[]> err = Commands.drain(process.getErrorStream());
         try (OutputStream in = process.getOutputStream()) {
             in.write(input);
         } catch (IOException e) {
             // It ended without reading: its exit code says whether that was right.
         }
-        try {
-            if (!process.waitFor(TIMEOUT.toSeconds(), TimeUnit.SECONDS)) {
-                process.destroyForcibly();
-                throw new IOException(List.of(arguments) + " takes more than " + TIMEOUT);
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new IOException("interrupted", e);
+        if (!Commands.endsWithin(process, TIMEOUT)) {
+            throw new IOException(List.of(arguments) + " takes more than " + TIMEOUT);
         }
+
         return ended(process.exitValue(), out.join(), err.join(), began);
     }
 
@@ -156,13 +154,5 @@ final class Varve {
         ProcessBuilder builder = new ProcessBuilder(command).directory(workDirectory.toFile());
         builder.environment().putAll(environment);
         return builder.start();
-    }
-
-    private static byte[] readAll(InputStream stream) {
-        try (stream) {
-            return stream.readAllBytes();
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
     }
 }

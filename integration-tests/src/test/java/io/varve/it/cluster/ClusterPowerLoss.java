@@ -4,6 +4,7 @@ package io.varve.it.cluster;
 import io.varve.it.load.SteadyLoad;
 import io.varve.it.process.ClusterDisks;
 import io.varve.it.process.LoopDisk;
+import io.varve.it.process.NodeFiles;
 import io.varve.it.process.Pauses;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -37,8 +38,7 @@ final class ClusterPowerLoss implements AutoCloseable {
     /** Returns when records are acknowledged. */
     static ClusterPowerLoss start(Path directory, int diskMib, SteadyLoad.Settings load, long seed) throws IOException {
         return new ClusterPowerLoss(
-                ClusterOnDisks.start(directory, diskMib, ClusterOnDisks::withoutWatermarks, load, seed),
-                new Random(seed));
+                ClusterOnDisks.start(directory, diskMib, NodeFiles::withoutWatermarks, load, seed), new Random(seed));
     }
 
     LoadedCluster cluster() {

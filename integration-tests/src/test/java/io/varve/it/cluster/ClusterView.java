@@ -18,7 +18,7 @@ import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.Supplier;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** A cluster as an operator sees it, and waits for it. Confined to one thread. */
@@ -187,21 +187,21 @@ public final class ClusterView {
                 .found();
     }
 
-    /** Failures count as not yet. */
-    private void await(String what, Supplier<Boolean> condition) {
-        long deadline = System.nanoTime() + PATIENCE.toNanos();
-        while (true) {
+    /** Waits until the condition holds. A call that fails counts as not yet. */
+    private void await(String what, BooleanSupplier condition) {
+        await(what, PATIENCE, LOOK, condition);
+    }
+
+    void await(String what, Duration timeout, Duration interval, BooleanSupplier condition) {
+        boolean held = Pauses.until(timeout, interval, () -> {
             try {
-                if (condition.get()) {
-                    return;
-                }
+                return condition.getAsBoolean();
             } catch (CompletionException | VarveException e) {
-                // asked again
+                return false;
             }
-            if (System.nanoTime() - deadline > 0) {
-                throw new AssertionError("not within " + PATIENCE + ": " + what + "; " + describe());
-            }
-            Pauses.of(LOOK);
+        });
+        if (!held) {
+            throw new AssertionError("not within " + timeout + ": " + what + "; " + describe());
         }
     }
 }

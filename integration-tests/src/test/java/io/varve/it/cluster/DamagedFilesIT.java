@@ -8,8 +8,8 @@ import io.varve.it.history.ConsumedRecord;
 import io.varve.it.load.ReadBack;
 import io.varve.it.load.SteadyLoad;
 import io.varve.it.process.ClusterProcesses;
-import io.varve.it.process.NodeFiles;
 import io.varve.it.process.Pauses;
+import io.varve.it.process.Pauses.Condition;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -46,19 +46,12 @@ class DamagedFilesIT {
     @TempDir
     Path directory;
 
-    @SuppressWarnings("NullAway.Init")
     private LoadedCluster cluster;
 
     private final Map<String, Long> repairedMillis = new LinkedHashMap<>();
 
     private void start(Map<String, Object> settings) throws IOException {
-        ClusterProcesses nodes = ClusterProcesses.format(directory, NODES, (id, plain) -> {
-            NodeFiles files = plain;
-            for (Map.Entry<String, Object> setting : settings.entrySet()) {
-                files = files.with(setting.getKey(), setting.getValue());
-            }
-            return files;
-        });
+        ClusterProcesses nodes = ClusterProcesses.format(directory, NODES, (id, files) -> files.with(settings));
         cluster = LoadedCluster.start(nodes, LOAD, SEED);
         for (TopicPartition partition : cluster.load().partitions()) {
             awaitTrue(
@@ -185,9 +178,7 @@ class DamagedFilesIT {
     }
 
     private void assertPromisesKept(int copied) throws IOException {
-        LoadedCluster.Verdict verdict = cluster.judge();
-        assertThat(verdict.findings()).isEmpty();
-        assertThat(verdict.failures()).isEmpty();
+        cluster.judge().assertPromisesKept(SEED);
         int aside = 0;
         for (int node : cluster.nodes().ids()) {
             try (Stream<Path> logs =
@@ -231,10 +222,6 @@ class DamagedFilesIT {
         return bytes;
     }
 
-    private interface Condition {
-        boolean holds() throws IOException;
-    }
-
     private void made(String what, Condition condition) throws IOException {
         long begin = System.nanoTime();
         awaitTrue(what, condition);
@@ -242,14 +229,10 @@ class DamagedFilesIT {
     }
 
     private void awaitTrue(String what, Condition condition) throws IOException {
-        long deadline = System.nanoTime() + PATIENCE.toNanos();
-        while (!condition.holds()) {
-            if (System.nanoTime() - deadline > 0) {
-                throw new AssertionError("not within " + PATIENCE + ": " + what + "; "
-                        + cluster.view().describe()
-                        + String.join("\n", cluster.nodes().errorLines()));
-            }
-            Pauses.of(Duration.ofMillis(50));
+        if (!Pauses.until(PATIENCE, Duration.ofMillis(50), condition)) {
+            throw new AssertionError("not within " + PATIENCE + ": " + what + "; "
+                    + cluster.view().describe()
+                    + String.join("\n", cluster.nodes().errorLines()));
         }
     }
 }

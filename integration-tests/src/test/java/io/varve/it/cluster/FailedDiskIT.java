@@ -7,6 +7,7 @@ import io.varve.client.ClusterHealth;
 import io.varve.client.NodeDescription;
 import io.varve.client.TopicPartition;
 import io.varve.it.load.SteadyLoad;
+import io.varve.it.process.LoopDisk;
 import io.varve.it.process.NodeFiles;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -30,14 +31,14 @@ class FailedDiskIT {
 
     @BeforeEach
     void skipWithoutDisks() {
-        ClusterOnDisks.assumePossible();
+        LoopDisk.assumePossible();
     }
 
     @Test
     void shouldTakeTheDirectoryOfflineAndMoveItsLeaders() throws IOException {
         try (ClusterOnDisks home = start(ClusterOnDisks::withRaftElsewhere)) {
             LoadedCluster cluster = home.cluster();
-            int victim = leaderThatIsNotController(cluster);
+            int victim = cluster.leaderThatIsNotController();
             List<TopicPartition> affected = cluster.ledBy(victim);
             long failed = System.nanoTime();
             home.disks().of(victim).fail();
@@ -70,7 +71,7 @@ class FailedDiskIT {
     void shouldEndTheNodeWhenItsMetadataLogIsOnTheDiskThatFailed() throws IOException {
         try (ClusterOnDisks home = start(UnaryOperator.identity())) {
             LoadedCluster cluster = home.cluster();
-            int victim = leaderThatIsNotController(cluster);
+            int victim = cluster.leaderThatIsNotController();
             List<TopicPartition> affected = cluster.ledBy(victim);
             long failed = System.nanoTime();
             home.disks().of(victim).fail();
@@ -88,33 +89,18 @@ class FailedDiskIT {
     }
 
     private ClusterOnDisks start(UnaryOperator<NodeFiles> adjust) throws IOException {
-        return ClusterOnDisks.start(
-                directory, DISK_MIB, files -> adjust.apply(ClusterOnDisks.withoutWatermarks(files)), LOAD, SEED);
+        return ClusterOnDisks.start(directory, DISK_MIB, files -> adjust.apply(files.withoutWatermarks()), LOAD, SEED);
     }
 
     private static void repairAndComeBack(ClusterOnDisks home, int victim) throws IOException {
         LoadedCluster cluster = home.cluster();
         cluster.awaitAcknowledged(SOME_RECORDS);
         home.disks().of(victim).repair();
-        cluster.nodes().launch(victim);
-        cluster.nodes().awaitReady();
-        cluster.view().awaitInSync();
+        cluster.bringBack(victim);
         cluster.view().awaitHealthy();
-        LoadedCluster.Verdict verdict = cluster.judge();
-        assertThat(verdict.findings()).as("seed %s", SEED).isEmpty();
-        assertThat(verdict.failures())
-                .as("seed %s: errors that clients saw", SEED)
-                .isEmpty();
+        LoadedCluster.Verdict verdict = cluster.judge().assertPromisesKept(SEED);
         assertThat(verdict.errorLines())
                 .as("seed %s: of those whose disks are well", SEED)
                 .allMatch(line -> line.startsWith("node " + victim + ":"));
-    }
-
-    private static int leaderThatIsNotController(LoadedCluster cluster) {
-        int controller = cluster.view().controllerId();
-        return cluster.view().leaders().values().stream()
-                .filter(leader -> leader != controller && leader != 0)
-                .findFirst()
-                .orElseThrow();
     }
 }

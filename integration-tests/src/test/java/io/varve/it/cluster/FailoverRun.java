@@ -5,7 +5,6 @@ import io.varve.client.TopicPartition;
 import io.varve.it.load.SteadyLoad;
 import io.varve.it.process.Pauses;
 import java.io.IOException;
-import java.io.PrintStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -47,49 +46,38 @@ public final class FailoverRun {
     private final Mode mode;
     private final LoadedCluster cluster;
     private final Random random;
-    private final PrintStream out;
+
     /** Milliseconds of every round, by what they measure. */
     private final Map<String, List<Long>> figures = new LinkedHashMap<>();
 
-    private boolean incomplete;
-
-    private FailoverRun(Mode mode, LoadedCluster cluster, Random random, PrintStream out) {
+    private FailoverRun(Mode mode, LoadedCluster cluster, Random random) {
         this.mode = mode;
         this.cluster = cluster;
         this.random = random;
-        this.out = out;
     }
 
     public static void main(String[] args) throws IOException {
         Mode mode = Mode.valueOf(args[0].toUpperCase(Locale.ROOT).replace('-', '_'));
         int rounds = Integer.parseInt(args[1]);
-        long seed = args.length > 2 ? Long.parseLong(args[2]) : System.nanoTime();
+        long seed = Runs.seed(args, 2);
         Path directory = Files.createTempDirectory("varve-failover-");
         System.out.printf(
                 "%s, %d times; %d records/s of %d bytes, seed %d, in %s%n",
                 mode, rounds, LOAD.recordsPerSecond(), LOAD.valueBytes(), seed, directory);
-        int broken;
+        boolean passed;
         try (LoadedCluster cluster = LoadedCluster.start(directory, LOAD, seed)) {
-            FailoverRun run = new FailoverRun(mode, cluster, new Random(seed), System.out);
-            run.repeat(rounds);
+            FailoverRun run = new FailoverRun(mode, cluster, new Random(seed));
+            passed = Runs.completes(() -> {
+                for (int round = 1; round <= rounds; round++) {
+                    run.settle();
+                    run.strike(round);
+                }
+            });
             run.printFigures();
-            broken = run.judge();
+            System.out.println();
+            passed &= cluster.judge().print() == 0;
         }
-        Directories.exit(directory, broken == 0);
-    }
-
-    /** A round that does not come to its end is the last one, and the judgement is still worth having. */
-    private void repeat(int rounds) {
-        try {
-            for (int round = 1; round <= rounds; round++) {
-                settle();
-                strike(round);
-            }
-        } catch (IOException | RuntimeException | AssertionError e) {
-            incomplete = true;
-            out.println();
-            e.printStackTrace(out);
-        }
+        Runs.exit(directory, passed);
     }
 
     /** All nodes up and in sync, leaders spread, and some quiet time under load. */
@@ -106,13 +94,13 @@ public final class FailoverRun {
         int controller = cluster.view().controllerId();
         int victim = mode == Mode.KILL_CONTROLLER ? controller : otherThan(controller);
         if (mode == Mode.STOP_FOLLOWER) {
-            moveLeadershipAway(victim);
+            cluster.moveLeadershipAway(victim);
         }
         List<TopicPartition> affected = switch (mode) {
             case ALL_THREE, STOP_FOLLOWER -> cluster.load().partitions();
             default -> cluster.ledBy(victim);
         };
-        out.printf(
+        System.out.printf(
                 "%3d  %s  node %d%s  ",
                 round,
                 LocalTime.now().truncatedTo(ChronoUnit.MILLIS),
@@ -126,7 +114,7 @@ public final class FailoverRun {
             case STOP_LEADER, STOP_FOLLOWER -> cluster.nodes().freeze(victim);
         }
         Map<TopicPartition, Long> takeover = cluster.awaitTakeover(affected, signal);
-        takeover.forEach((partition, nanos) -> out.print(partition + " " + millis(nanos) + " ms  "));
+        takeover.forEach((partition, nanos) -> System.out.print(partition + " " + millis(nanos) + " ms  "));
         figure("first ack", millis(Collections.max(takeover.values())));
         if (mode == Mode.STOP_LEADER || mode == Mode.STOP_FOLLOWER) {
             Pauses.of(mode == Mode.STOP_LEADER ? STOPPED_LEADER : STOPPED_FOLLOWER);
@@ -135,20 +123,9 @@ public final class FailoverRun {
             cluster.view().awaitInSync();
             figure("in sync again", millis(System.nanoTime() - thawed));
         }
-        figure(
-                "longest pause",
-                affected.stream()
-                        .mapToLong(p -> millis(cluster.load().times(p).longestPauseNanos(signal)))
-                        .max()
-                        .orElse(0));
-        figure(
-                "longest latency",
-                affected.stream()
-                        .mapToLong(p -> millis(
-                                cluster.load().times(p).longestLatencyNanos(signal - TimeUnit.SECONDS.toNanos(1))))
-                        .max()
-                        .orElse(0));
-        out.println();
+        figure("longest pause", cluster.load().longestPauseMillis(affected, signal));
+        figure("longest latency", cluster.load().longestLatencyMillis(affected, signal - TimeUnit.SECONDS.toNanos(1)));
+        System.out.println();
         if (mode == Mode.STOP_LEADER || mode == Mode.STOP_FOLLOWER) {
             cluster.nodes().stop(victim); // started anew, it is not kept out for having stopped before
         }
@@ -167,11 +144,11 @@ public final class FailoverRun {
         Collections.shuffle(order, random);
         order.forEach(cluster.nodes()::kill);
         Collections.shuffle(order, random);
-        out.print("started again: ");
+        System.out.print("started again: ");
         for (int id : order) {
             Pauses.of(Duration.ofMillis(random.nextInt(GAP_MS_MAX)));
             cluster.nodes().launch(id);
-            out.print(id + " at " + millis(System.nanoTime() - signal) + " ms  ");
+            System.out.print(id + " at " + millis(System.nanoTime() - signal) + " ms  ");
         }
         cluster.nodes().awaitReady();
     }
@@ -185,36 +162,22 @@ public final class FailoverRun {
         return others.get(random.nextInt(others.size()));
     }
 
-    private void moveLeadershipAway(int node) {
-        int other = cluster.nodes().ids().stream()
-                .filter(id -> id != node)
-                .findFirst()
-                .orElseThrow();
-        cluster.ledBy(node).forEach(partition -> cluster.view().transfer(partition, other));
-    }
-
     private void figure(String what, long millis) {
         figures.computeIfAbsent(what, key -> new ArrayList<>()).add(millis);
-        out.print("[" + what + " " + millis + " ms]  ");
-        out.flush();
+        System.out.print("[" + what + " " + millis + " ms]  ");
+        System.out.flush();
     }
 
     private void printFigures() {
-        out.printf("%n%-16s %5s %8s %8s %8s %8s%n", "ms", "n", "min", "median", "p90", "max");
+        System.out.printf("%n%-16s %5s %8s %8s %8s %8s%n", "ms", "n", "min", "median", "p90", "max");
         figures.forEach((what, values) -> {
             long[] sorted = values.stream().mapToLong(Long::longValue).sorted().toArray();
             StringBuilder line = new StringBuilder("%-16s %5d".formatted(what, sorted.length));
             for (double quantile : QUANTILES) {
                 line.append(" %8d".formatted(sorted[(int) Math.max(0, Math.ceil(quantile * sorted.length) - 1)]));
             }
-            out.println(line + "   all: " + Arrays.toString(sorted));
+            System.out.println(line + "   all: " + Arrays.toString(sorted));
         });
-    }
-
-    private int judge() throws IOException {
-        LoadedCluster.Verdict verdict = cluster.judge();
-        out.println();
-        return verdict.print(out) + (incomplete ? 1 : 0);
     }
 
     private static long millis(long nanos) {

@@ -10,10 +10,7 @@ import io.varve.it.process.ClusterProcesses;
 import io.varve.it.process.Commands;
 import io.varve.it.process.LoopDisk;
 import io.varve.it.process.NodeFiles;
-import io.varve.it.process.NodeProcess;
-import io.varve.metadata.ratis.RaftDirectory;
 import io.varve.proto.Ports;
-import io.varve.proto.Uuids;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -87,7 +84,7 @@ public final class FaultTableRun {
         } catch (IOException | RuntimeException e) {
             e.printStackTrace();
         }
-        Directories.exit(directory, well);
+        Runs.exit(directory, well);
     }
 
     private static NodeFiles adjust(int id, NodeFiles files, LoopDisk disk, int kafkaPort) {
@@ -272,11 +269,7 @@ public final class FaultTableRun {
     private void loseDisks(int... ids) throws IOException {
         kill(ids);
         for (int id : ids) {
-            Path data = nodes.files(id).dataDirectory();
-            String cluster = Uuids.toText(
-                    RaftDirectory.identity(data.resolve("raft")).orElseThrow().clusterId());
-            Directories.delete(data);
-            NodeProcess.format(nodes.files(id), List.of("--cluster-id", cluster));
+            nodes.replaceDisk(id);
         }
         start(ids);
     }
@@ -307,13 +300,7 @@ public final class FaultTableRun {
         kill(1, 2, 3);
         String config = nodes.files(1).workDirectory().resolve("node.yaml").toString();
         System.out.print(Commands.run(
-                List.of(
-                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                        "io.varve.node.NodeMain",
-                        "recover-quorum",
-                        "--config",
-                        config,
-                        "--yes"),
+                List.of(Commands.JAVA, "io.varve.node.NodeMain", "recover-quorum", "--config", config, "--yes"),
                 Map.of("CLASSPATH", System.getProperty("java.class.path"))));
         start(1, 2, 3);
         nodes.awaitReady();

@@ -41,7 +41,7 @@ class FullDisksIT {
 
     @BeforeEach
     void skipWithoutDisks() {
-        ClusterOnDisks.assumePossible();
+        LoopDisk.assumePossible();
     }
 
     @Test
@@ -88,7 +88,7 @@ class FullDisksIT {
             cluster.awaitTakeover(all, System.nanoTime());
             cluster.view().awaitInSync();
             cluster.view().awaitHealthy();
-            assertPromisesKept(cluster);
+            cluster.judge().assertPromisesKept(SEED);
             assertThat(cluster.nodes().errorLines()).as("seed %s", SEED).isEmpty();
         }
     }
@@ -109,7 +109,7 @@ class FullDisksIT {
             home.disks().of(VICTIM).giveBack();
             cluster.view().awaitInSync();
             cluster.awaitTakeover(all, System.nanoTime());
-            assertPromisesKept(cluster);
+            cluster.judge().assertPromisesKept(SEED);
         }
     }
 
@@ -120,7 +120,7 @@ class FullDisksIT {
     }
 
     private static NodeFiles withoutReserve(NodeFiles files) {
-        return ClusterOnDisks.withRaftElsewhere(ClusterOnDisks.withoutWatermarks(files));
+        return ClusterOnDisks.withRaftElsewhere(files.withoutWatermarks());
     }
 
     /** A producer whose time ends while an attempt is on its way rightly cannot tell what became of it: then another one tries. */
@@ -146,13 +146,5 @@ class FullDisksIT {
                     .hasMessageContaining(home.disks().of(leader).directory().toString())
                     .hasMessageContaining("disk.watermark.hard.bytes (" + HARD + ")");
         }
-    }
-
-    private static void assertPromisesKept(LoadedCluster cluster) throws IOException {
-        LoadedCluster.Verdict verdict = cluster.judge();
-        assertThat(verdict.findings()).as("seed %s", SEED).isEmpty();
-        assertThat(verdict.failures())
-                .as("seed %s: errors that clients saw", SEED)
-                .isEmpty();
     }
 }

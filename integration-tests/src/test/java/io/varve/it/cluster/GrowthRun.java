@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.it.cluster;
 
-import io.varve.client.ItemResult;
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.varve.client.Listen;
 import io.varve.client.NodeDescription;
 import io.varve.client.PlacementGoal;
@@ -12,6 +13,7 @@ import io.varve.client.Subscription;
 import io.varve.client.TopicPartition;
 import io.varve.client.VarveClient;
 import io.varve.it.load.SteadyLoad;
+import io.varve.it.process.Directories;
 import io.varve.it.process.Pauses;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -22,6 +24,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
 
 /**
  * Three nodes under a steady load, with a group that reads: a fourth joins and gets its share, the first is emptied and stopped, its machine is wiped, and a
@@ -49,13 +53,13 @@ public final class GrowthRun {
     }
 
     public static void main(String[] args) throws IOException {
-        long seed = args.length > 0 ? Long.parseLong(args[0]) : System.nanoTime();
+        long seed = Runs.seed(args, 0);
         Path directory = Files.createTempDirectory("varve-growth-");
         boolean kept;
         try (LoadedCluster cluster = LoadedCluster.start(directory, LOAD, seed)) {
             kept = new GrowthRun(cluster).run();
         }
-        Directories.exit(directory, kept);
+        Runs.exit(directory, kept);
     }
 
     private boolean run() throws IOException {
@@ -90,14 +94,8 @@ public final class GrowthRun {
         move(PlacementGoal.EVEN);
         cluster.view().awaitHealthy();
         tell("all is well with nodes " + ids());
-        long pause = cluster.load().partitions().stream()
-                .mapToLong(p -> cluster.load().times(p).longestPauseNanos(beganNanos))
-                .max()
-                .orElse(0);
-        long latency = cluster.load().partitions().stream()
-                .mapToLong(p -> cluster.load().times(p).longestLatencyNanos(beganNanos))
-                .max()
-                .orElse(0);
+        long pause = cluster.load().longestPauseMillis(cluster.load().partitions(), beganNanos);
+        long latency = cluster.load().longestLatencyMillis(cluster.load().partitions(), beganNanos);
         cluster.load().close();
         List<String> findings = new ArrayList<>(unread());
         members.forEach(Subscription::close);
@@ -109,8 +107,8 @@ public final class GrowthRun {
                 verdict.findings().size() + findings.size(),
                 verdict.failures().size(),
                 verdict.errorLines().size(),
-                pause / 1_000_000,
-                latency / 1_000_000);
+                pause,
+                latency);
         verdict.findings().forEach(finding -> findings.add(finding.toString()));
         verdict.failures().forEach(failure -> findings.add(failure.toString()));
         findings.stream().limit(SHOWN).forEach(System.out::println);
@@ -135,42 +133,26 @@ public final class GrowthRun {
         if (!plan.problems().isEmpty()) {
             throw new AssertionError("no plan for " + goal + ": " + plan.problems());
         }
-        for (ItemResult<TopicPartition> result :
-                client.admin().placement().move(plan.replicas()).join()) {
-            result.error().ifPresent(error -> {
-                throw new AssertionError(result.item() + " cannot move", error);
-            });
-        }
-        long deadline = System.nanoTime() + PATIENCE.toNanos();
-        while (!client.admin().placement().list().join().isEmpty()) {
-            if (System.nanoTime() - deadline > 0) {
-                throw new AssertionError("not within " + PATIENCE + ": "
-                        + client.admin().placement().list().join());
-            }
-            Pauses.of(LOOK);
-        }
+        Runs.requireAll(client.admin().placement().move(plan.replicas()).join());
+        var placement = client.admin().placement();
+        assertThat(Pauses.until(PATIENCE, LOOK, () -> placement.list().join().isEmpty()))
+                .as(() -> "still moving: " + placement.list().join())
+                .isTrue();
     }
 
     /** What the group has not done when it has had its time. */
     private List<String> unread() {
         Map<TopicPartition, Long> ends = new ConcurrentHashMap<>();
         client.admin()
-                .listOffsets(cluster.load().partitions().stream()
-                        .collect(java.util.stream.Collectors.toMap(p -> p, p -> Start.LATEST)))
+                .listOffsets(cluster.load().partitions().stream().collect(Collectors.toMap(p -> p, p -> Start.LATEST)))
                 .join()
                 .forEach((partition, end) -> ends.put(partition, end.offset()));
-        long deadline = System.nanoTime() + PATIENCE.toNanos();
-        while (true) {
-            List<String> left = ends.entrySet().stream()
-                    .filter(end ->
-                            done.getOrDefault(end.getKey(), new AtomicLong()).get() < end.getValue())
-                    .map(end -> "the group has done " + done.get(end.getKey()) + " of " + end.getValue()
-                            + " records of " + end.getKey())
-                    .toList();
-            if (left.isEmpty() || System.nanoTime() - deadline > 0) {
-                return left;
-            }
-            Pauses.of(LOOK);
-        }
+        Supplier<List<String>> left = () -> ends.entrySet().stream()
+                .filter(end -> done.getOrDefault(end.getKey(), new AtomicLong()).get() < end.getValue())
+                .map(end -> "the group has done " + done.get(end.getKey()) + " of " + end.getValue() + " records of "
+                        + end.getKey())
+                .toList();
+        Pauses.until(PATIENCE, LOOK, () -> left.get().isEmpty());
+        return left.get();
     }
 }

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.it.cluster;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.varve.client.NewTopic;
 import io.varve.client.TopicPartition;
 import io.varve.client.VarveClient;
@@ -15,7 +17,6 @@ import io.varve.it.load.SteadyLoad;
 import io.varve.it.process.ClusterProcesses;
 import io.varve.it.process.Pauses;
 import java.io.IOException;
-import java.io.PrintStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -24,7 +25,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
@@ -63,13 +63,19 @@ public final class LoadedCluster implements AutoCloseable {
             long acknowledged, List<Finding> findings, List<Throwable> failures, List<String> errorLines) {
         private static final int SHOWN = 20;
 
+        Verdict assertPromisesKept(long seed) {
+            assertThat(findings).as("seed %s", seed).isEmpty();
+            assertThat(failures).as("seed %s: errors that clients saw", seed).isEmpty();
+            return this;
+        }
+
         /** For the person who started a run; returns how many promises were broken. */
-        int print(PrintStream out) {
-            out.printf(
+        int print() {
+            System.out.printf(
                     "%d records acknowledged; %d findings, %d errors that clients saw, %d error lines of nodes%n",
                     acknowledged, findings.size(), failures.size(), errorLines.size());
             Stream.of(findings, failures, errorLines)
-                    .forEach(list -> list.stream().limit(SHOWN).forEach(out::println));
+                    .forEach(list -> list.stream().limit(SHOWN).forEach(System.out::println));
             return findings.size() + failures.size();
         }
     }
@@ -117,13 +123,11 @@ public final class LoadedCluster implements AutoCloseable {
         client.admin()
                 .createTopic(NewTopic.of(topic, PARTITIONS, REPLICAS).config("min.insync.replicas", 2))
                 .join();
-        List<TopicPartition> partitions = IntStream.range(0, PARTITIONS)
-                .mapToObj(p -> TopicPartition.of(topic, p))
-                .toList();
+
         LoadedCluster cluster =
-                new LoadedCluster(nodes, client, view, new SteadyLoad(client, partitions, settings, seed));
+                new LoadedCluster(nodes, client, view, new SteadyLoad(client, topic, PARTITIONS, settings, seed));
         for (int number = 1; number <= READERS; number++) {
-            cluster.readers.add(new LiveReader("reader-" + number, client, partitions));
+            cluster.readers.add(new LiveReader("reader-" + number, client, cluster.load.partitions()));
         }
         cluster.awaitAcknowledged(FIRST_RECORDS);
         view.awaitInSync();
@@ -160,16 +164,33 @@ public final class LoadedCluster implements AutoCloseable {
                 .toList();
     }
 
+    /** Returns a node that leads a partition and is not the controller. */
+    int leaderThatIsNotController() {
+        int controller = view.controllerId();
+        return view.leaders().values().stream()
+                .filter(leader -> leader != controller && leader != 0)
+                .findFirst()
+                .orElseThrow(() -> new AssertionError("the controller leads everything: " + view.describe()));
+    }
+
+    void moveLeadershipAway(int node) {
+        int other = nodes.ids().stream().filter(id -> id != node).findFirst().orElseThrow();
+        ledBy(node).forEach(partition -> view.transfer(partition, other));
+    }
+
+    /** Starts a node that does not run, and returns when all replicas are in sync. */
+    void bringBack(int node) throws IOException {
+        nodes.launch(node);
+        nodes.awaitReady();
+        view.awaitInSync();
+    }
+
     /** Returns when so many records more were acknowledged. */
     public void awaitAcknowledged(long more) {
         long target = load.acknowledged() + more;
-        long deadline = System.nanoTime() + PROGRESS_TIMEOUT.toNanos();
-        while (load.acknowledged() < target) {
-            if (System.nanoTime() - deadline > 0) {
-                throw new AssertionError("not within %s: %d records acknowledged after %d; failures %s; %s"
-                        .formatted(PROGRESS_TIMEOUT, more, load.acknowledged(), load.failures(), view.describe()));
-            }
-            Pauses.of(LOOK);
+        if (!Pauses.until(PROGRESS_TIMEOUT, LOOK, () -> load.acknowledged() >= target)) {
+            throw new AssertionError("not within %s: %d records acknowledged after %d; failures %s; %s"
+                    .formatted(PROGRESS_TIMEOUT, more, load.acknowledged(), load.failures(), view.describe()));
         }
     }
 
@@ -180,8 +201,7 @@ public final class LoadedCluster implements AutoCloseable {
      */
     public Map<TopicPartition, Long> awaitTakeover(List<TopicPartition> partitions, long sinceNanos) {
         Map<TopicPartition, Long> found = new LinkedHashMap<>();
-        long deadline = System.nanoTime() + PROGRESS_TIMEOUT.toNanos();
-        while (found.size() < partitions.size()) {
+        boolean isComplete = Pauses.until(PROGRESS_TIMEOUT, LOOK, () -> {
             for (TopicPartition partition : partitions) {
                 if (!found.containsKey(partition)) {
                     load.times(partition)
@@ -189,17 +209,11 @@ public final class LoadedCluster implements AutoCloseable {
                             .ifPresent(at -> found.put(partition, at - sinceNanos));
                 }
             }
-            if (System.nanoTime() - deadline > 0) {
-                throw new AssertionError(
-                        "not within %s: a record acknowledged in each of %s, but in %s; failures %s; %s"
-                                .formatted(
-                                        PROGRESS_TIMEOUT,
-                                        partitions,
-                                        found.keySet(),
-                                        load.failures(),
-                                        view.describe()));
-            }
-            Pauses.of(LOOK);
+            return found.size() == partitions.size();
+        });
+        if (!isComplete) {
+            throw new AssertionError("not within %s: a record acknowledged in each of %s, but in %s; failures %s; %s"
+                    .formatted(PROGRESS_TIMEOUT, partitions, found.keySet(), load.failures(), view.describe()));
         }
         return found;
     }

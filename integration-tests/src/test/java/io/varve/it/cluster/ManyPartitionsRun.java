@@ -7,16 +7,13 @@ import io.varve.client.ProducerRecord;
 import io.varve.client.VarveClient;
 import io.varve.client.VarveException;
 import io.varve.it.process.ClusterProcesses;
-import io.varve.it.process.Pauses;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -46,8 +43,7 @@ public final class ManyPartitionsRun {
         boolean failed;
         try (ClusterProcesses nodes = ClusterProcesses.format(directory, NODES)) {
             nodes.startAll();
-            try (VarveClient client =
-                    VarveClient.builder().bootstrap(nodes.bootstrap()).build()) {
+            try (VarveClient client = nodes.client()) {
                 ManyPartitionsRun run = new ManyPartitionsRun(nodes, client, partitions);
                 for (int round = 1; round <= rounds; round++) {
                     run.repeat(round);
@@ -57,8 +53,7 @@ public final class ManyPartitionsRun {
             }
             nodes.errorLines().forEach(System.out::println);
         }
-        Directories.delete(directory);
-        System.exit(failed ? 1 : 0);
+        Runs.exit(directory, !failed);
     }
 
     private void repeat(int round) throws IOException {
@@ -70,7 +65,7 @@ public final class ManyPartitionsRun {
                 .createTopic(NewTopic.of(topic, partitions, NODES).config("min.insync.replicas", 2))
                 .join();
         long created = since(begin);
-        await(() -> isLedEverywhere(view));
+        view.await("leaders", PATIENCE, LOOK, () -> isLedEverywhere(view));
         long led = since(begin);
         try (Producer<byte[], byte[]> producer = client.producer().build()) {
             sendOneToEach(producer, topic);
@@ -81,7 +76,11 @@ public final class ManyPartitionsRun {
             boolean controller = view.controllerId() == victim;
             long killed = System.nanoTime();
             nodes.kill(victim);
-            await(() -> isLedEverywhere(view) && !view.leaders().containsValue(victim));
+            view.await(
+                    "new leaders",
+                    PATIENCE,
+                    LOOK,
+                    () -> isLedEverywhere(view) && !view.leaders().containsValue(victim));
             long ledAgain = since(killed);
             sendOneToEach(producer, topic);
             long acknowledgedAgain = since(killed);
@@ -117,7 +116,7 @@ public final class ManyPartitionsRun {
                     (stored, failure) -> count(outcomes, failure));
         }
         producer.flush();
-        await(() -> outcomes.getCount() == 0);
+        new ClusterView(client, topic).await("the outcomes", PATIENCE, LOOK, () -> outcomes.getCount() == 0);
     }
 
     private void count(CountDownLatch outcomes, @Nullable VarveException failure) {
@@ -125,24 +124,6 @@ public final class ManyPartitionsRun {
             failures.add(failure);
         }
         outcomes.countDown();
-    }
-
-    /** Failures of a question count as not yet. */
-    private static void await(BooleanSupplier condition) {
-        long deadline = System.nanoTime() + PATIENCE.toNanos();
-        while (true) {
-            try {
-                if (condition.getAsBoolean()) {
-                    return;
-                }
-            } catch (CompletionException | VarveException e) {
-                // asked again
-            }
-            if (System.nanoTime() - deadline > 0) {
-                throw new AssertionError("not within " + PATIENCE);
-            }
-            Pauses.of(LOOK);
-        }
     }
 
     private static long since(long nanos) {

@@ -1,19 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.it.cluster;
 
-import io.varve.client.NodeDescription;
 import io.varve.client.VarveException;
 import io.varve.it.load.SteadyLoad;
 import io.varve.it.process.ClusterProcesses;
+import io.varve.it.process.Directories;
 import io.varve.it.process.OperatorCommand;
 import io.varve.it.process.Pauses;
 import java.io.IOException;
-import java.io.PrintStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.CompletionException;
 import java.util.function.IntPredicate;
@@ -37,46 +35,34 @@ public final class MembershipRun {
     private final LoadedCluster cluster;
     private final Path said;
     private final Random random;
-    private final PrintStream out;
+
     private int kills;
     private int saidAgain;
-    private int broken;
 
-    private MembershipRun(LoadedCluster cluster, Path said, Random random, PrintStream out) {
+    private MembershipRun(LoadedCluster cluster, Path said, Random random) {
         this.cluster = cluster;
         this.said = said;
         this.random = random;
-        this.out = out;
     }
 
     public static void main(String[] args) throws IOException {
         int kills = Integer.parseInt(args[0]);
-        long seed = args.length > 1 ? Long.parseLong(args[1]) : System.nanoTime();
+        long seed = Runs.seed(args, 1);
         Path directory = Files.createTempDirectory("varve-members-");
         System.out.printf(
                 "nodes replaced until %d kills have hit; %d records/s of %d bytes, seed %d, in %s%n",
                 kills, LOAD.recordsPerSecond(), LOAD.valueBytes(), seed, directory);
-        int broken;
+        boolean passed;
         try (LoadedCluster cluster = LoadedCluster.start(ClusterProcesses.format(directory, NODES), LOAD, seed)) {
-            MembershipRun run =
-                    new MembershipRun(cluster, directory.resolve("commands.log"), new Random(seed), System.out);
-            run.repeat(kills);
-            broken = run.judge();
+            MembershipRun run = new MembershipRun(cluster, directory.resolve("commands.log"), new Random(seed));
+            passed = Runs.completes(() -> {
+                for (int joining = NODES + 1; run.kills < kills; joining++) {
+                    run.replaceOne(joining);
+                }
+            });
+            passed &= run.judge();
         }
-        Directories.exit(directory, broken == 0);
-    }
-
-    /** A round that does not come to its end is the last one, and the judgement is still worth having. */
-    private void repeat(int wanted) {
-        try {
-            for (int joining = NODES + 1; kills < wanted; joining++) {
-                replaceOne(joining);
-            }
-        } catch (IOException | RuntimeException | AssertionError e) {
-            broken++;
-            out.println();
-            e.printStackTrace(out);
-        }
+        Runs.exit(directory, passed);
     }
 
     private void replaceOne(int joining) throws IOException {
@@ -85,17 +71,17 @@ public final class MembershipRun {
         List<Integer> voters = ids(true);
         int leaving = voters.get(random.nextInt(voters.size()));
         int heir = ids(false).get(0);
-        out.printf("vote of node %d to node %d: ", leaving, heir);
-        underKill(List.of("quorum", "replace", text(leaving), text(heir), "--yes"), id -> false);
+        System.out.printf("vote of node %d to node %d: ", leaving, heir);
+        underKill(List.of("quorum", "replace", "" + leaving, "" + heir, "--yes"), id -> false);
         cluster.nodes().askFirst(ids(true));
-        out.printf("; node %d removed: ", leaving);
-        underKill(List.of("broker", "remove", text(leaving), "--yes"), id -> id == leaving && isEmpty(id));
+        System.out.printf("; node %d removed: ", leaving);
+        underKill(List.of("broker", "remove", "" + leaving, "--yes"), id -> id == leaving && isEmpty(id));
         Directories.delete(cluster.nodes().leave(leaving).workDirectory());
         cluster.nodes().join(joining);
         cluster.view().awaitAlive(NODES);
-        out.printf("; node %d gets its share: ", joining);
+        System.out.printf("; node %d gets its share: ", joining);
         underKill(List.of("reassign", "apply", "--yes"), id -> false);
-        out.println();
+        System.out.println();
     }
 
     /**
@@ -128,7 +114,7 @@ public final class MembershipRun {
                     cluster.nodes().kill(victim);
                     killed = true;
                     kills++;
-                    out.printf("node %d killed after %d ms, ", victim, passed / 1_000_000);
+                    System.out.printf("node %d killed after %d ms, ", victim, passed / 1_000_000);
                 }
                 for (int id : ids) {
                     boolean runs = cluster.nodes().runningIds().contains(id);
@@ -145,7 +131,7 @@ public final class MembershipRun {
         } finally {
             running.close();
         }
-        out.printf("%d ms", (System.nanoTime() - begin) / 1_000_000);
+        System.out.printf("%d ms", (System.nanoTime() - begin) / 1_000_000);
         for (int id : ids) {
             if (!mayGo.test(id) && !cluster.nodes().runningIds().contains(id)) {
                 cluster.nodes().launch(id);
@@ -164,22 +150,17 @@ public final class MembershipRun {
     /** Whether a node holds nothing, or is forgotten already. */
     private boolean isEmpty(int id) {
         try {
-            Optional<NodeDescription> found = cluster.client().admin().cluster().describeNodes().join().stream()
+            return cluster.client().admin().cluster().describeNodes().join().stream()
                     .filter(node -> node.node().id() == id)
-                    .findFirst();
-            return found.map(node -> node.partitions().held() == 0).orElse(true);
+                    .allMatch(node -> node.partitions().held() == 0);
         } catch (CompletionException | VarveException e) {
             return false; // asked again
         }
     }
 
-    private static String text(int id) {
-        return String.valueOf(id);
-    }
-
-    private int judge() throws IOException {
+    private boolean judge() throws IOException {
         LoadedCluster.Verdict verdict = cluster.judge();
-        out.printf("%n%d kills; commands that failed and were said again: %d%n", kills, saidAgain);
-        return verdict.print(out) + broken;
+        System.out.printf("%n%d kills; commands that failed and were said again: %d%n", kills, saidAgain);
+        return verdict.print() == 0;
     }
 }

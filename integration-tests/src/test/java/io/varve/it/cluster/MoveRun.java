@@ -1,14 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.it.cluster;
 
-import io.varve.client.ItemResult;
 import io.varve.client.TopicPartition;
 import io.varve.client.VarveException;
 import io.varve.it.load.SteadyLoad;
 import io.varve.it.process.ClusterProcesses;
 import io.varve.it.process.Pauses;
 import java.io.IOException;
-import java.io.PrintStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -38,55 +36,44 @@ public final class MoveRun {
 
     private final LoadedCluster cluster;
     private final Random random;
-    private final PrintStream out;
+
     private final List<Long> millis = new ArrayList<>();
     private int ended;
     private int givenUp;
-    private int broken;
 
-    private MoveRun(LoadedCluster cluster, Random random, PrintStream out) {
+    private MoveRun(LoadedCluster cluster, Random random) {
         this.cluster = cluster;
         this.random = random;
-        this.out = out;
     }
 
     public static void main(String[] args) throws IOException {
         int rounds = Integer.parseInt(args[0]);
-        long seed = args.length > 1 ? Long.parseLong(args[1]) : System.nanoTime();
+        long seed = Runs.seed(args, 1);
         Path directory = Files.createTempDirectory("varve-move-");
         System.out.printf(
                 "%d moves with a kill; %d records/s of %d bytes, seed %d, in %s%n",
                 rounds, LOAD.recordsPerSecond(), LOAD.valueBytes(), seed, directory);
-        int broken;
+        boolean passed;
         try (LoadedCluster cluster = LoadedCluster.start(ClusterProcesses.format(directory, NODES), LOAD, seed)) {
-            MoveRun run = new MoveRun(cluster, new Random(seed), System.out);
-            run.repeat(rounds);
-            broken = run.judge();
+            MoveRun run = new MoveRun(cluster, new Random(seed));
+            passed = Runs.completes(() -> {
+                for (int round = 1; round <= rounds; round++) {
+                    run.move(round);
+                }
+            });
+            passed &= run.judge();
         }
-        Directories.exit(directory, broken == 0);
-    }
-
-    /** A round that does not come to its end is the last one, and the judgement is still worth having. */
-    private void repeat(int rounds) {
-        try {
-            for (int round = 1; round <= rounds; round++) {
-                cluster.nodes().startAll();
-                cluster.view().awaitAlive(NODES);
-                cluster.view().awaitInSync();
-                move(round);
-            }
-        } catch (IOException | RuntimeException | AssertionError e) {
-            broken++;
-            out.println();
-            e.printStackTrace(out);
-        }
+        Runs.exit(directory, passed);
     }
 
     private void move(int round) throws IOException {
+        cluster.nodes().startAll();
+        cluster.view().awaitAlive(NODES);
+        cluster.view().awaitInSync();
         Map<TopicPartition, List<Integer>> wanted = choose();
         long limit = random.nextInt(3) == 0 ? SLOW_BYTES : 0;
         long begin = System.nanoTime();
-        requireAll(cluster.client().admin().placement().move(wanted, limit).join());
+        Runs.requireAll(cluster.client().admin().placement().move(wanted, limit).join());
         int step = random.nextInt(STEP_MS_MAX);
         Pauses.of(Duration.ofMillis(step));
         long arrived = wanted.size() - left(wanted).size();
@@ -95,7 +82,11 @@ public final class MoveRun {
         Pauses.of(Duration.ofMillis(random.nextInt(DOWN_MS_MAX)));
         cluster.nodes().launch(victim);
         cluster.nodes().awaitReady();
-        List<TopicPartition> left = await(wanted, begin);
+        Pauses.until(
+                PATIENCE.minusNanos(System.nanoTime() - begin),
+                LOOK,
+                () -> left(wanted).isEmpty());
+        List<TopicPartition> left = left(wanted);
         if (!left.isEmpty()) {
             giveUp(left);
         }
@@ -103,7 +94,7 @@ public final class MoveRun {
         millis.add(took);
         ended += wanted.size() - left.size();
         givenUp += left.size();
-        out.printf(
+        System.out.printf(
                 "%3d  %d partitions%s, node %d killed after %d ms, when %d had moved; over after %d ms%s%n",
                 round,
                 wanted.size(),
@@ -143,38 +134,18 @@ public final class MoveRun {
                 .toList();
     }
 
-    /** Those that still move when the time is up. */
-    private List<TopicPartition> await(Map<TopicPartition, List<Integer>> wanted, long begin) {
-        List<TopicPartition> left = left(wanted);
-        while (!left.isEmpty() && System.nanoTime() - begin < PATIENCE.toNanos()) {
-            Pauses.of(LOOK);
-            left = left(wanted);
-        }
-        return left;
-    }
-
     private void giveUp(List<TopicPartition> partitions) throws IOException {
-        out.println(
+        System.out.println(
                 "still moving: " + cluster.client().admin().placement().list().join());
-        requireAll(cluster.client().admin().placement().cancel(partitions).join());
+        Runs.requireAll(cluster.client().admin().placement().cancel(partitions).join());
     }
 
-    private static void requireAll(List<ItemResult<TopicPartition>> results) throws IOException {
-        for (ItemResult<TopicPartition> result : results) {
-            if (result.error().isPresent()) {
-                throw new IOException(
-                        result.item() + " does not do what it is told",
-                        result.error().get());
-            }
-        }
-    }
-
-    private int judge() throws IOException {
+    private boolean judge() throws IOException {
         LoadedCluster.Verdict verdict = cluster.judge();
         long[] sorted = millis.stream().mapToLong(Long::longValue).sorted().toArray();
-        out.printf(
+        System.out.printf(
                 "%n%d partitions moved, %d moves given up; ms of a round: %s%n",
                 ended, givenUp, Arrays.toString(sorted));
-        return verdict.print(out) + broken;
+        return verdict.print() == 0;
     }
 }

@@ -4,6 +4,7 @@ package io.varve.it.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.varve.it.load.SteadyLoad;
+import io.varve.it.process.LoopDisk;
 import java.io.IOException;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
@@ -23,7 +24,7 @@ class PowerLossOfAllIT {
     @Test
     @Timeout(420)
     void shouldKeepEveryAcknowledgedRecordWhenAllNodesLoseTheirPowerAtOnce() throws IOException {
-        ClusterOnDisks.assumePossible();
+        LoopDisk.assumePossible();
         try (ClusterPowerLoss power = ClusterPowerLoss.start(directory, DISK_MIB, LOAD, SEED)) {
             LoadedCluster cluster = power.cluster();
             for (boolean twice : new boolean[] {false, true}) {
@@ -32,11 +33,7 @@ class PowerLossOfAllIT {
                 cluster.awaitTakeover(cluster.load().partitions(), System.nanoTime());
                 cluster.view().awaitInSync();
             }
-            LoadedCluster.Verdict verdict = cluster.judge();
-            assertThat(verdict.findings()).as("seed %s", SEED).isEmpty();
-            assertThat(verdict.failures())
-                    .as("seed %s: errors that clients saw", SEED)
-                    .isEmpty();
+            LoadedCluster.Verdict verdict = cluster.judge().assertPromisesKept(SEED);
             // An unclean recovery, and damage found at a start, are both told as errors.
             assertThat(verdict.errorLines()).as("seed %s", SEED).isEmpty();
         }

@@ -61,8 +61,7 @@ class RestartUnderLoadIT {
         Map<String, Object> kafka = Map.of("bootstrap.servers", "127.0.0.1:" + port + ",127.0.0.1:" + (port + 1));
         try (ClusterProcesses nodes =
                         ClusterProcesses.format(directory, 3, (id, files) -> files.withKafka(port + id - 1));
-                VarveClient client =
-                        VarveClient.builder().bootstrap(nodes.bootstrap()).build()) {
+                VarveClient client = nodes.client()) {
             nodes.startAll();
             ClusterView view = new ClusterView(client, TOPIC);
             view.awaitAlive(3);

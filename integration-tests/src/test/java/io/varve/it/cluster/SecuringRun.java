@@ -55,7 +55,7 @@ public final class SecuringRun {
     }
 
     public static void main(String[] args) throws IOException {
-        long seed = args.length > 0 ? Long.parseLong(args[0]) : System.nanoTime();
+        long seed = Runs.seed(args, 0);
         System.out.println("seed " + seed);
         Path directory = Files.createTempDirectory("varve-securing-");
         boolean kept = false;
@@ -64,7 +64,7 @@ public final class SecuringRun {
         } catch (IOException | RuntimeException | AssertionError e) {
             e.printStackTrace(System.out);
         }
-        Directories.exit(directory, kept);
+        Runs.exit(directory, kept);
     }
 
     private boolean run() throws IOException {
@@ -174,7 +174,7 @@ public final class SecuringRun {
     private void judgeClients() throws IOException {
         if (groups != null) {
             System.out.println(groups.judge() + " records of Kafka's producer, each read by both groups");
-            broken += clients().judgeWhatIsRead().print(System.out);
+            broken += clients().judgeWhatIsRead().print();
         }
     }
 

@@ -2,11 +2,12 @@
 package io.varve.it.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.varve.client.NewTopic;
 import io.varve.it.load.SteadyLoad;
 import io.varve.it.process.ClusterProcesses;
-import io.varve.it.process.Pauses;
+import io.varve.it.process.Directories;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -18,13 +19,11 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** A machine is restored from an older image of its disk, and comes back by itself; nothing is lost by it. */
 @Timeout(420)
-@SuppressWarnings("NullAway.Init")
 class SetBackVoterIT {
     private static final long SEED = Long.getLong("varve.it.seed", System.nanoTime());
     private static final SteadyLoad.Settings LOAD = new SteadyLoad.Settings(2, 500, 300);
     private static final int SOME_RECORDS = 500;
     private static final Duration LIMIT = Duration.ofSeconds(90);
-    private static final Duration LOOK = Duration.ofMillis(100);
 
     @TempDir
     static Path directory;
@@ -52,8 +51,7 @@ class SetBackVoterIT {
         Path image = directory.resolve("before-the-last-start");
         nodes.stop(3);
         Directories.copy(data(3), image);
-        nodes.launch(3);
-        awaitWell();
+        cluster.bringBack(3);
 
         nodes.kill(2);
         cluster.awaitAcknowledged(SOME_RECORDS);
@@ -63,8 +61,7 @@ class SetBackVoterIT {
         nodes.launch(2);
         nodes.launch(3);
         awaitHealth(3, "VOTER_SET_BACK");
-        nodes.launch(1);
-        awaitWell();
+        cluster.bringBack(1);
     }
 
     /** Too young a copy for the other voters to know better. The leader does, and never sends again what the voter had. */
@@ -81,11 +78,11 @@ class SetBackVoterIT {
                     .createTopic(NewTopic.of("later-" + i, 1, 3))
                     .join();
         }
-        awaitWell();
+        nodes.awaitReady();
+        cluster.view().awaitInSync();
         nodes.kill(voter);
         restore(voter, image);
-        nodes.launch(voter);
-        awaitWell();
+        cluster.bringBack(voter);
         cluster.client().admin().createTopic(NewTopic.of("last", 1, 3)).join();
     }
 
@@ -98,24 +95,10 @@ class SetBackVoterIT {
         Directories.copy(image, data(node));
     }
 
-    private static void awaitWell() throws IOException {
-        nodes.awaitReady();
-        cluster.view().awaitInSync();
-    }
-
     private static void awaitHealth(int id, String reason) {
-        long deadline = System.nanoTime() + LIMIT.toNanos();
-        String last = "";
-        while (!last.contains(reason)) {
-            assertThat(System.nanoTime() - deadline)
-                    .as("node %d says %s instead of %s", id, last, reason)
-                    .isNegative();
-            Pauses.of(LOOK);
-            try {
-                last = nodes.get(id, "/health/ready").body();
-            } catch (IOException e) {
-                last = "nothing yet: " + e.getMessage();
-            }
-        }
+        await().atMost(LIMIT)
+                .ignoreExceptionsInstanceOf(IOException.class)
+                .untilAsserted(
+                        () -> assertThat(nodes.get(id, "/health/ready").body()).contains(reason));
     }
 }

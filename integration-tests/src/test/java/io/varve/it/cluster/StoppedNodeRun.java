@@ -2,7 +2,6 @@
 package io.varve.it.cluster;
 
 import io.varve.client.NewTopic;
-import io.varve.client.TopicPartition;
 import io.varve.client.VarveClient;
 import io.varve.it.load.SteadyLoad;
 import io.varve.it.process.ClusterProcesses;
@@ -13,8 +12,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
-import java.util.stream.IntStream;
 
 /**
  * Four nodes and two topics under load: one has no replica on node 4, of the other each partition has. How long the first one's records take, with node 4
@@ -38,19 +35,17 @@ public final class StoppedNodeRun {
         boolean failed;
         try (ClusterProcesses nodes = ClusterProcesses.format(directory, NODES)) {
             nodes.startAll();
-            try (VarveClient apartClient =
-                            VarveClient.builder().bootstrap(nodes.bootstrap()).build();
-                    VarveClient touchedClient =
-                            VarveClient.builder().bootstrap(nodes.bootstrap()).build();
+            try (VarveClient apartClient = nodes.client();
+                    VarveClient touchedClient = nodes.client();
                     SteadyLoad apart = load(apartClient, "apart", APART);
                     SteadyLoad touched = load(touchedClient, "touched", TOUCHED)) {
                 ClusterView view = new ClusterView(touchedClient, "touched");
                 Pauses.of(WARM_UP);
                 List<Double> ratios = new ArrayList<>();
                 for (int round = 1; round <= rounds; round++) {
-                    long running = p99Micros(apart);
+                    long running = apart.measureP99Micros(WINDOW);
                     nodes.freeze(VICTIM);
-                    long stopped = p99Micros(apart);
+                    long stopped = apart.measureP99Micros(WINDOW);
                     nodes.thaw(VICTIM);
                     view.awaitInSync();
                     nodes.stop(VICTIM); // started anew, it is not kept out for having stopped before
@@ -70,26 +65,13 @@ public final class StoppedNodeRun {
                         apart.acknowledged() + touched.acknowledged() + " records acknowledged, failures " + failed);
             }
         }
-        Directories.delete(directory);
-        System.exit(failed ? 1 : 0);
+        Runs.exit(directory, !failed);
     }
 
     private static SteadyLoad load(VarveClient client, String topic, List<List<Integer>> assignments) {
         new ClusterView(client, topic).awaitAlive(NODES);
         client.admin().createTopic(NewTopic.assigned(topic, assignments)).join();
-        List<TopicPartition> partitions = IntStream.range(0, assignments.size())
-                .mapToObj(p -> TopicPartition.of(topic, p))
-                .toList();
-        return new SteadyLoad(client, partitions, LOAD, 1);
-    }
 
-    private static long p99Micros(SteadyLoad load) {
-        load.partitions().forEach(partition -> load.times(partition).restart());
-        Pauses.of(WINDOW);
-        long[] all = load.partitions().stream()
-                .flatMapToLong(partition -> load.times(partition).latenciesNanos())
-                .sorted()
-                .toArray();
-        return TimeUnit.NANOSECONDS.toMicros(all[(int) (all.length * 0.99)]);
+        return new SteadyLoad(client, topic, assignments.size(), LOAD, 1);
     }
 }

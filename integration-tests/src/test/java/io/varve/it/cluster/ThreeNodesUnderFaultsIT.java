@@ -40,10 +40,8 @@ class ThreeNodesUnderFaultsIT {
 
     private final List<LoadedCluster> judged = new ArrayList<>();
 
-    @SuppressWarnings("NullAway.Init")
     private ClusterProcesses nodes;
 
-    @SuppressWarnings("NullAway.Init")
     private LoadedCluster cluster;
 
     @BeforeAll
@@ -75,7 +73,7 @@ class ThreeNodesUnderFaultsIT {
 
     @Test
     void shouldGoOnWithoutALeader() throws IOException {
-        killAndBringBack(leaderThatIsNotController());
+        killAndBringBack(cluster.leaderThatIsNotController());
         assertPromisesKept();
     }
 
@@ -87,13 +85,12 @@ class ThreeNodesUnderFaultsIT {
 
     @Test
     void shouldGoOnWithoutAFollower() throws IOException {
-        int follower = leaderThatIsNotController();
-        moveLeadershipAway(follower);
+        int follower = cluster.leaderThatIsNotController();
+        cluster.moveLeadershipAway(follower);
+        assertThat(cluster.ledBy(follower)).isEmpty();
         cluster.nodes().kill(follower);
         cluster.awaitTakeover(cluster.load().partitions(), System.nanoTime());
-        cluster.nodes().launch(follower);
-        cluster.nodes().awaitReady();
-        cluster.view().awaitInSync();
+        cluster.bringBack(follower);
         assertPromisesKept();
     }
 
@@ -115,7 +112,7 @@ class ThreeNodesUnderFaultsIT {
 
     @Test
     void shouldReplaceALeaderThatDoesNotAnswer() throws IOException {
-        int leader = leaderThatIsNotController();
+        int leader = cluster.leaderThatIsNotController();
         List<TopicPartition> affected = cluster.ledBy(leader);
         cluster.nodes().freeze(leader);
         long frozen = System.nanoTime();
@@ -128,15 +125,13 @@ class ThreeNodesUnderFaultsIT {
 
     @Test
     void shouldStopALeaderWithoutAnErrorForClients() throws IOException {
-        int leader = leaderThatIsNotController();
+        int leader = cluster.leaderThatIsNotController();
         List<TopicPartition> affected = cluster.ledBy(leader);
         long signal = System.nanoTime();
         assertThat(cluster.nodes().stop(leader)).as("exit code").isZero();
         cluster.awaitTakeover(affected, signal);
         cluster.awaitAcknowledged(SOME_RECORDS);
-        cluster.nodes().launch(leader);
-        cluster.nodes().awaitReady();
-        cluster.view().awaitInSync();
+        cluster.bringBack(leader);
         assertPromisesKept();
     }
 
@@ -149,37 +144,12 @@ class ThreeNodesUnderFaultsIT {
                 "seed %d: node %d killed, %s taken over within %d ms%n",
                 SEED, victim, affected, TimeUnit.NANOSECONDS.toMillis(longest));
         cluster.awaitAcknowledged(SOME_RECORDS);
-        cluster.nodes().launch(victim);
-        cluster.nodes().awaitReady();
-        cluster.view().awaitInSync();
-    }
-
-    private int leaderThatIsNotController() {
-        int controller = cluster.view().controllerId();
-        return cluster.view().leaders().values().stream()
-                .filter(leader -> leader != controller && leader != 0)
-                .findFirst()
-                .orElseThrow(() -> new AssertionError(
-                        "the controller leads everything: " + cluster.view().describe()));
-    }
-
-    private void moveLeadershipAway(int node) {
-        for (TopicPartition partition : cluster.ledBy(node)) {
-            int other = cluster.nodes().ids().stream()
-                    .filter(id -> id != node)
-                    .findFirst()
-                    .orElseThrow();
-            cluster.view().transfer(partition, other);
-        }
-        assertThat(cluster.ledBy(node)).isEmpty();
+        cluster.bringBack(victim);
     }
 
     private void assertPromisesKept() throws IOException {
         LoadedCluster.Verdict verdict = cluster.judgeWhatIsRead();
         judged.add(cluster);
-        assertThat(verdict.findings()).as("seed %s", SEED).isEmpty();
-        assertThat(verdict.failures())
-                .as("seed %s: errors that clients saw", SEED)
-                .isEmpty();
+        verdict.assertPromisesKept(SEED);
     }
 }

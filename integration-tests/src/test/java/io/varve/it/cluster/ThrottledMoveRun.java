@@ -3,7 +3,6 @@ package io.varve.it.cluster;
 
 import io.varve.client.AdminPlacement;
 import io.varve.client.BufferFull;
-import io.varve.client.ItemResult;
 import io.varve.client.NewTopic;
 import io.varve.client.Producer;
 import io.varve.client.ProducerRecord;
@@ -61,17 +60,14 @@ public final class ThrottledMoveRun {
         boolean failed;
         try (ClusterProcesses nodes = ClusterProcesses.format(directory, NODES)) {
             nodes.startAll();
-            try (VarveClient client =
-                    VarveClient.builder().bootstrap(nodes.bootstrap()).build()) {
+            try (VarveClient client = nodes.client()) {
                 new ClusterView(client, "bulk").awaitAlive(NODES);
                 fill(client, (long) (gib * GIB));
                 client.admin()
                         .createTopic(NewTopic.assigned("clients", CLIENTS))
                         .join();
-                List<TopicPartition> partitions = IntStream.range(0, CLIENTS.size())
-                        .mapToObj(p -> TopicPartition.of("clients", p))
-                        .toList();
-                try (SteadyLoad load = new SteadyLoad(client, partitions, LOAD, 1)) {
+
+                try (SteadyLoad load = new SteadyLoad(client, "clients", CLIENTS.size(), LOAD, 1)) {
                     Pauses.of(WARM_UP);
                     new ThrottledMoveRun(client, limit).repeat(rounds, load);
                     failed = !load.failures().isEmpty();
@@ -80,8 +76,7 @@ public final class ThrottledMoveRun {
             }
             nodes.errorLines().forEach(System.out::println);
         }
-        Directories.delete(directory);
-        System.exit(failed ? 1 : 0);
+        Runs.exit(directory, !failed);
     }
 
     /** Two replicas, on neighbours: there is always somewhere to go. */
@@ -129,10 +124,10 @@ public final class ThrottledMoveRun {
         List<Double> ratios = new ArrayList<>();
         for (int round = 1; round <= rounds; round++) {
             bulk.awaitInSync();
-            long alone = p99Micros(load);
+            long alone = load.measureP99Micros(WINDOW);
             long begin = System.nanoTime();
             begin(round);
-            long beside = p99Micros(load);
+            long beside = load.measureP99Micros(WINDOW);
             long left = left(round);
             while (left(round) > 0) {
                 Pauses.of(LOOK);
@@ -149,29 +144,13 @@ public final class ThrottledMoveRun {
     private void begin(int round) throws IOException {
         Map<TopicPartition, List<Integer>> wanted = new LinkedHashMap<>();
         IntStream.range(0, PARTITIONS).forEach(p -> wanted.put(TopicPartition.of("bulk", p), at(p, round)));
-        for (ItemResult<TopicPartition> result :
-                placement.move(wanted, bytesPerSecond).join()) {
-            if (result.error().isPresent()) {
-                throw new IOException(
-                        result.item() + " does not move", result.error().get());
-            }
-        }
+        Runs.requireAll(placement.move(wanted, bytesPerSecond).join());
     }
 
     private long left(int round) {
         return bulk.replicas().entrySet().stream()
                 .filter(each -> !each.getValue().equals(at(each.getKey().partition(), round)))
                 .count();
-    }
-
-    private static long p99Micros(SteadyLoad load) {
-        load.partitions().forEach(partition -> load.times(partition).restart());
-        Pauses.of(WINDOW);
-        long[] all = load.partitions().stream()
-                .flatMapToLong(partition -> load.times(partition).latenciesNanos())
-                .sorted()
-                .toArray();
-        return TimeUnit.NANOSECONDS.toMicros(all[(int) (all.length * 0.99)]);
     }
 
     private static long since(long nanos) {

@@ -40,7 +40,6 @@ final class ComposeCluster implements BeforeAllCallback, AfterAllCallback, AutoC
 
     private record State(Startable containers, ComposeProject project, int firstPort) {
         // replaced before the first test
-        @SuppressWarnings("NullAway")
         private static final State NONE = new State(null, null, 0);
     }
 

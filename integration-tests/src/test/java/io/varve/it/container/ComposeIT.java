@@ -9,17 +9,14 @@ import com.hivemq.client.mqtt.datatypes.MqttQos;
 import com.hivemq.client.mqtt.mqtt5.Mqtt5Client;
 import io.varve.client.NewTopic;
 import io.varve.client.VarveClient;
+import io.varve.it.kafka.KafkaStrings;
 import java.io.IOException;
 import java.net.Socket;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
-import org.apache.kafka.clients.producer.KafkaProducer;
-import org.apache.kafka.clients.producer.ProducerRecord;
-import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
@@ -27,7 +24,6 @@ import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledIf;
 import org.junit.jupiter.api.extension.RegisterExtension;
-import org.testcontainers.DockerClientFactory;
 
 /**
  * What the compose tour of the documentation promises. In order: the last test leaves the cluster with a vote less, for
@@ -86,15 +82,8 @@ class ComposeIT {
     @Test
     @Order(2)
     void shouldCreateATopicWhenAKafkaProducerAsksForIt() throws Exception {
-        try (var producer = new KafkaProducer<>(
-                Map.<String, Object>of("bootstrap.servers", "localhost:" + CLUSTER.kafkaPort(1)),
-                new StringSerializer(),
-                new StringSerializer())) {
-            assertThat(producer.send(new ProducerRecord<>("on-demand", "hello"))
-                            .get()
-                            .offset())
-                    .isZero();
-        }
+        assertThat(KafkaStrings.send("localhost:" + CLUSTER.kafkaPort(1), "on-demand", "hello"))
+                .isZero();
     }
 
     /** Compose keeps an image that it has, and a node refuses to start with a setting that it does not know. */
@@ -187,7 +176,7 @@ class ComposeIT {
             client.admin().createTopic(NewTopic.of("amnesia", PARTITIONS, 3)).join();
             List<String> acknowledged = new ArrayList<>(Records.produce(client, "amnesia", 300));
 
-            loseVolume(compose, "varve-2");
+            compose.loseVolume("varve-2");
             compose.run("up", "-d", "varve-2");
 
             compose.awaitHealthy("varve-2");
@@ -210,13 +199,5 @@ class ComposeIT {
             socket.getOutputStream().write(request.getBytes(UTF_8));
             return new String(socket.getInputStream().readAllBytes(), UTF_8);
         }
-    }
-
-    private static void loseVolume(ComposeProject compose, String service) throws IOException {
-        compose.run("rm", "--stop", "--force", service);
-        DockerClientFactory.instance()
-                .client()
-                .removeVolumeCmd(compose.name() + "_" + service)
-                .exec();
     }
 }

@@ -1,14 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.it.container;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.github.dockerjava.api.command.InspectContainerResponse.ContainerState;
+import io.varve.it.process.Commands;
 import java.io.IOException;
-import java.io.InputStream;
-import java.io.UncheckedIOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -16,7 +15,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import org.testcontainers.DockerClientFactory;
 
 /**
@@ -70,18 +68,15 @@ record ComposeProject(List<String> command, String name, Map<String, String> env
         builder.environment().putAll(environment);
         Process process = builder.start();
         process.getOutputStream().close();
-        CompletableFuture<String> out = CompletableFuture.supplyAsync(() -> readAll(process.getInputStream()));
-        CompletableFuture<String> err = CompletableFuture.supplyAsync(() -> readAll(process.getErrorStream()));
-        try {
-            if (!process.waitFor(COMMAND_TIMEOUT.toSeconds(), TimeUnit.SECONDS)) {
-                process.destroyForcibly();
-                String logs = arguments[0].equals("logs") ? "" : run("logs", "--no-color", "--tail", "20");
-                throw new IOException(words + " takes more than " + COMMAND_TIMEOUT + "; the nodes said:\n" + logs);
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new IOException(words + " was interrupted", e);
+        CompletableFuture<String> out =
+                Commands.drain(process.getInputStream()).thenApply(bytes -> new String(bytes, UTF_8));
+        CompletableFuture<String> err =
+                Commands.drain(process.getErrorStream()).thenApply(bytes -> new String(bytes, UTF_8));
+        if (!Commands.endsWithin(process, COMMAND_TIMEOUT)) {
+            String logs = arguments[0].equals("logs") ? "" : run("logs", "--no-color", "--tail", "20");
+            throw new IOException(words + " takes more than " + COMMAND_TIMEOUT + "; the nodes said:\n" + logs);
         }
+
         if (process.exitValue() != 0) {
             throw new IOException(words + " ended with " + process.exitValue() + ": " + out.join() + err.join());
         }
@@ -135,6 +130,15 @@ record ComposeProject(List<String> command, String name, Map<String, String> env
         }
     }
 
+    /** Removes the container of a service, and its volume. */
+    void loseVolume(String service) throws IOException {
+        run("rm", "--stop", "--force", service);
+        DockerClientFactory.instance()
+                .client()
+                .removeVolumeCmd(name + "_" + service)
+                .exec();
+    }
+
     /** The id of a service's container, whether it runs or not. */
     String container(String service) throws IOException {
         String id = run("ps", "-a", "-q", service).strip();
@@ -153,13 +157,5 @@ record ComposeProject(List<String> command, String name, Map<String, String> env
                 .inspectContainerCmd(container)
                 .exec()
                 .getState();
-    }
-
-    private static String readAll(InputStream stream) {
-        try (stream) {
-            return new String(stream.readAllBytes(), StandardCharsets.UTF_8);
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
     }
 }

@@ -4,7 +4,6 @@ package io.varve.it.container;
 import static org.awaitility.Awaitility.await;
 
 import io.varve.client.NewTopic;
-import io.varve.client.TopicPartition;
 import io.varve.client.VarveClient;
 import io.varve.it.cluster.ClusterView;
 import io.varve.it.load.SteadyLoad;
@@ -13,8 +12,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
-import java.util.stream.IntStream;
 import org.testcontainers.DockerClientFactory;
 
 /**
@@ -56,10 +53,8 @@ public final class ContainerFailoverRun {
             client.admin()
                     .createTopic(NewTopic.of(TOPIC, PARTITIONS, 3).config("min.insync.replicas", 2))
                     .join();
-            List<TopicPartition> partitions = IntStream.range(0, PARTITIONS)
-                    .mapToObj(partition -> TopicPartition.of(TOPIC, partition))
-                    .toList();
-            SteadyLoad load = new SteadyLoad(client, partitions, LOAD, 1);
+
+            SteadyLoad load = new SteadyLoad(client, TOPIC, PARTITIONS, LOAD, 1);
             try {
                 return new ContainerFailoverRun(cluster.project(), view, load).repeat(rounds);
             } finally {
@@ -109,10 +104,7 @@ public final class ContainerFailoverRun {
         long signal = System.nanoTime();
         docker.killContainerCmd(container).exec();
         awaitWrites();
-        long millis = TimeUnit.NANOSECONDS.toMillis(load.partitions().stream()
-                .mapToLong(partition -> load.times(partition).longestPauseNanos(signal))
-                .max()
-                .orElseThrow());
+        long millis = load.longestPauseMillis(load.partitions(), signal);
         System.out.printf("%s  node %d%s: %d ms%n", Instant.now(), victim, controller ? " (controller)" : "", millis);
         docker.startContainerCmd(container).exec();
         return millis;

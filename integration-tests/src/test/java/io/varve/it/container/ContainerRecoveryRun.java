@@ -27,7 +27,6 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.IntStream;
 import org.awaitility.core.ConditionFactory;
-import org.testcontainers.DockerClientFactory;
 
 /**
  * Follows docs/operations/recovery.md under compose: nodes 2 and 3 fail while producers and a consumer group run, and the quorum is re-formed from node 1. Every
@@ -80,7 +79,8 @@ public final class ContainerRecoveryRun {
         varve("acl", "allow", "alice", "read", "topic:" + TOPIC);
         try (VarveClient client = cluster.client()) {
             client.admin().createTopic(NewTopic.of(TOPIC, PARTITIONS.size(), 3)).join();
-            SteadyLoad load = new SteadyLoad(client, PARTITIONS, new SteadyLoad.Settings(2, 1000, 200), 1);
+            SteadyLoad load =
+                    new SteadyLoad(client, TOPIC, PARTITIONS.size(), new SteadyLoad.Settings(2, 1000, 200), 1);
             Thread member = new Thread(() -> consume(client), "group member");
             member.setDaemon(true);
             member.start();
@@ -142,11 +142,7 @@ public final class ContainerRecoveryRun {
     private void recover() throws IOException {
         if (scenario != Scenario.RETURN) {
             for (String node : OTHERS) {
-                compose.run("rm", "--stop", "--force", node);
-                DockerClientFactory.instance()
-                        .client()
-                        .removeVolumeCmd(compose.name() + "_" + node)
-                        .exec();
+                compose.loseVolume(node);
             }
         }
         if (scenario == Scenario.LOST) {

@@ -32,7 +32,6 @@ import org.junit.jupiter.api.io.TempDir;
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 @EnabledIf(value = "io.varve.it.container.ContainerEngine#isThere", disabledReason = ContainerEngine.MISSING)
 @Timeout(900)
-@SuppressWarnings("NullAway.Init") // set before the first test
 class HelmUpgradeIT {
     private static final String CHART =
             ComposeProject.SOURCES.resolve("deploy/helm/varve").toString();

@@ -9,18 +9,15 @@ import com.github.dockerjava.api.model.PortBinding;
 import com.github.dockerjava.api.model.Volume;
 import io.varve.client.NewTopic;
 import io.varve.client.VarveClient;
+import io.varve.it.kafka.KafkaStrings;
 import io.varve.proto.Ports;
 import io.varve.testcontainers.VarveContainer;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
-import org.apache.kafka.clients.producer.KafkaProducer;
-import org.apache.kafka.clients.producer.ProducerRecord;
-import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -85,17 +82,11 @@ class ImageIT {
                         .withNetworkAliases("log")) {
             node.start();
             try (VarveClient client =
-                            VarveClient.builder().bootstrap(node.getBootstrap()).build();
-                    var kafka = new KafkaProducer<>(
-                            Map.<String, Object>of("bootstrap.servers", node.getKafkaBootstrap()),
-                            new StringSerializer(),
-                            new StringSerializer())) {
+                    VarveClient.builder().bootstrap(node.getBootstrap()).build()) {
                 client.admin().createTopic(NewTopic.of("both", 1)).join();
                 Records.produce(client, "both", 3);
 
-                assertThat(kafka.send(new ProducerRecord<>("both", "from Kafka's client"))
-                                .get()
-                                .offset())
+                assertThat(KafkaStrings.send(node.getKafkaBootstrap(), "both", "from Kafka's client"))
                         .isEqualTo(3);
                 assertThat(node.execInContainer("varve", "consume", "both", "-b", "log:9171")
                                 .getStdout())

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.it.group;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.varve.client.Consumer;
 import io.varve.client.NewTopic;
 import io.varve.client.OffsetAndMetadata;
@@ -12,8 +14,8 @@ import io.varve.client.VarveClient;
 import io.varve.client.VarveException;
 import io.varve.group.GroupSettings;
 import io.varve.it.cluster.ClusterView;
-import io.varve.it.cluster.Directories;
 import io.varve.it.process.ClusterProcesses;
+import io.varve.it.process.Directories;
 import io.varve.it.process.Pauses;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -219,14 +221,10 @@ public final class FiguresRun {
         }
     }
 
-    private static void awaitTrue(java.util.function.BooleanSupplier condition) {
-        long deadline = System.nanoTime() + PATIENCE.toNanos();
-        while (!condition.getAsBoolean()) {
-            if (System.nanoTime() > deadline) {
-                throw new AssertionError("not within " + PATIENCE);
-            }
-            Pauses.of(Duration.ofMillis(1));
-        }
+    private static void awaitTrue(Pauses.Condition condition) {
+        assertThat(Pauses.until(PATIENCE, Duration.ofMillis(1), condition))
+                .as("within %s", PATIENCE)
+                .isTrue();
     }
 
     // ---- 100 members on 1,000 partitions
@@ -274,13 +272,7 @@ public final class FiguresRun {
                     assignments.getOrDefault(CROWD, Set.of()).size());
         }
         stop.set(true);
-        threads.forEach(thread -> {
-            try {
-                thread.join();
-            } catch (InterruptedException e) {
-                Thread.currentThread().interrupt();
-            }
-        });
+        Pauses.untilEnded(threads);
     }
 
     private Thread follow(int number, Map<Integer, Set<TopicPartition>> assignments, AtomicBoolean stop) {
@@ -327,7 +319,7 @@ public final class FiguresRun {
     // ---- commits
 
     /** 50 groups of one coordinator, each with one commit under way all the time. */
-    private void commits() throws InterruptedException {
+    private void commits() {
         List<String> groups = ofOneCoordinator(COMMITTERS);
         List<Long> latencies = new ArrayList<>(); // guarded by itself
         AtomicLong count = new AtomicLong();
@@ -348,9 +340,7 @@ public final class FiguresRun {
             threads.add(thread);
             thread.start();
         }
-        for (Thread thread : threads) {
-            thread.join();
-        }
+        Pauses.untilEnded(threads);
         System.out.printf(
                 "%d groups commit at once: %d commits/s%n", groups.size(), count.get() / COMMITTING.toSeconds());
         print("a commit", latencies);

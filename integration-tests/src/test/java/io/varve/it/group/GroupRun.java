@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.it.group;
 
+import static org.awaitility.Awaitility.await;
+
 import io.varve.client.Start;
 import io.varve.client.TopicPartition;
 import io.varve.it.cluster.LoadedCluster;
@@ -144,22 +146,13 @@ public final class GroupRun {
     }
 
     private int coordinator() {
-        long deadline = System.nanoTime() + DRAIN.toNanos();
-        while (System.nanoTime() < deadline) {
-            try {
-                return cluster.client()
-                        .admin()
-                        .groups()
-                        .describe(GROUP)
-                        .join()
-                        .listing()
-                        .coordinator();
-            } catch (CompletionException e) {
-                // asked again
-            }
-            Pauses.of(Duration.ofMillis(100));
-        }
-        throw new AssertionError("no coordinator within " + DRAIN);
+        var groups = cluster.client().admin().groups();
+        return await("a coordinator")
+                .atMost(DRAIN)
+                .ignoreException(CompletionException.class)
+                .until(() -> groups.describe(GROUP).join(), Objects::nonNull)
+                .listing()
+                .coordinator();
     }
 
     /** Ends the load, lets the group finish, and looks at everything that was written down. */
@@ -175,10 +168,10 @@ public final class GroupRun {
                     .join()
                     .forEach((p, end) -> ends.put(p.partition(), end.offset()));
         }
-        long deadline = System.nanoTime() + HANG.plus(DRAIN).toNanos();
-        while (!watch.positions().equals(ends) && System.nanoTime() < deadline) {
-            Pauses.of(Duration.ofMillis(100));
-        }
+        Pauses.until(
+                HANG.plus(DRAIN),
+                Duration.ofMillis(100),
+                () -> watch.positions().equals(ends));
         List<String> findings = new ArrayList<>(watch.findings());
         if (!watch.positions().equals(ends)) {
             findings.add("the group stands at " + watch.positions() + ", the topic ends at " + ends);

@@ -5,8 +5,8 @@ import io.varve.it.process.Commands;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 
 /** A {@link MemberMain} and its signals. Confined to one thread. */
 final class MemberProcess implements AutoCloseable {
@@ -28,7 +28,7 @@ final class MemberProcess implements AutoCloseable {
         Path log = directory.resolve(name);
         File said = directory.resolve(name + ".err").toFile();
         Process process = new ProcessBuilder(
-                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                        Commands.JAVA,
                         "-Xmx96m",
                         "-XX:+UseSerialGC",
                         "-XX:TieredStopAtLevel=1",
@@ -71,12 +71,8 @@ final class MemberProcess implements AutoCloseable {
     /** SIGTERM, and its end. */
     void leave() throws IOException {
         process.destroy();
-        try {
-            if (!process.waitFor(LEAVE_SECONDS, TimeUnit.SECONDS)) {
-                throw new IOException("member " + name + " does not leave within " + LEAVE_SECONDS + " s");
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
+        if (!Commands.endsWithin(process, Duration.ofSeconds(LEAVE_SECONDS))) {
+            throw new IOException("member " + name + " does not leave within " + LEAVE_SECONDS + " s");
         }
     }
 

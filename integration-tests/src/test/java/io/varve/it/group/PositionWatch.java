@@ -91,10 +91,6 @@ final class PositionWatch implements AutoCloseable {
     @Override
     public void close() {
         closed = true;
-        try {
-            thread.join();
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        }
+        Pauses.untilEnded(List.of(thread));
     }
 }

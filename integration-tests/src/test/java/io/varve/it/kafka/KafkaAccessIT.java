@@ -18,7 +18,6 @@ import io.varve.proto.v1.Operation;
 import io.varve.proto.v1.Resource;
 import io.varve.proto.v1.SetUserRequest;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -83,7 +82,7 @@ class KafkaAccessIT {
         return settings;
     }
 
-    static AccessRule allow(Operation operation, Resource resource, String name) {
+    private static AccessRule allow(Operation operation, Resource resource, String name) {
         return AccessRule.newBuilder()
                 .setPrincipal("User:billing")
                 .setOperation(operation)
@@ -93,48 +92,51 @@ class KafkaAccessIT {
                 .build();
     }
 
-    static String token(Path data) throws IOException {
-        return Files.readAllLines(data.resolve("owner")).stream()
-                .filter(line -> line.startsWith("token="))
-                .map(line -> line.substring("token=".length()))
-                .findFirst()
-                .orElseThrow();
-    }
-
-    static SetUserRequest user(String name, String password) {
+    private static SetUserRequest user(String name, String password) {
         return SetUserRequest.newBuilder()
                 .setName(name)
                 .addAllVerifiers(AccessMessages.verifiers(password.toCharArray()))
                 .build();
     }
 
-    @Test
-    void shouldLetKafkasClientsInByTheSameUsersAndRules() throws Exception {
-        port = Ports.run(1);
+    /** Starts a node with the super user root, and with billing, who may read orders in its own group and has these further ACLs. */
+    static NodeProcess startSecured(Path directory, int port, String rootPassword, AccessRule... more)
+            throws IOException {
         NodeFiles files = NodeFiles.in(directory, directory.resolve("data"));
         files = files.with("listeners", """
                 [{name: public, bind: "%s"}, {name: kafka, protocol: kafka, bind: "127.0.0.1:%d", auth: required}]""".formatted(files.bootstrap(), port));
         NodeProcess.format(files);
-        try (NodeProcess node = NodeProcess.start(files)) {
+        NodeProcess node = NodeProcess.start(files);
+        try (VarveClient owner = VarveClient.builder()
+                .bootstrap(files.bootstrap())
+                .credentials(Credentials.owner(files.ownerToken()))
+                .build()) {
+            AccessMessages security = AdminMessages.of(owner).securityMessages();
+            security.setUser(user("billing", "pw")).join();
+            security.setUser(user("root", rootPassword).toBuilder()
+                            .setSuperUser(true)
+                            .build())
+                    .join();
+            security.changeRules(ChangeRulesRequest.newBuilder()
+                            .addAllAdded(List.of(more))
+                            .addAdded(allow(Operation.OPERATION_READ, Resource.RESOURCE_TOPIC, "orders"))
+                            .addAdded(allow(Operation.OPERATION_READ, Resource.RESOURCE_GROUP, "billing"))
+                            .build())
+                    .join();
+            security.setMode(AccessMode.ACCESS_MODE_ENFORCE).join();
+            return node;
+        } catch (IOException | RuntimeException e) {
+            node.close();
+            throw e;
+        }
+    }
+
+    @Test
+    void shouldLetKafkasClientsInByTheSameUsersAndRules() throws Exception {
+        port = Ports.run(1);
+        try (NodeProcess node = startSecured(
+                directory, port, "top", allow(Operation.OPERATION_WRITE, Resource.RESOURCE_TOPIC, "orders"))) {
             assertThat(node.isAlive()).isTrue();
-            try (VarveClient owner = VarveClient.builder()
-                    .bootstrap(files.bootstrap())
-                    .credentials(Credentials.owner(token(directory.resolve("data"))))
-                    .build()) {
-                AccessMessages security = AdminMessages.of(owner).securityMessages();
-                security.setUser(user("billing", "pw")).join();
-                security.setUser(user("root", "top").toBuilder()
-                                .setSuperUser(true)
-                                .build())
-                        .join();
-                security.changeRules(ChangeRulesRequest.newBuilder()
-                                .addAdded(allow(Operation.OPERATION_WRITE, Resource.RESOURCE_TOPIC, "orders"))
-                                .addAdded(allow(Operation.OPERATION_READ, Resource.RESOURCE_TOPIC, "orders"))
-                                .addAdded(allow(Operation.OPERATION_READ, Resource.RESOURCE_GROUP, "billing"))
-                                .build())
-                        .join();
-                security.setMode(AccessMode.ACCESS_MODE_ENFORCE).join();
-            }
             try (Admin root = Admin.create(login("root", "top", "SCRAM-SHA-512"))) {
                 root.createTopics(List.of(new NewTopic("orders", 2, (short) 1), new NewTopic("payments", 1, (short) 1)))
                         .all()

@@ -35,14 +35,12 @@ import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.errors.ElectionNotNeededException;
 import org.apache.kafka.common.errors.InvalidConfigurationException;
 import org.apache.kafka.common.errors.InvalidTopicException;
-import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** A cluster administered by Kafka's own client. */
-@SuppressWarnings("NullAway.Init")
 class KafkaAdminIT {
     private static final int PORT = Ports.run(1);
 
@@ -110,8 +108,7 @@ class KafkaAdminIT {
         assertThat(of(get(admin.listTopics().namesToListings()), name).isInternal())
                 .isFalse();
         get(admin.createPartitions(Map.of(name, NewPartitions.increaseTo(2))).all());
-        try (KafkaProducer<String, String> producer = new KafkaProducer<>(
-                Map.of("bootstrap.servers", "127.0.0.1:" + PORT), new StringSerializer(), new StringSerializer())) {
+        try (KafkaProducer<String, String> producer = KafkaStrings.producer("127.0.0.1:" + PORT)) {
             assertThat(producer.send(new ProducerRecord<>(name, 0, "key", "beat"))
                             .get()
                             .offset())
@@ -127,8 +124,7 @@ class KafkaAdminIT {
     void shouldDeleteRecordsAndSayWhatIsOnTheDisk() throws Exception {
         create("records");
         TopicPartition partition = new TopicPartition("records", 0);
-        try (KafkaProducer<String, String> producer = new KafkaProducer<>(
-                Map.of("bootstrap.servers", "127.0.0.1:" + PORT), new StringSerializer(), new StringSerializer())) {
+        try (KafkaProducer<String, String> producer = KafkaStrings.producer("127.0.0.1:" + PORT)) {
             for (int i = 0; i < 5; i++) {
                 producer.send(new ProducerRecord<>("records", "record " + i));
             }

@@ -16,18 +16,13 @@ import io.varve.proto.v1.ChangeRulesRequest;
 import io.varve.proto.v1.Operation;
 import io.varve.proto.v1.Resource;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.stream.Stream;
-import org.apache.kafka.clients.producer.KafkaProducer;
-import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.message.MetadataRequestData;
 import org.apache.kafka.common.message.MetadataRequestData.MetadataRequestTopic;
 import org.apache.kafka.common.message.MetadataResponseData;
 import org.apache.kafka.common.protocol.Errors;
-import org.apache.kafka.common.serialization.StringSerializer;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -49,15 +44,8 @@ class KafkaAutoCreateIT {
 
     @Test
     void shouldLetAProducerWriteToATopicThatDidNotExist() throws Exception {
-        try (var producer = new KafkaProducer<>(
-                Map.<String, Object>of("bootstrap.servers", "127.0.0.1:" + PORT),
-                new StringSerializer(),
-                new StringSerializer())) {
-            assertThat(producer.send(new ProducerRecord<>("orders-dlt", "poison"))
-                            .get()
-                            .offset())
-                    .isZero();
-        }
+        assertThat(KafkaStrings.send("127.0.0.1:" + PORT, "orders-dlt", "poison"))
+                .isZero();
     }
 
     /** Versions before 4 cannot say whether they allow it, and do. */
@@ -111,14 +99,10 @@ class KafkaAutoCreateIT {
     }
 
     private static VarveClient owner() throws IOException {
-        String token = Files.readAllLines(NODE.files().dataDirectory().resolve("owner")).stream()
-                .filter(line -> line.startsWith("token="))
-                .findFirst()
-                .orElseThrow()
-                .substring("token=".length());
+
         return VarveClient.builder()
                 .bootstrap(NODE.files().bootstrap())
-                .credentials(Credentials.owner(token))
+                .credentials(Credentials.owner(NODE.files().ownerToken()))
                 .build();
     }
 

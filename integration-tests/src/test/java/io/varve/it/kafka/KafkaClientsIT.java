@@ -29,11 +29,9 @@ import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.consumer.SubscriptionPattern;
 import org.apache.kafka.clients.producer.KafkaProducer;
-import org.apache.kafka.clients.producer.ProducerConfig;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.serialization.Serdes;
 import org.apache.kafka.common.serialization.StringDeserializer;
-import org.apache.kafka.common.serialization.StringSerializer;
 import org.apache.kafka.streams.KafkaStreams;
 import org.apache.kafka.streams.StreamsBuilder;
 import org.apache.kafka.streams.StreamsConfig;
@@ -47,7 +45,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The clients that people use for Kafka, over three nodes. {@code dev/kafka-clients} tries more of them, and more of each. */
 @Timeout(300)
-@SuppressWarnings("NullAway.Init")
 class KafkaClientsIT {
     private static final Path PROGRAMS = Path.of(System.getProperty("varve.sources", ".."), "dev", "kafka");
     private static final String PYTHON = "/usr/bin/python3"; // Debian's, which sees Debian's packages
@@ -68,7 +65,7 @@ class KafkaClientsIT {
     static void start() throws IOException {
         nodes = ClusterProcesses.format(directory, NODES, (id, files) -> files.withKafka(PORT + id - 1));
         nodes.startAll();
-        client = VarveClient.builder().bootstrap(nodes.bootstrap()).build();
+        client = nodes.client();
     }
 
     @AfterAll
@@ -84,7 +81,7 @@ class KafkaClientsIT {
     void shouldLoseNothingOfJavaProgramsWhenALeaderIsKilled() throws Exception {
         create("killed", 3);
         Map<String, Set<String>> places = new HashMap<>(); // of each record; a group may read one twice
-        try (KafkaProducer<String, String> producer = producer();
+        try (KafkaProducer<String, String> producer = KafkaStrings.producer(SERVERS);
                 KafkaConsumer<String, String> consumer = consumer("killed", "classic")) {
             consumer.subscribe(List.of("killed"));
             List<Future<?>> sent = new ArrayList<>();
@@ -120,7 +117,7 @@ class KafkaClientsIT {
     void shouldShareAGroupAmongMembersOfThreeProtocols() throws Exception {
         create("shared", 6);
         Map<String, Integer> read = new HashMap<>();
-        try (KafkaProducer<String, String> producer = producer();
+        try (KafkaProducer<String, String> producer = KafkaStrings.producer(SERVERS);
                 KafkaConsumer<String, String> classic = consumer("all", "classic");
                 KafkaConsumer<String, String> modern = consumer("all", "consumer");
                 io.varve.client.Consumer<byte[], byte[]> own =
@@ -153,7 +150,7 @@ class KafkaClientsIT {
     @Test
     void shouldServeAPatternThatTheNodeResolves() {
         create("pattern-1", 1);
-        try (KafkaProducer<String, String> producer = producer();
+        try (KafkaProducer<String, String> producer = KafkaStrings.producer(SERVERS);
                 KafkaConsumer<String, String> consumer = consumer("pattern", "consumer")) {
             producer.send(new ProducerRecord<>("pattern-1", "found"));
             consumer.subscribe(new SubscriptionPattern("pattern-.*"));
@@ -187,7 +184,7 @@ class KafkaClientsIT {
         settings.put(StreamsConfig.DEFAULT_VALUE_SERDE_CLASS_CONFIG, Serdes.StringSerde.class);
         settings.put(StreamsConfig.STATESTORE_CACHE_MAX_BYTES_CONFIG, 0); // else it says nothing until it commits
         Map<String, String> counts = new HashMap<>();
-        try (KafkaProducer<String, String> producer = producer();
+        try (KafkaProducer<String, String> producer = KafkaStrings.producer(SERVERS);
                 KafkaStreams streams = new KafkaStreams(builder.build(), settings);
                 KafkaConsumer<String, String> consumer = consumer("counts", "classic")) {
             producer.send(new ProducerRecord<>("lines", "all streams lead to the sea"));
@@ -205,7 +202,7 @@ class KafkaClientsIT {
     @Test
     void shouldLetAProducerGoOnInATopicThatWasMadeAnew() throws Exception {
         create("anew", 1);
-        try (KafkaProducer<String, String> producer = producer()) {
+        try (KafkaProducer<String, String> producer = KafkaStrings.producer(SERVERS)) {
             producer.send(new ProducerRecord<>("anew", "before")).get();
             client.admin().deleteTopic("anew").join();
             create("anew", 1);
@@ -218,20 +215,22 @@ class KafkaClientsIT {
 
     @Test
     void shouldServeKcat() throws IOException {
-        assumeTrue(runs("kcat", "-V"), "skipped: Debian's kcat is not installed");
+        assumeTrue(Commands.succeeds("kcat", "-V"), "skipped: Debian's kcat is not installed");
         writeAndRead("kcat", PROGRAMS.resolve("client_kcat").toString());
     }
 
     @Test
     void shouldServeConfluentsPythonLibrary() throws IOException {
-        assumeTrue(runs(PYTHON, "-c", "import confluent_kafka"), "skipped: python3-confluent-kafka is not installed");
+        assumeTrue(
+                Commands.succeeds(PYTHON, "-c", "import confluent_kafka"),
+                "skipped: python3-confluent-kafka is not installed");
         writeAndRead(
                 "confluent", PYTHON, PROGRAMS.resolve("client_confluent.py").toString());
     }
 
     @Test
     void shouldServeThePythonLibraryWithoutC() throws IOException {
-        assumeTrue(runs(PYTHON, "-c", "import kafka"), "skipped: python3-kafka is not installed");
+        assumeTrue(Commands.succeeds(PYTHON, "-c", "import kafka"), "skipped: python3-kafka is not installed");
         writeAndRead("python", PYTHON, PROGRAMS.resolve("client_python.py").toString());
     }
 
@@ -253,28 +252,12 @@ class KafkaClientsIT {
         return Commands.run(command);
     }
 
-    private static boolean runs(String... command) {
-        try {
-            Commands.run(List.of(command));
-            return true;
-        } catch (IOException e) {
-            return false;
-        }
-    }
-
     private static void create(String topic, int partitions) {
         client.admin().createTopic(NewTopic.of(topic, partitions)).join();
     }
 
     private static int leader(String topic) {
         return client.admin().describeTopic(topic).join().partitions().get(0).leader();
-    }
-
-    private static KafkaProducer<String, String> producer() {
-        return new KafkaProducer<>(
-                Map.of(ProducerConfig.BOOTSTRAP_SERVERS_CONFIG, SERVERS),
-                new StringSerializer(),
-                new StringSerializer());
     }
 
     private static KafkaConsumer<String, String> consumer(String group, String protocol) {

@@ -6,18 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.awaitility.Awaitility.await;
 
-import io.varve.client.Credentials;
-import io.varve.client.VarveClient;
-import io.varve.client.internal.messages.AccessMessages;
-import io.varve.client.internal.messages.AdminMessages;
-import io.varve.it.process.NodeFiles;
 import io.varve.it.process.NodeProcess;
 import io.varve.proto.Ports;
-import io.varve.proto.v1.AccessMode;
-import io.varve.proto.v1.ChangeRulesRequest;
-import io.varve.proto.v1.Operation;
-import io.varve.proto.v1.Resource;
-import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -63,13 +53,9 @@ class KafkaShareConsumerIT {
 
     @Test
     void shouldDeliverEachRecordUntilItIsAcceptedRejectedOrAtTheLimit() throws Exception {
-        NodeFiles files = NodeFiles.in(directory, directory.resolve("data"));
-        files = files.with("listeners", """
-                [{name: public, bind: "%s"}, {name: kafka, protocol: kafka, bind: "127.0.0.1:%d", auth: required}]""".formatted(files.bootstrap(), port));
-        NodeProcess.format(files);
-        try (NodeProcess node = NodeProcess.start(files)) {
+        try (NodeProcess node = KafkaAccessIT.startSecured(directory, port, "pw")) {
             assertThat(node.isAlive()).isTrue();
-            secure(files);
+
             try (Admin root = Admin.create(login("root"))) {
                 prepare(root);
                 work(root);
@@ -77,26 +63,6 @@ class KafkaShareConsumerIT {
             }
             assertDenied("others", ORDERS.topic(), GroupAuthorizationException.class);
             assertDenied(GROUP, "payments", TopicAuthorizationException.class);
-        }
-    }
-
-    private void secure(NodeFiles files) throws IOException {
-        try (VarveClient owner = VarveClient.builder()
-                .bootstrap(files.bootstrap())
-                .credentials(Credentials.owner(KafkaAccessIT.token(directory.resolve("data"))))
-                .build()) {
-            AccessMessages security = AdminMessages.of(owner).securityMessages();
-            security.setUser(KafkaAccessIT.user("billing", "pw")).join();
-            security.setUser(KafkaAccessIT.user("root", "pw").toBuilder()
-                            .setSuperUser(true)
-                            .build())
-                    .join();
-            security.changeRules(ChangeRulesRequest.newBuilder()
-                            .addAdded(KafkaAccessIT.allow(Operation.OPERATION_READ, Resource.RESOURCE_TOPIC, "orders"))
-                            .addAdded(KafkaAccessIT.allow(Operation.OPERATION_READ, Resource.RESOURCE_GROUP, GROUP))
-                            .build())
-                    .join();
-            security.setMode(AccessMode.ACCESS_MODE_ENFORCE).join();
         }
     }
 

@@ -77,7 +77,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Every version that a node says it has: some client asks with it. */
 @Timeout(180)
-@SuppressWarnings("NullAway.Init")
 class KafkaVersionsIT {
     private static final int PORT = Ports.run(1);
     private static final String TOPIC = "versions";
@@ -96,8 +95,7 @@ class KafkaVersionsIT {
     static void start() throws IOException {
         nodes = ClusterProcesses.format(directory, 1, (id, files) -> files.withKafka(PORT));
         nodes.startAll();
-        try (VarveClient client =
-                VarveClient.builder().bootstrap(nodes.bootstrap()).build()) {
+        try (VarveClient client = nodes.client()) {
             client.admin().createTopic(NewTopic.of(TOPIC, 2)).join();
             UUID id = Uuids.fromText(client.admin().describeTopic(TOPIC).join().topicId());
             topicId = new Uuid(id.getMostSignificantBits(), id.getLeastSignificantBits());

@@ -52,20 +52,13 @@ public final class LiveReader implements AutoCloseable {
 
     /** Returns when so much was read, nothing more can come, or the time is up. */
     public void await(Map<TopicPartition, Long> endOffsets, Duration timeout) {
-        long deadline = System.nanoTime() + timeout.toNanos();
-        while (!hasReached(endOffsets) && thread.isAlive() && System.nanoTime() - deadline < 0) {
-            Pauses.of(LOOK);
-        }
+        Pauses.until(timeout, LOOK, () -> hasReached(endOffsets) || !thread.isAlive());
     }
 
     @Override
     public void close() {
         stopping = true;
-        try {
-            thread.join();
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        }
+        Pauses.untilEnded(List.of(thread));
     }
 
     private boolean hasReached(Map<TopicPartition, Long> endOffsets) {

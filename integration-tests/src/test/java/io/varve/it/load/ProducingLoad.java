@@ -88,13 +88,7 @@ public final class ProducingLoad implements AutoCloseable {
     @Override
     public void close() {
         stopping = true;
-        try {
-            for (Thread thread : threads) {
-                thread.join();
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        }
+        Pauses.untilEnded(threads);
         producers.forEach(Producer::close);
     }
 

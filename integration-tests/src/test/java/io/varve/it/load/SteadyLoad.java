@@ -19,6 +19,8 @@ import java.util.Random;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.ToLongFunction;
+import java.util.stream.IntStream;
 
 /**
  * Idempotent acks=all producers that send so many records a second whatever becomes of them, each to all partitions in turn. Every outcome goes into a
@@ -42,10 +44,12 @@ public final class SteadyLoad implements AutoCloseable {
     private final AtomicLong acknowledged = new AtomicLong();
     private volatile boolean stopping;
 
-    /** Starts sending at once. */
-    public SteadyLoad(VarveClient client, List<TopicPartition> partitions, Settings settings, long seed) {
+    /** Starts sending at once, to the partitions of the topic from 0 up to this count. */
+    public SteadyLoad(VarveClient client, String topic, int partitionCount, Settings settings, long seed) {
         this.settings = settings;
-        this.partitions = List.copyOf(partitions);
+        this.partitions = IntStream.range(0, partitionCount)
+                .mapToObj(p -> TopicPartition.of(topic, p))
+                .toList();
         for (TopicPartition partition : partitions) {
             histories.put(partition, new ArrayList<>());
             times.put(partition, new AckTimes());
@@ -93,6 +97,31 @@ public final class SteadyLoad implements AutoCloseable {
         return found;
     }
 
+    /** Returns the longest time without an acknowledgement in any of these partitions, from the given time on. */
+    public long longestPauseMillis(List<TopicPartition> among, long fromNanos) {
+        return longestMillis(among, times -> times.longestPauseNanos(fromNanos));
+    }
+
+    /** Returns the longest latency of a record that was sent to one of these partitions from the given time on. */
+    public long longestLatencyMillis(List<TopicPartition> among, long fromNanos) {
+        return longestMillis(among, times -> times.longestLatencyNanos(fromNanos));
+    }
+
+    private long longestMillis(List<TopicPartition> among, ToLongFunction<AckTimes> nanos) {
+        return among.stream().map(this::times).mapToLong(nanos).max().orElse(0) / 1_000_000;
+    }
+
+    /** Forgets the times so far, lets the window pass, and returns the 99th percentile of its latencies. */
+    public long measureP99Micros(Duration window) {
+        times.values().forEach(AckTimes::restart);
+        Pauses.of(window);
+        long[] all = times.values().stream()
+                .flatMapToLong(AckTimes::latenciesNanos)
+                .sorted()
+                .toArray();
+        return TimeUnit.NANOSECONDS.toMicros(all[(int) (all.length * 0.99)]);
+    }
+
     public long acknowledged() {
         return acknowledged.get();
     }
@@ -106,7 +135,7 @@ public final class SteadyLoad implements AutoCloseable {
     @Override
     public void close() {
         stopping = true;
-        join();
+        Pauses.untilEnded(threads);
         producers.forEach(Producer::close);
     }
 
@@ -114,17 +143,7 @@ public final class SteadyLoad implements AutoCloseable {
     public void abandon() {
         stopping = true;
         producers.forEach(producer -> producer.close(Duration.ZERO));
-        join();
-    }
-
-    private void join() {
-        try {
-            for (Thread thread : threads) {
-                thread.join();
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        }
+        Pauses.untilEnded(threads);
     }
 
     private void produce(Producer<byte[], byte[]> producer, List<Target> targets, Random random) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.it.process;
 
+import io.varve.client.VarveClient;
 import io.varve.proto.Ports;
 import io.varve.proto.Uuids;
 import java.io.IOException;
@@ -25,17 +26,16 @@ public final class ClusterProcesses implements AutoCloseable {
     private static final int VOTERS = 3;
 
     private final Path directory;
-    private final String clusterId;
-    private final Map<Integer, NodeFiles> files;
+    private final String clusterId = Uuids.toText(Uuids.random());
+    private final Map<Integer, NodeFiles> files = new LinkedHashMap<>();
     private final Map<Integer, NodeProcess> running = new TreeMap<>();
     private final List<String> errorLinesOfThoseGone = new ArrayList<>();
     private List<String> voters;
 
-    private ClusterProcesses(Path directory, String clusterId, List<String> voters, Map<Integer, NodeFiles> files) {
+    private ClusterProcesses(Path directory, List<String> voters) {
         this.directory = directory;
-        this.clusterId = clusterId;
+
         this.voters = voters;
-        this.files = files;
     }
 
     /** Prepares the nodes' directories below this one; starts nothing. */
@@ -51,33 +51,35 @@ public final class ClusterProcesses implements AutoCloseable {
         for (int id = 1; id <= Math.min(nodes, VOTERS); id++) {
             voters.add(voter(id, portBase + (id - 1) * PORTS_PER_NODE));
         }
-        Map<Integer, NodeFiles> files = new LinkedHashMap<>();
+        ClusterProcesses cluster = new ClusterProcesses(directory, voters);
         for (int id = 1; id <= nodes; id++) {
-            Path work = Files.createDirectories(directory.resolve("node-" + id));
-            int base = portBase + (id - 1) * PORTS_PER_NODE;
-            NodeFiles plain = NodeFiles.on(base, work, work.resolve("data"))
-                    .with("node.id", id)
-                    .with("peer.bind", "\"127.0.0.1:" + (base + PEER_PORT) + "\"")
-                    .with("quorum.voters", voters);
-            files.put(id, adjust.apply(id, plain));
+            cluster.format(id, adjust.apply(id, cluster.plainFiles(id, portBase + (id - 1) * PORTS_PER_NODE)));
         }
-        String clusterId = Uuids.toText(Uuids.random());
-        for (NodeFiles node : files.values()) {
-            NodeProcess.format(node, List.of("--cluster-id", clusterId));
-        }
-        return new ClusterProcesses(directory, clusterId, voters, files);
+        return cluster;
+    }
+
+    private NodeFiles plainFiles(int id, int portBase) throws IOException {
+        Path work = Files.createDirectories(directory.resolve("node-" + id));
+        return NodeFiles.on(portBase, work, work.resolve("data"))
+                .with("node.id", id)
+                .with("peer.bind", "\"127.0.0.1:" + (portBase + PEER_PORT) + "\"")
+                .with("quorum.voters", voters);
+    }
+
+    private void format(int id, NodeFiles node) throws IOException {
+        files.put(id, node);
+        NodeProcess.format(node, List.of("--cluster-id", clusterId));
+    }
+
+    /** Gives a node that does not run an empty, formatted data directory. */
+    public void replaceDisk(int id) throws IOException {
+        Directories.delete(files(id).dataDirectory());
+        format(id, files(id));
     }
 
     /** Prepares a node without a vote, and starts it; returns when it takes requests. */
     public void join(int id) throws IOException {
-        Path work = Files.createDirectories(directory.resolve("node-" + id));
-        int base = Ports.run(PORTS_PER_NODE);
-        NodeFiles added = NodeFiles.on(base, work, work.resolve("data"))
-                .with("node.id", id)
-                .with("peer.bind", "\"127.0.0.1:" + (base + PEER_PORT) + "\"")
-                .with("quorum.voters", voters);
-        files.put(id, added);
-        NodeProcess.format(added, List.of("--cluster-id", clusterId));
+        format(id, plainFiles(id, Ports.run(PORTS_PER_NODE)));
         launch(id);
         process(id).awaitReady();
     }
@@ -128,6 +130,11 @@ public final class ClusterProcesses implements AutoCloseable {
     /** All nodes' addresses, for a client. */
     public String bootstrap() {
         return files.values().stream().map(NodeFiles::bootstrap).collect(Collectors.joining(","));
+    }
+
+    /** Returns a new client with default settings, which the caller closes. */
+    public VarveClient client() {
+        return VarveClient.builder().bootstrap(bootstrap()).build();
     }
 
     /** Starts a process and returns at once. */

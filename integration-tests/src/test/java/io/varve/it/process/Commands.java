@@ -2,19 +2,27 @@
 package io.varve.it.process;
 
 import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Assumptions;
 
 /** Runs short commands of the system. */
 public final class Commands {
-    private static final long TIMEOUT_SECONDS = 180;
+    /** The Java that runs the tests. */
+    public static final String JAVA =
+            Path.of(System.getProperty("java.home"), "bin", "java").toString();
+
+    private static final Duration TIMEOUT = Duration.ofMinutes(3);
 
     private Commands() {}
 
@@ -43,18 +51,46 @@ public final class Commands {
         Process process = builder.start();
         process.getOutputStream().close();
         String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-        try {
-            if (!process.waitFor(TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
-                process.destroyForcibly();
-                throw new IOException(command + " takes more than " + TIMEOUT_SECONDS + " s");
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new IOException(command + " was interrupted", e);
+        if (!endsWithin(process, TIMEOUT)) {
+            throw new IOException(command + " takes more than " + TIMEOUT);
         }
         if (process.exitValue() != 0) {
             throw new IOException(command + " ended with " + process.exitValue() + ": " + output.strip());
         }
         return output;
+    }
+
+    public static boolean succeeds(String... command) {
+        try {
+            run(List.of(command));
+            return true;
+        } catch (IOException e) {
+            return false;
+        }
+    }
+
+    /** Waits for the end of a process, and kills it if the timeout passes first. */
+    public static boolean endsWithin(Process process, Duration timeout) throws IOException {
+        try {
+            boolean ended = process.waitFor(timeout.toMillis(), TimeUnit.MILLISECONDS);
+            if (!ended) {
+                process.destroyForcibly().waitFor();
+            }
+            return ended;
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new IOException("interrupted while waiting for process " + process.pid(), e);
+        }
+    }
+
+    /** Reads a stream of a process on another thread, so that the process never waits for its reader. */
+    public static CompletableFuture<byte[]> drain(InputStream stream) {
+        return CompletableFuture.supplyAsync(() -> {
+            try (stream) {
+                return stream.readAllBytes();
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
+        });
     }
 }

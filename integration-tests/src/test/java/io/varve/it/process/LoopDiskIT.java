@@ -3,7 +3,6 @@ package io.varve.it.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -11,7 +10,6 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
-import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -22,8 +20,7 @@ class LoopDiskIT {
 
     @Test
     void shouldLoseWhatWasNotForcedAndKeepWhatWas() throws IOException {
-        Optional<String> missing = LoopDisk.missing();
-        assumeTrue(missing.isEmpty(), () -> "skipped: " + missing.orElse(""));
+        LoopDisk.assumePossible();
         try (LoopDisk disk = LoopDisk.create(directory, 32)) {
             Path file = disk.directory().resolve("file");
             try (FileChannel channel = FileChannel.open(file, StandardOpenOption.CREATE, StandardOpenOption.WRITE);

@@ -38,9 +38,18 @@ public record NodeFiles(
 
     /** The same with one setting more. */
     public NodeFiles with(String key, Object value) {
-        Map<String, String> more = new LinkedHashMap<>(settings);
-        more.put(key, String.valueOf(value));
-        return new NodeFiles(workDirectory, dataDirectory, publicPort, raftPort, httpPort, more);
+        return with(Map.of(key, value));
+    }
+
+    public NodeFiles with(Map<String, Object> more) {
+        Map<String, String> all = new LinkedHashMap<>(settings);
+        more.forEach((key, value) -> all.put(key, String.valueOf(value)));
+        return new NodeFiles(workDirectory, dataDirectory, publicPort, raftPort, httpPort, all);
+    }
+
+    /** The same with disk watermarks that never bind. */
+    public NodeFiles withoutWatermarks() {
+        return with("disk.watermark.soft.bytes", 0).with("disk.watermark.hard.bytes", 0);
     }
 
     /** The same with a way in for Kafka's clients at this port. */
@@ -93,6 +102,11 @@ public record NodeFiles(
 
     public String bootstrap() {
         return LOOPBACK + ":" + publicPort;
+    }
+
+    /** Returns the token with which a client logs in as the owner of the running node. */
+    public String ownerToken() throws IOException {
+        return Files.readAllLines(dataDirectory.resolve("owner")).get(2).substring("token=".length());
     }
 
     /** Writes node.yaml and returns its path. */

@@ -20,8 +20,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.TimeUnit;
-import java.util.function.BooleanSupplier;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
@@ -158,7 +156,7 @@ public final class NodeProcess implements AutoCloseable {
 
     /** Returns when health says ready; fails when the process ends or two minutes are over. */
     public void awaitReady() throws IOException {
-        if (!awaitTrue(READY_TIMEOUT, () -> isReady() || !process.isAlive()) || !process.isAlive()) {
+        if (!Pauses.until(READY_TIMEOUT, POLL, () -> isReady() || !process.isAlive()) || !process.isAlive()) {
             String why = process.isAlive() ? "not ready after " + READY_TIMEOUT : "ended with " + process.exitValue();
             kill();
             throw new IOException("the node is " + why + "; it said:\n" + logTail());
@@ -221,7 +219,7 @@ public final class NodeProcess implements AutoCloseable {
                     "the node had ended by itself with " + process.exitValue() + "; it said:\n" + logTail());
         }
         Commands.run(List.of("kill", "-STOP", Long.toString(pid())));
-        if (!awaitTrue(STOP_TIMEOUT, this::isFrozen)) {
+        if (!Pauses.until(STOP_TIMEOUT, POLL, this::isFrozen)) {
             throw new IOException("process " + pid() + " still runs " + STOP_TIMEOUT + " after SIGSTOP");
         }
     }
@@ -249,20 +247,15 @@ public final class NodeProcess implements AutoCloseable {
      */
     public int stop() throws IOException {
         process.destroy();
-        try {
-            if (!process.waitFor(STOP_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)) {
-                kill();
-                throw new IOException("the node ran on " + STOP_TIMEOUT + " after SIGTERM; it said:\n" + logTail());
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
+        if (!Commands.endsWithin(process, STOP_TIMEOUT)) {
+            throw new IOException("the node ran on " + STOP_TIMEOUT + " after SIGTERM; it said:\n" + logTail());
         }
         return process.exitValue();
     }
 
     /** Returns the exit code when the process has ended by itself; fails when it runs on for two minutes. */
     public int awaitEnd() throws IOException {
-        if (!awaitTrue(READY_TIMEOUT, () -> !process.isAlive())) {
+        if (!Pauses.until(READY_TIMEOUT, POLL, () -> !process.isAlive())) {
             throw new IOException(
                     "process " + pid() + " still runs after " + READY_TIMEOUT + "; it said:\n" + logTail());
         }
@@ -336,7 +329,7 @@ public final class NodeProcess implements AutoCloseable {
             return new ArrayList<>(List.of(Path.of(SOURCES, "varve").toString(), "node"));
         }
         List<String> command = new ArrayList<>();
-        command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
+        command.add(Commands.JAVA);
         command.addAll(SMALL_AND_QUICK);
         command.addAll(options);
         command.add(mainClass);
@@ -354,16 +347,5 @@ public final class NodeProcess implements AutoCloseable {
                 "never",
                 "VARVE_JAVA_OPTS",
                 String.join(" ", SMALL_AND_QUICK) + " " + String.join(" ", options));
-    }
-
-    private static boolean awaitTrue(Duration timeout, BooleanSupplier condition) {
-        long deadline = System.nanoTime() + timeout.toNanos();
-        while (!condition.getAsBoolean()) {
-            if (System.nanoTime() > deadline) {
-                return false;
-            }
-            Pauses.of(POLL);
-        }
-        return true;
     }
 }

@@ -28,7 +28,7 @@ public final class OperatorCommand implements AutoCloseable {
      */
     public static OperatorCommand start(String bootstrap, Path output, List<String> arguments) throws IOException {
         List<String> command = new ArrayList<>(List.of(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                Commands.JAVA,
                 "-Xmx128m",
                 "-XX:+UseSerialGC",
                 "-XX:TieredStopAtLevel=1",

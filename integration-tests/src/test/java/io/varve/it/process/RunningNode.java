@@ -25,19 +25,12 @@ public final class RunningNode implements BeforeAllCallback, AfterAllCallback {
 
     private record State(Path directory, NodeFiles files, NodeProcess process, VarveClient client) {
         // replaced before the first test
-        @SuppressWarnings("NullAway")
         private static final State NONE = new State(null, null, null, null);
     }
 
     /** @param settings more keys of node.yaml */
     public RunningNode(Map<String, Object> settings) {
-        this(files -> {
-            NodeFiles adjusted = files;
-            for (Map.Entry<String, Object> setting : settings.entrySet()) {
-                adjusted = adjusted.with(setting.getKey(), setting.getValue());
-            }
-            return adjusted;
-        });
+        this(files -> files.with(settings));
     }
 
     /** @param adjust adds settings that depend on the node's ports */
@@ -65,7 +58,7 @@ public final class RunningNode implements BeforeAllCallback, AfterAllCallback {
             assertThat(process.stop()).as("exit code").isZero();
             assertThat(NodeProcess.errorLines(state.files)).isEmpty();
             if (context.getExecutionException().isEmpty()) {
-                delete(state.directory);
+                Directories.delete(state.directory);
             }
         }
     }
@@ -100,14 +93,6 @@ public final class RunningNode implements BeforeAllCallback, AfterAllCallback {
         Path log = state.files.dataDirectory().resolve("logs").resolve(id + "-" + partition.partition());
         try (Stream<Path> paths = Files.list(log)) {
             return paths.filter(p -> p.toString().endsWith(".log")).sorted().toList().stream();
-        }
-    }
-
-    private static void delete(Path directory) throws IOException {
-        try (Stream<Path> paths = Files.walk(directory)) {
-            for (Path path : paths.sorted(java.util.Comparator.reverseOrder()).toList()) {
-                Files.delete(path);
-            }
         }
     }
 }

@@ -150,10 +150,6 @@ final class SecureNode implements AutoCloseable {
         return new String(Files.readAllBytes(files.workDirectory().resolve("node.log")), UTF_8);
     }
 
-    String ownersWord() throws IOException {
-        return Files.readAllLines(files.dataDirectory().resolve("owner")).get(2).substring("token=".length());
-    }
-
     static String basic(String user) {
         return "Basic " + Base64.getEncoder().encodeToString((user + ":" + PASSWORD).getBytes(UTF_8));
     }
@@ -165,7 +161,7 @@ final class SecureNode implements AutoCloseable {
                 NodeProcess node = process) {
             String metrics = metrics();
             node.stop();
-            String ownersWord = ownersWord();
+            String ownersWord = files.ownerToken();
             assertThat((log() + metrics)
                             .lines()
                             .filter(line -> line.contains(CANARY)

@@ -388,7 +388,7 @@ class SecureNodeIT {
                 .bootstrap("localhost:" + node.files.publicPort())
                 .requestTimeout(PATIENCE)
                 .tls(Tls.trust(node.certificates.ca()))
-                .credentials(Credentials.owner(node.ownersWord()))
+                .credentials(Credentials.owner(node.files.ownerToken()))
                 .build()) {
             assertThat(whoIs(owner)).isEqualTo("User:OWNER");
         }

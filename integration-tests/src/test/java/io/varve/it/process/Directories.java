@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.varve.it.cluster;
+package io.varve.it.process;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -9,27 +9,17 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** Directories of runs. Stateless. */
+/** Copies and deletes whole directories. */
 public final class Directories {
     private Directories() {}
 
     /** Into one that is not there yet. */
-    static void copy(Path from, Path to) throws IOException {
+    public static void copy(Path from, Path to) throws IOException {
         try (Stream<Path> paths = Files.walk(from)) {
             for (Path path : (Iterable<Path>) paths::iterator) {
                 Files.copy(path, to.resolve(from.relativize(path).toString()), StandardCopyOption.COPY_ATTRIBUTES);
             }
         }
-    }
-
-    /** Ends the process of a run. What it leaves is kept when something was wrong, or somebody wants it. */
-    static void exit(Path directory, boolean well) throws IOException {
-        if (well && !Boolean.getBoolean("varve.run.keep")) {
-            delete(directory);
-        } else {
-            System.out.println("kept: " + directory);
-        }
-        System.exit(well ? 0 : 1);
     }
 
     public static void delete(Path directory) throws IOException {
