@@ -96,9 +96,9 @@ public final class FeatureLevels {
      * machine refuses them too, but in the words of the previous release, which name no way out.
      */
     public static Optional<MetadataError> refusal(MetadataImage image, String topic, Map<String, String> configs) {
-        int level = image.featureLevel();
-        return topicRefusal(level, FeatureRange.KAFKA_TOPICS, topic, configs)
-                .or(() -> topicRefusal(level, FeatureRange.QUEUES, topic, configs));
+        return TopicConfigCatalog.levels().stream()
+                .flatMap(needed -> topicRefusal(image.featureLevel(), needed, topic, configs).stream())
+                .findFirst();
     }
 
     private static Optional<MetadataError> topicRefusal(

@@ -14,6 +14,7 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -54,8 +55,9 @@ public final class TopicConfigCatalog {
     private static final long DAY_MILLIS = 24L * 60 * 60 * 1000;
     private static final long WEEK_MILLIS = 7L * 24 * 60 * 60 * 1000;
     private static final SortedMap<String, TopicConfigKey> KEYS = keys();
-    private static final SortedMap<String, TopicConfigKey> WITH_KAFKA = withWhatKafkaAccepts();
-    private static final SortedMap<String, TopicConfigKey> ACCEPTED = withQueueKeys();
+    private static final NavigableMap<Integer, SortedMap<String, TopicConfigKey>> BY_LEVEL = byLevel();
+    private static final SortedMap<String, TopicConfigKey> ACCEPTED =
+            BY_LEVEL.lastEntry().getValue();
 
     private TopicConfigCatalog() {}
 
@@ -83,21 +85,31 @@ public final class TopicConfigCatalog {
         return Collections.unmodifiableSortedMap(keys);
     }
 
-    /** Adds the configs that exist from {@link FeatureRange#QUEUES} on (Q23). */
-    private static SortedMap<String, TopicConfigKey> withQueueKeys() {
-        var keys = new TreeMap<>(WITH_KAFKA);
-        Stream.of(
-                        words(
-                                DELAYED_DELIVERY,
-                                List.of("false", "true"),
-                                "Whether queues hold a record back until the time in its header varve.deliver.at."
-                                        + " Consumer groups see the record at once. It needs feature level 6."),
-                        words(
-                                DEAD_LETTERS_ENABLE,
-                                List.of("false", "true"),
-                                "Whether a queue may name this topic as its dead-letter topic. It needs feature level 6."))
-                .forEach(key -> keys.put(key.name(), key));
-        return Collections.unmodifiableSortedMap(keys);
+    /** A new config goes here, at an unreleased level, because the voters of earlier releases refuse it. */
+    private static NavigableMap<Integer, SortedMap<String, TopicConfigKey>> byLevel() {
+        var levels = new TreeMap<Integer, SortedMap<String, TopicConfigKey>>();
+        levels.put(FeatureRange.KAFKA_TOPICS, withWhatKafkaAccepts());
+        add(
+                levels,
+                FeatureRange.QUEUES, // Q23
+                words(
+                        DELAYED_DELIVERY,
+                        List.of("false", "true"),
+                        "Whether queues hold a record back until the time in its header varve.deliver.at."
+                                + " Consumer groups see the record at once. It needs feature level 6."),
+                words(
+                        DEAD_LETTERS_ENABLE,
+                        List.of("false", "true"),
+                        "Whether a queue may name this topic as its dead-letter topic. It needs feature level 6."));
+        return Collections.unmodifiableNavigableMap(levels);
+    }
+
+    /** Levels must be added in ascending order. */
+    private static void add(
+            NavigableMap<Integer, SortedMap<String, TopicConfigKey>> levels, int level, TopicConfigKey... added) {
+        var keys = new TreeMap<>(levels.lastEntry().getValue());
+        Stream.of(added).forEach(key -> keys.put(key.name(), key));
+        levels.put(level, Collections.unmodifiableSortedMap(keys));
     }
 
     private static List<TopicConfigKey> writeKeys() {
@@ -264,10 +276,13 @@ public final class TopicConfigCatalog {
      * keep the words of the earlier releases.
      */
     public static SortedMap<String, TopicConfigKey> acceptedAt(int featureLevel) {
-        if (featureLevel < FeatureRange.KAFKA_TOPICS) {
-            return KEYS;
-        }
-        return featureLevel < FeatureRange.QUEUES ? WITH_KAFKA : ACCEPTED;
+        var level = BY_LEVEL.floorEntry(featureLevel);
+        return level == null ? KEYS : level.getValue();
+    }
+
+    /** The feature levels that add configs or values, in ascending order. */
+    public static List<Integer> levels() {
+        return List.copyOf(BY_LEVEL.keySet());
     }
 
     /** The configs that describe a topic: those of every feature level, and the others that the topic sets. */
@@ -353,10 +368,9 @@ public final class TopicConfigCatalog {
                     MIN_COMPACTION_LAG_MS -> "at the next compaction check (node setting compaction.check.interval.ms)";
             case RETENTION_BYTES, RETENTION_MS, SEGMENT_MS ->
                 "at the next retention check (node setting retention.check.interval.ms)";
-            case DEAD_LETTERS_ENABLE -> "at once";
             case DELAYED_DELIVERY -> "for the records that a queue has not read yet";
             case UNCLEAN_RECOVERY -> "at the next election for a partition without a leader";
-            default -> KEYS.containsKey(name) ? "at once" : KafkaConfigs.takesEffect(name);
+            default -> KafkaConfigs.all().containsKey(name) ? KafkaConfigs.takesEffect(name) : "at once";
         };
     }
 

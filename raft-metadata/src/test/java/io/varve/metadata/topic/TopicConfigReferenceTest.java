@@ -10,10 +10,14 @@ import io.varve.metadata.topic.TopicConfigKey.OneOf;
 import io.varve.metadata.topic.TopicConfigKey.WholeNumber;
 import io.varve.metadata.topic.TopicConfigKey.WordList;
 import io.varve.proto.GeneratedPage;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 /** Generates the reference page of the topic configs from their definitions. */
@@ -123,11 +127,15 @@ class TopicConfigReferenceTest {
     void shouldMatchTheReferencePage() {
         var page = new StringBuilder(INTRODUCTION);
         TopicConfigCatalog.all().values().forEach(key -> page.append(section(key)));
-        page.append(QUEUE_INTRODUCTION);
-        var earlier = TopicConfigCatalog.acceptedAt(FeatureRange.QUEUES - 1);
-        TopicConfigCatalog.accepted().values().stream()
-                .filter(key -> !earlier.containsKey(key.name()))
-                .forEach(key -> page.append(section(key)));
+        for (int level = FeatureRange.QUEUES; level <= FeatureRange.SUPPORTED.max(); level++) {
+            if (!addedAt(level).isEmpty()) {
+                page.append(
+                        level == FeatureRange.QUEUES
+                                ? QUEUE_INTRODUCTION
+                                : "\n## Configs from feature level " + level + "\n");
+                addedAt(level).forEach(key -> page.append(section(key)));
+            }
+        }
         page.append(KAFKA_INTRODUCTION);
         KafkaConfigs.all().values().forEach(key -> page.append(row(key)));
 
@@ -143,6 +151,33 @@ class TopicConfigReferenceTest {
     void shouldDescribeEveryConfigInSentences() {
         assertThat(TopicConfigCatalog.accepted().values())
                 .allSatisfy(key -> assertThat(key.meaning()).as(key.name()).matches("[A-Z].*\\."));
+    }
+
+    @Test
+    void shouldAddNoConfigToAReleasedFeatureLevel() {
+        assertThat(IntStream.rangeClosed(1, 8)
+                        .map(level -> TopicConfigCatalog.acceptedAt(level).size()))
+                .as("the number of configs at each released level; add a config in TopicConfigCatalog.byLevel, at an"
+                        + " unreleased level, or the metadata of old and new voters diverges")
+                .containsExactly(18, 18, 18, 18, 35, 37, 37, 37);
+    }
+
+    @Test
+    void shouldNameLaterConfigsInTheTableOfFeatureLevels() throws IOException {
+        List<String> page = Files.readAllLines(Path.of("../docs/operations/upgrade.md"));
+        for (int level = FeatureRange.QUEUES; level <= FeatureRange.SUPPORTED.max(); level++) {
+            String start = "| " + level + " |";
+            String row = page.stream().filter(line -> line.startsWith(start)).collect(Collectors.joining());
+            assertThat(addedAt(level).stream().map(TopicConfigKey::name))
+                    .as("configs that the row of level %d in docs/operations/upgrade.md must name", level)
+                    .allMatch(row::contains);
+        }
+    }
+
+    private static List<TopicConfigKey> addedAt(int level) {
+        return TopicConfigCatalog.acceptedAt(level).values().stream()
+                .filter(key -> !TopicConfigCatalog.acceptedAt(level - 1).containsKey(key.name()))
+                .toList();
     }
 
     /** The argument has the values of the lowest feature level. */
