@@ -56,7 +56,7 @@ final class RoleTransitions {
     private final ReplicaDeletions departures;
     private final DamagedReplicas damaged;
     private final LongAdder uncleanElections = new LongAdder();
-    private final Map<LogId, Integer> uncleanEpochs = new ConcurrentHashMap<>(); // in which a loss was told
+    private final Map<LogId, Integer> ledEpochs = new ConcurrentHashMap<>(); // the newest that was logged
     private final BiFunction<TopicImage, Integer, TopicSettings> settingsOf;
     private @Nullable TopicSettings newest; // that were asked for
 
@@ -228,7 +228,7 @@ final class RoleTransitions {
                         partition.name(),
                         state.leaderEpoch(),
                         failure);
-            } else {
+            } else if (isNewEpoch(partition, state.leaderEpoch())) {
                 LOG.info(
                         "partition {} epoch {}: became the leader with high watermark {}",
                         partition.name(),
@@ -240,11 +240,15 @@ final class RoleTransitions {
         });
     }
 
+    /** A leader also receives its state again after every change of its ISR. */
+    private boolean isNewEpoch(Partition partition, Integer epoch) {
+        return !epoch.equals(ledEpochs.put(partition.id(), epoch));
+    }
+
     /** P31: nobody was left who was known to hold everything. */
     private void warnOfLoss(Partition partition, PartitionImage state) {
-        Integer epoch = state.leaderEpoch();
-        if (state.lastUncleanEpoch() != epoch || epoch.equals(uncleanEpochs.put(partition.id(), epoch))) {
-            return; // or told already: its in-sync set has changed since
+        if (state.lastUncleanEpoch() != state.leaderEpoch()) {
+            return;
         }
         uncleanElections.increment();
         var unused = partition
@@ -302,7 +306,7 @@ final class RoleTransitions {
     /** Neither closing nor what comes then runs on the thread that others wait for. */
     private void closing(ReplicaId replica, String why, Function<String, Farewell> then) {
         unfinished.remove(replica);
-        uncleanEpochs.remove(logId(replica));
+        ledEpochs.remove(logId(replica));
         Optional<HostedPartition> hosted = table.find(replica.topicId(), replica.partition());
         hosted.ifPresent(table::remove);
         String name = hosted.map(h -> h.partition().name())

@@ -3,11 +3,18 @@ package io.varve.node.partition;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import io.netty.buffer.PooledByteBufAllocator;
 import io.varve.metadata.command.BrokerRef;
+import io.varve.metadata.image.BrokerImage;
+import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.MetadataDelta;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.MetadataRecord;
+import io.varve.metadata.image.MetadataRecord.BrokerRecord;
 import io.varve.metadata.image.MetadataRecord.PartitionRecord;
 import io.varve.metadata.image.MetadataRecord.TopicRecord;
 import io.varve.metadata.image.PartitionImage;
@@ -34,6 +41,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.slf4j.LoggerFactory;
 
 class RoleTransitionsTest {
 
@@ -103,6 +111,37 @@ class RoleTransitionsTest {
                 .allSatisfy(log -> assertThat(log.settings().retentionBytes()).isEqualTo(12_345));
     }
 
+    @Test
+    void shouldLogALeadershipOnceThoughItsIsrChanges() {
+        var logger = (Logger) LoggerFactory.getLogger(RoleTransitions.class);
+        var lines = new ListAppender<ILoggingEvent>();
+        lines.start();
+        logger.setLevel(Level.INFO);
+        logger.addAppender(lines);
+        try {
+            var self = new BrokerImage(
+                    1,
+                    1,
+                    new BrokerImage.Identity(DIRECTORY, DIRECTORY),
+                    List.of(),
+                    "",
+                    FeatureRange.SUPPORTED,
+                    new BrokerImage.Liveness(false, false, 1),
+                    List.of());
+            var led = partition(0).next(partition(0).inSync(), new PartitionImage.Leadership(1, 2));
+            take(List.of(new BrokerRecord(self), topic(Map.of()), new PartitionRecord(TOPIC, led)));
+            var alone = new PartitionImage.InSync(List.of(1), List.of(), List.of());
+            take(List.of(new PartitionRecord(TOPIC, led.next(alone, led.leadership()))));
+        } finally {
+            logger.detachAppender(lines);
+            logger.setLevel(null);
+        }
+
+        assertThat(lines.list)
+                .filteredOn(line -> line.getFormattedMessage().contains("orders-0 epoch 2: became the leader"))
+                .hasSize(1);
+    }
+
     private PartitionLog log(int partition) {
         return directory.find(new LogId(TOPIC, partition)).orElseThrow();
     }
@@ -134,7 +173,7 @@ class RoleTransitionsTest {
     private void take(List<MetadataRecord> records) {
         var delta = new MetadataDelta(image.index() + 1, 1, image.index(), records);
         image = image.plus(delta);
-        var unused = transitions.take(MetadataUpdate.of(delta, image), 0);
+        transitions.take(MetadataUpdate.of(delta, image), 0).join();
         transitions.takenUp().join();
     }
 }
