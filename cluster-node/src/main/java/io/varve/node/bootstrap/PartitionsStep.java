@@ -9,6 +9,7 @@ import io.varve.metadata.image.MetadataImage;
 import io.varve.node.bootstrap.StartFailure.Reason;
 import io.varve.node.control.ReplicaGrpcService;
 import io.varve.node.partition.DamagedReplicas;
+import io.varve.node.partition.IsrRemovalLog;
 import io.varve.node.partition.NodePartitions;
 import io.varve.node.partition.PartitionMemory;
 import io.varve.node.partition.ReplicaReports;
@@ -137,8 +138,15 @@ final class PartitionsStep implements NodeStep {
         // What the image does not know is set aside: one that has this registration knows all that came before it.
         awaited(base.controller().client().reached(base.broker().broker().brokerEpoch()), "send it the metadata");
         chargePartitions(session);
+        logIsrRemovals();
         made.follow(base.metadata().source());
         awaited(session.unfenced(), "unfence it");
+    }
+
+    private void logIsrRemovals() {
+        var log = new IsrRemovalLog(base.threads().push().counters());
+        base.metadata().source().listen(log);
+        var unused = base.threads().timer().every("logging ISR removals", IsrRemovalLog.INTERVAL, log::logProposals);
     }
 
     /** Ends the start before any replica is opened if they cannot all fit. */

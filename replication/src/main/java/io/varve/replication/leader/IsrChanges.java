@@ -201,7 +201,7 @@ final class IsrChanges {
 
     private void remove(List<Integer> isr, FollowerSession follower, Removal reason) {
         if (isr.remove((Integer) follower.node)) {
-            epoch.port.push().counters().removed(reason);
+            epoch.port.push().counters().removed(epoch.name, follower.node, reason);
         }
     }
 

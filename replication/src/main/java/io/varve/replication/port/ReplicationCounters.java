@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.replication.port;
 
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
 /** Counts the events of a node's partitions that explain slow replication. <i>Thread-safe.</i> */
 public final class ReplicationCounters {
     /** For whom batches were read from files because the tail cache did not have them. */
@@ -18,6 +22,12 @@ public final class ReplicationCounters {
         SLOW_NODE
     }
 
+    /** The removals of one follower for one reason, and the name of the first of their partitions. */
+    public record Removals(int follower, Removal reason, String firstPartition, int count) {}
+
+    private record Cause(int follower, Removal reason) {}
+
+    private final Map<Cause, Removals> recent = new LinkedHashMap<>(); // guarded by this
     private final long[] missedBytes = new long[Reader.values().length]; // guarded by this
     private final long[] removals = new long[Removal.values().length]; // guarded by this
 
@@ -29,8 +39,19 @@ public final class ReplicationCounters {
         return missedBytes[reader.ordinal()];
     }
 
-    public synchronized void removed(Removal reason) {
+    public synchronized void removed(String partition, int follower, Removal reason) {
         removals[reason.ordinal()]++;
+        recent.merge(
+                new Cause(follower, reason),
+                new Removals(follower, reason, partition, 1),
+                (first, next) -> new Removals(follower, reason, first.firstPartition(), first.count() + 1));
+    }
+
+    /** Returns the removals since the previous call. */
+    public synchronized List<Removals> takeRecentRemovals() {
+        List<Removals> taken = List.copyOf(recent.values());
+        recent.clear();
+        return taken;
     }
 
     public synchronized long removals(Removal reason) {

@@ -315,6 +315,9 @@ class IsrChangesTest {
         assertThat(stage.said).noneMatch(line -> line.startsWith("3 DATA Append"));
         assertThat(stage.lastProposed()).containsExactly(1, 2);
         assertThat(stage.push().counters().removals(Removal.FLUSH_STALLED)).isEqualTo(1);
+        assertThat(stage.push().counters().takeRecentRemovals())
+                .singleElement()
+                .matches(removals -> removals.follower() == 3 && removals.reason() == Removal.FLUSH_STALLED);
     }
 
     @Test
