@@ -7,7 +7,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -15,6 +17,11 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Checks that the manual's pages can be reached, and that links to them lead somewhere. */
 class ManualTest {
     private static final Pattern CITED_SECTION = Pattern.compile("\\bdocs/[\\w/-]+[.]md#[\\w-]+");
+
+    private static final Pattern CITED_CLASS = Pattern.compile("`(?!Xxx)([A-Z][a-z]\\w+)(?:[.](\\w+))?(?:[(][)])?`");
+    private static final Pattern HEALTH_SOURCE =
+            Pattern.compile("broker/src/main/.*/diagnostics/(HealthCheck|\\w+Problems|\\w+Notices)[.]java");
+    private static final Pattern REASON = Pattern.compile("\"([A-Z]+(?:_[A-Z]+)+)\"");
 
     private static final SourceTree TREE = SourceTree.ofThisRepository();
     private static final List<Path> FILES = TREE.textFiles();
@@ -55,6 +62,41 @@ class ManualTest {
         assertThat(PAGES)
                 .filteredOn(page -> TREE.name(page).startsWith("docs/"))
                 .isSubsetOf(listed);
+    }
+
+    @Test
+    void shouldNameOnlyClassesAndMembersThatExistInTheGuideForContributors() {
+        String protocols = FILES.stream()
+                .filter(file -> file.toString().endsWith(".proto"))
+                .map(SourceTree::text)
+                .collect(Collectors.joining());
+        assertThat(CITED_CLASS
+                        .matcher(SourceTree.text(TREE.resolve("HACKING.md")))
+                        .results()
+                        .filter(cited -> !protocols.contains("enum " + cited.group(1) + " {")
+                                && !protocols.contains("message " + cited.group(1) + " {"))
+                        .filter(cited -> FILES.stream()
+                                .noneMatch(file -> file.endsWith(cited.group(1) + ".java")
+                                        && (cited.group(2) == null
+                                                || SourceTree.text(file).contains(cited.group(2)))))
+                        .map(MatchResult::group))
+                .as("names in HACKING.md that the code does not have")
+                .isEmpty();
+    }
+
+    @Test
+    void shouldExplainEveryReasonOfAHealthCheck() {
+        String page = SourceTree.text(TREE.resolve("docs/operations.md"));
+        assertThat(FILES.stream()
+                        .filter(file -> HEALTH_SOURCE.matcher(TREE.name(file)).matches()
+                                || (TREE.name(file).startsWith("cluster-node/src/main/")
+                                        && SourceTree.text(file).contains("health.warn(")))
+                        .flatMap(file -> REASON.matcher(SourceTree.text(file)).results())
+                        .map(reason -> "`" + reason.group(1) + "`"))
+                .as("reasons that need a row under Problems or Notices in docs/operations.md")
+                .isNotEmpty()
+                .filteredOn(reason -> !page.contains(reason))
+                .isEmpty();
     }
 
     @ParameterizedTest
