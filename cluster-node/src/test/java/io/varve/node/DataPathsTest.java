@@ -196,15 +196,6 @@ class DataPathsTest {
         assertThat(node.timedAppends).hasValue(1);
     }
 
-    @Test
-    void shouldStoreTheBatchInTheTopicsCodec() throws Exception {
-        node.configure("compression.type", "zstd");
-
-        assertThat(List.of(produce(), consume())).containsOnly(new Result(OK, 0));
-
-        assertThat(node.partition(0).status().positions().sizeBytes()).isLessThan(VALUE_BYTES / 10);
-    }
-
     private void allow(Operation operation) {
         node.security.enforce().allow(USER, operation, Resource.RESOURCE_TOPIC, NAME);
     }

@@ -3,6 +3,7 @@ package io.varve.broker.coordinator;
 
 import io.varve.coordinator.Coordinator;
 import io.varve.coordinator.CoordinatorLog;
+import io.varve.coordinator.CoordinatorObserver;
 import io.varve.coordinator.CoordinatorTopic;
 import io.varve.coordinator.core.TopicsView;
 import io.varve.metadata.image.MetadataImage;
@@ -50,6 +51,11 @@ public final class InternalTopic {
         this.self = self;
         this.image = image;
         this.logs = logs;
+    }
+
+    /** See {@link Coordinator#observe}. */
+    public void observe(CoordinatorObserver observer) {
+        coordinator.observe(observer);
     }
 
     // ---- routing

@@ -112,7 +112,7 @@ public final class ReadHandle implements AutoCloseable {
 
     private final class Events extends TopicBytes.CountedReader {
         Events() {
-            super(session.plane.topicBytes(), partition);
+            super(session.plane.topicBytes(), partition, true);
         }
 
         @Override

@@ -23,8 +23,11 @@ public final class TopicBytes {
     public abstract static class CountedReader implements ReadListener {
         private final TopicBytes counters;
         private final UUID topic;
+        private final boolean isConsumer;
 
-        protected CountedReader(TopicBytes counters, Partition partition) {
+        /** @param isConsumer false for a read that the node makes for itself */
+        protected CountedReader(TopicBytes counters, Partition partition, boolean isConsumer) {
+            this.isConsumer = isConsumer;
             this.counters = counters;
             this.topic = partition.id().topicId();
         }
@@ -34,7 +37,7 @@ public final class TopicBytes {
 
         @Override
         public final void onDelivery(Delivery delivery) {
-            if (delivery.sizeBytes() > 0) {
+            if (isConsumer && delivery.sizeBytes() > 0) {
                 counters.consumed(topic, delivery.sizeBytes());
             }
             onCounted(delivery);

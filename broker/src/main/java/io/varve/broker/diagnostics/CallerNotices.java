@@ -20,13 +20,18 @@ final class CallerNotices {
     private static final String BEYOND_END = "OFFSET_BEYOND_END";
 
     private final Supplier<MetadataImage> image;
+    private final List<TopicPurpose> internalTopics;
     private final Function<Caller, CompletableFuture<List<Finding>>> offsetsBeyondEnd;
 
     // Volatile: a thread that finds it outdated recomputes it, and concurrent results are equal.
     private volatile SecurityNotices security = SecurityNotices.of(SecurityImage.EMPTY);
 
-    CallerNotices(Supplier<MetadataImage> image, Function<Caller, CompletableFuture<List<Finding>>> offsetsBeyondEnd) {
+    CallerNotices(
+            Supplier<MetadataImage> image,
+            List<TopicPurpose> internalTopics,
+            Function<Caller, CompletableFuture<List<Finding>>> offsetsBeyondEnd) {
         this.image = image;
+        this.internalTopics = internalTopics;
         this.offsetsBeyondEnd = offsetsBeyondEnd;
     }
 
@@ -39,7 +44,7 @@ final class CallerNotices {
             security = known;
         }
         List<ClusterProblem> notices = new ArrayList<>(known.visibleTo(caller));
-        notices.addAll(ReplicaCountNotices.of(now, caller::seesTopic));
+        notices.addAll(ReplicaCountNotices.of(now, internalTopics, caller::seesTopic));
         return offsetsBeyondEnd.apply(caller).thenApply(found -> {
             found.stream().limit(NAMED_MAX).map(CallerNotices::beyondEnd).forEach(notices::add);
             if (found.size() > NAMED_MAX) {

@@ -34,6 +34,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Stream;
 
 /**
@@ -49,6 +50,7 @@ public final class Diagnostics {
     private final GroupOperations groups;
     private final QueueAdmin queues;
     private final FencedNodeTracker fenced;
+    private final List<TopicPurpose> internalTopics = new CopyOnWriteArrayList<>();
     private final CallerNotices callerNotices;
     private final TransactionExplanations openTransactions;
     private final MqttDiagnostics mqtt;
@@ -61,6 +63,7 @@ public final class Diagnostics {
             MqttAdmin mqttAdmin,
             AccessControl access,
             PartitionQueries offsets) {
+
         this.openTransactions =
                 new TransactionExplanations(transactions, offsets, System::currentTimeMillis, Duration.ofSeconds(1));
         this.mqtt = new MqttDiagnostics(
@@ -73,9 +76,14 @@ public final class Diagnostics {
         this.context = context;
         this.groups = groups;
         this.queues = queues;
-        this.callerNotices = new CallerNotices(context.image(), groups::offsetsBeyondEnd);
+        this.callerNotices = new CallerNotices(context.image(), internalTopics, groups::offsetsBeyondEnd);
         this.fenced = new FencedNodeTracker(context.image(), System::nanoTime);
         fenced.imageChanged();
+    }
+
+    /** Adds the internal topic of a feature to those whose replicas are checked. */
+    public void watch(TopicPurpose topic) {
+        internalTopics.add(topic);
     }
 
     /** The node calls this for every new image, on any thread. It never blocks. */

@@ -3,15 +3,11 @@ package io.varve.broker.diagnostics;
 
 import io.varve.broker.admin.MinIsrWarning;
 import io.varve.broker.coordinator.InternalTopicCreator;
-import io.varve.group.GroupCoordinator;
 import io.varve.metadata.image.BrokerImage.Duty;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.PartitionImage;
 import io.varve.metadata.image.TopicImage;
-import io.varve.mqttcoordinator.MqttNode;
 import io.varve.proto.v1.ClusterProblem;
-import io.varve.queue.state.QueueStates;
-import io.varve.transaction.machine.TransactionSettings;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.IntSummaryStatistics;
@@ -27,27 +23,17 @@ final class ReplicaCountNotices {
     private ReplicaCountNotices() {}
 
     /** @param isVisible whether the caller may know of a topic */
-    static List<ClusterProblem> of(MetadataImage image, Predicate<String> isVisible) {
+    static List<ClusterProblem> of(
+            MetadataImage image, List<TopicPurpose> internalTopics, Predicate<String> isVisible) {
         List<ClusterProblem> notices = new ArrayList<>();
         int nodes = (int) image.brokers().values().stream()
                 .filter(node -> node.duty() != Duty.LEAVE)
                 .count();
-        image.topic(GroupCoordinator.TOPIC)
-                .flatMap(topic ->
-                        internalTopic(topic, nodes, "OFFSETS_TOPIC_FEW_REPLICAS", "consumer groups", "offsets"))
-                .ifPresent(notices::add);
-        image.topic(TransactionSettings.TOPIC.name())
-                .flatMap(topic ->
-                        internalTopic(topic, nodes, "TRANSACTIONS_TOPIC_FEW_REPLICAS", "transactions", "outcomes"))
-                .ifPresent(notices::add);
-        image.topic(QueueStates.TOPIC.name())
-                .flatMap(topic ->
-                        internalTopic(topic, nodes, "QUEUE_STATE_TOPIC_FEW_REPLICAS", "queues", "acknowledgements"))
-                .ifPresent(notices::add);
-        image.topic(MqttNode.STATE_TOPIC)
-                .flatMap(topic ->
-                        internalTopic(topic, nodes, "MQTT_STATE_TOPIC_FEW_REPLICAS", "MQTT clients", "sessions"))
-                .ifPresent(notices::add);
+        for (TopicPurpose purpose : internalTopics) {
+            image.topic(purpose.topic())
+                    .flatMap(topic -> internalTopic(topic, nodes, purpose))
+                    .ifPresent(notices::add);
+        }
         List<TopicImage> below = image.topics().all().stream()
                 .filter(topic -> topic.partitions().stream().anyMatch(ReplicaCountNotices::isBelowMinIsr))
                 .filter(topic -> isVisible.test(topic.name()))
@@ -68,8 +54,7 @@ final class ReplicaCountNotices {
     }
 
     /** The topic is created with the nodes that exist at its first use, and does not grow with the cluster. */
-    private static Optional<ClusterProblem> internalTopic(
-            TopicImage topic, int nodes, String reason, String users, String contents) {
+    private static Optional<ClusterProblem> internalTopic(TopicImage topic, int nodes, TopicPurpose purpose) {
         int possible = Math.min(InternalTopicCreator.REPLICAS, nodes);
         IntSummaryStatistics few = topic.partitions().stream()
                 .mapToInt(partition -> partition.wantedReplicas().size())
@@ -78,15 +63,15 @@ final class ReplicaCountNotices {
         return few.getCount() == 0
                 ? Optional.empty()
                 : Optional.of(HealthCheck.problem(
-                        reason,
+                        purpose.reason(),
                         "topic=" + topic.name(),
                         "%s has a replication factor of %d on %d nodes, so the failure of one node can stop %s%s"
                                 .formatted(
                                         topic.name(),
                                         few.getMin(),
                                         nodes,
-                                        users,
-                                        few.getMin() == 1 ? " or lose their " + contents : ""),
+                                        purpose.users(),
+                                        few.getMin() == 1 ? " or lose their " + purpose.contents() : ""),
                         -1,
                         (int) few.getCount(),
                         "`" + grow(topic, possible) + "`"));

@@ -164,7 +164,8 @@ public final class PartitionLogs implements DataLogs {
             done.accept(null);
             return () -> {};
         }
-        Read read = new Read(partition, parser, done);
+        // Subscribers get only stable records. The other reads search for duplicates of a publish (M8).
+        Read read = new Read(partition, stable, parser, done);
         ReadIsolation isolation = stable ? ReadIsolation.COMMITTED : ReadIsolation.UNCOMMITTED; // T16
         read.reader.complete(
                 partition.read(new ReadRequest(offset, 0, leaderEpoch, READ_BYTES, READ_BYTES, isolation), read));
@@ -179,8 +180,8 @@ public final class PartitionLogs implements DataLogs {
         private final Consumer<@Nullable Page> done;
         private final AtomicBoolean closed = new AtomicBoolean();
 
-        Read(Partition partition, Parser parser, Consumer<@Nullable Page> done) {
-            super(writer.topicBytes(), partition);
+        Read(Partition partition, boolean isForSubscribers, Parser parser, Consumer<@Nullable Page> done) {
+            super(writer.topicBytes(), partition, isForSubscribers);
             this.parser = parser;
             this.done = done;
         }

@@ -18,7 +18,6 @@ import io.varve.mqttcoordinator.route.DataPartition;
 import io.varve.proto.Uuids;
 import io.varve.proto.internal.v1.ForwardBatchRequest;
 import io.varve.proto.v1.Acks;
-import io.varve.proto.v1.AppendRequest;
 import io.varve.proto.v1.Error;
 import io.varve.record.BatchBuilder;
 import io.varve.record.BatchCodec;
@@ -38,15 +37,13 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** A topic's codec, size limit and counters apply to every writer. */
+/** A topic's codec, size limit and counters apply to every origin. {@code EveryProtocolTest} enters through the listeners. */
 @Timeout(60)
 class PartitionWriterTest {
     private static final DataPartition PARTITION = new DataPartition(TOPIC, 0);
 
     enum Protocol {
         KAFKA,
-        GRPC_STREAM,
-        GRPC_UNARY,
         DEAD_LETTER,
         MQTT
     }
@@ -89,7 +86,7 @@ class PartitionWriterTest {
     @EnumSource
     void shouldCountTheBytesThatAreWrittenAndRead(Protocol protocol) {
         write(protocol, new byte[100]).join();
-        int size = protocol == Protocol.MQTT ? readAsMqtt() : stored().remaining();
+        int size = protocol == Protocol.MQTT ? readAsMqtt(true) : stored().remaining();
 
         assertThat(counted()).isEqualTo(new TopicBytes.Counted(size, size));
     }
@@ -106,6 +103,15 @@ class PartitionWriterTest {
         assertThat(BatchHeader.codec(stored(), 0)).isEqualTo(BatchCodec.NONE);
     }
 
+    @Test
+    void shouldNotCountTheSearchForMqttDuplicatesAsConsumed() {
+        write(Protocol.MQTT, new byte[100]).join();
+
+        int size = readAsMqtt(false);
+
+        assertThat(counted()).isEqualTo(new TopicBytes.Counted(size, 0));
+    }
+
     private TopicBytes.Counted counted() {
         return node.plane.topicBytes().drain(topic -> true).get(TOPIC);
     }
@@ -116,13 +122,13 @@ class PartitionWriterTest {
         }
     }
 
-    private int readAsMqtt() {
+    private int readAsMqtt(boolean stable) {
         CompletableFuture<Integer> size = new CompletableFuture<>();
         DataLogs.Parser parser = (batches, end) -> {
             size.complete(batches.remaining());
             return null;
         };
-        mqtt.read(PARTITION, EPOCH, 0, true, parser, page -> {});
+        mqtt.read(PARTITION, EPOCH, 0, stable, parser, page -> {});
         return size.join();
     }
 
@@ -132,20 +138,14 @@ class PartitionWriterTest {
         ByteString batch = ByteString.copyFrom(builder.build());
         Result result = new Result();
         switch (protocol) {
-            case GRPC_UNARY -> {
-                var request = AppendRequest.newBuilder().setTopic(NAME).setPartition(0);
-                request.addRecordsBuilder().setValueBytes(ByteString.copyFrom(value));
-                return node.plane.appends().append(Caller.cluster(), request.build());
-            }
             case DEAD_LETTER -> {
                 var request = ForwardBatchRequest.newBuilder().setTopicId(Uuids.toBytes(TOPIC));
                 return DeadLetterAppends.append(
                         node.plane, request.setBatch(batch).build());
             }
             case MQTT -> mqtt.append(PARTITION, EPOCH, ByteBuffer.wrap(batch.toByteArray()), result);
-            default -> {
-                var path = RefusedBatches.Path.valueOf(protocol.name());
-                try (Appender appender = node.plane.appender(Caller.cluster(), path, () -> {})) {
+            case KAFKA -> {
+                try (Appender appender = node.plane.appender(Caller.cluster(), RefusedBatches.Path.KAFKA, () -> {})) {
                     var message = new ProduceBatch(0, TOPIC, 0, 0, Acks.ACKS_ALL, 0, node.buffer(batch.toByteArray()));
                     appender.append(appender.topic(NAME), message, AppendOptions.DEFAULT, result);
                 }

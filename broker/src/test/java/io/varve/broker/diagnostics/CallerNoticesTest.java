@@ -6,6 +6,7 @@ import static io.varve.proto.v1.Operation.OPERATION_READ;
 import static io.varve.proto.v1.Resource.RESOURCE_CLUSTER;
 import static io.varve.proto.v1.Resource.RESOURCE_TOPIC;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.tuple;
 
 import io.varve.broker.fixture.TestImage;
 import io.varve.broker.fixture.TestSecurity;
@@ -28,11 +29,13 @@ import org.junit.jupiter.api.Test;
 class CallerNoticesTest {
     private static final List<Integer> ALL = List.of(1, 2, 3);
 
+    private static final TopicPurpose OFFSETS = new TopicPurpose(GroupCoordinator.TOPIC, "FEW", "groups", "offsets");
+
     private final TestImage image = new TestImage().nodes(1, 2, 3);
     private final TestSecurity security = new TestSecurity(image);
     private final List<Finding> beyondEnd = new ArrayList<>();
     private final CallerNotices notices =
-            new CallerNotices(image, caller -> CompletableFuture.completedFuture(beyondEnd));
+            new CallerNotices(image, List.of(OFFSETS), caller -> CompletableFuture.completedFuture(beyondEnd));
 
     @AfterEach
     void close() {
@@ -94,23 +97,8 @@ class CallerNoticesTest {
         image.partition(name, 1, List.of(1, 2), List.of(1, 2));
 
         assertThat(all())
-                .singleElement()
-                .extracting(ClusterProblem::getNextStep)
-                .isEqualTo("`varve reassign apply --topic __consumer_offsets --replicas 3`");
-    }
-
-    @Test
-    void shouldReportATransactionsTopicThatCouldHaveMoreReplicas() {
-        image.topic("__transactions").partition("__transactions", 1, List.of(1, 2), List.of(1, 2));
-
-        assertThat(all()).extracting(ClusterProblem::getReason).containsExactly("TRANSACTIONS_TOPIC_FEW_REPLICAS");
-    }
-
-    @Test
-    void shouldReportAQueueStateTopicThatCouldHaveMoreReplicas() {
-        image.topic("__queue_state").partition("__queue_state", 1, List.of(1, 2), List.of(1, 2));
-
-        assertThat(all()).extracting(ClusterProblem::getReason).containsExactly("QUEUE_STATE_TOPIC_FEW_REPLICAS");
+                .extracting(ClusterProblem::getReason, ClusterProblem::getNextStep)
+                .containsExactly(tuple("FEW", "`varve reassign apply --topic __consumer_offsets --replicas 3`"));
     }
 
     @Test

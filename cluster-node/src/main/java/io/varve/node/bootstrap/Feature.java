@@ -4,6 +4,7 @@ package io.varve.node.bootstrap;
 import io.grpc.ServiceDescriptor;
 import io.varve.broker.Broker;
 import io.varve.broker.coordinator.InternalTopic;
+import io.varve.broker.diagnostics.TopicPurpose;
 import java.util.List;
 
 /**
@@ -14,6 +15,9 @@ import java.util.List;
 public interface Feature extends NodeStep {
     /** Returns the internal topic of the started feature. The node reports leaderships, metadata changes and isolation to its coordinator. */
     InternalTopic topic();
+
+    /** Says what depends on that topic, for the health notice that it has too few replicas. */
+    TopicPurpose purpose();
 
     /** Returns the services that the feature calls on other nodes. Each method needs a request type of its own. It is called before the start. */
     default List<ServiceDescriptor> peerServices() {

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.bootstrap;
 
+import io.varve.broker.coordinator.InternalTopic;
+import io.varve.node.metrics.CoordinatorMetrics;
 import java.util.List;
 import java.util.function.Function;
 import java.util.stream.Stream;
@@ -25,6 +27,13 @@ final class Features {
                         further.stream().map(create -> create.apply(node)))
                 .toList();
         all.forEach(feature -> feature.peerServices().forEach(node::allowCalls));
+    }
+
+    /** Returns the topics of the started features, whose coordinators report their metrics from now on. */
+    List<InternalTopic> observeTopics() {
+        all.forEach(feature ->
+                feature.topic().observe(new CoordinatorMetrics(node.metrics().registry(), feature.name())));
+        return all.stream().map(Feature::topic).toList();
     }
 
     void imageChanged() {

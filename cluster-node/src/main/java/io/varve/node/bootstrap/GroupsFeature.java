@@ -5,6 +5,7 @@ import io.grpc.ServiceDescriptor;
 import io.varve.broker.Broker;
 import io.varve.broker.coordinator.InternalTopic;
 import io.varve.broker.coordinator.InternalTopicCreator;
+import io.varve.broker.diagnostics.TopicPurpose;
 import io.varve.broker.group.GroupLagSampler;
 import io.varve.broker.group.LocalGroups;
 import io.varve.broker.transaction.WriteAdmissions;
@@ -51,6 +52,11 @@ final class GroupsFeature implements Feature {
                 node.config().groups(), node.memory(), LoopThread.factory(), FeatureContext::failed);
         topic = node.topic(coordinator.runtime());
         creator = node.creator(GroupSettings.TOPIC, FeatureRange.GROUPS);
+    }
+
+    @Override
+    public TopicPurpose purpose() {
+        return new TopicPurpose(GroupCoordinator.TOPIC, "OFFSETS_TOPIC_FEW_REPLICAS", "consumer groups", "offsets");
     }
 
     @Override

@@ -4,6 +4,7 @@ package io.varve.node.bootstrap;
 import io.varve.broker.admin.AdminContext;
 import io.varve.broker.coordinator.InternalTopic;
 import io.varve.broker.data.DataPlane;
+import io.varve.broker.diagnostics.TopicPurpose;
 import io.varve.broker.mqtt.MqttSettings;
 import io.varve.broker.mqtt.MqttSetup;
 import io.varve.broker.mqtt.NodeMqtt;
@@ -84,6 +85,11 @@ final class MqttFeature implements Feature {
                 data,
                 context.image(),
                 node.metrics().mqtt());
+    }
+
+    @Override
+    public TopicPurpose purpose() {
+        return new TopicPurpose(MqttNode.STATE_TOPIC, "MQTT_STATE_TOPIC_FEW_REPLICAS", "MQTT clients", "sessions");
     }
 
     @Override

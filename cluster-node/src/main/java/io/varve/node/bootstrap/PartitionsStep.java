@@ -100,8 +100,7 @@ final class PartitionsStep implements NodeStep {
         DamagedReplicas damaged = new DamagedReplicas(
                 () -> base.broker().broker(), base.controller().controller()::report);
         Resignations resignations = new Resignations(base.threads().timer(), new ToController(), damaged::found);
-        List<InternalTopic> coordinators =
-                features.all.stream().map(Feature::topic).toList();
+        List<InternalTopic> coordinators = features.observeTopics();
         PartitionRuntime runtime = new PartitionRuntime(
                 base.threads().loops(),
                 base.threads().coldReads(),

@@ -7,6 +7,7 @@ import io.varve.broker.coordinator.InternalTopic;
 import io.varve.broker.coordinator.InternalTopicCreator;
 import io.varve.broker.data.DataPlane;
 import io.varve.broker.data.PartitionLookup;
+import io.varve.broker.diagnostics.TopicPurpose;
 import io.varve.broker.queue.NodeQueues;
 import io.varve.broker.queue.QueueSampler;
 import io.varve.broker.queue.admin.OpenCores;
@@ -59,6 +60,12 @@ final class QueuesFeature implements Feature {
     @Override
     public List<ServiceDescriptor> peerServices() {
         return List.of(QueueStateServiceGrpc.getServiceDescriptor(), QueueForwardServiceGrpc.getServiceDescriptor());
+    }
+
+    @Override
+    public TopicPurpose purpose() {
+        return new TopicPurpose(
+                QueueStates.TOPIC.name(), "QUEUE_STATE_TOPIC_FEW_REPLICAS", "queues", "acknowledgements");
     }
 
     @Override

@@ -113,7 +113,10 @@ final class ServicesStep implements NodeStep {
                 base.threads().tasks());
         broker = assembled;
         changes.listen(assembled::imageChanged);
-        features.all.forEach(feature -> feature.serve(assembled));
+        for (Feature feature : features.all) {
+            assembled.diagnostics().watch(feature.purpose());
+            feature.serve(assembled);
+        }
         devices = features.mqtt.devices(context, data);
         HistoryQueries history = startHistory(context, data, features.groups.sampler());
         var owner = new OwnerDelegation(

@@ -3,6 +3,7 @@ package io.varve.node.bootstrap;
 
 import io.grpc.ServiceDescriptor;
 import io.varve.broker.coordinator.InternalTopic;
+import io.varve.broker.diagnostics.TopicPurpose;
 import io.varve.broker.transaction.NodeTransactions;
 import io.varve.broker.transaction.TransactionOperations;
 import io.varve.metadata.image.FeatureRange;
@@ -64,6 +65,12 @@ final class TransactionsFeature implements Feature {
                 "checking for hanging transactions",
                 HANGING_CHECK,
                 () -> check.update(oldestTransactions(), System.currentTimeMillis()));
+    }
+
+    @Override
+    public TopicPurpose purpose() {
+        return new TopicPurpose(
+                TransactionSettings.TOPIC.name(), "TRANSACTIONS_TOPIC_FEW_REPLICAS", "transactions", "outcomes");
     }
 
     @Override

@@ -3,6 +3,7 @@ package io.varve.node.metrics;
 
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.Tags;
 import io.micrometer.core.instrument.Timer;
 import io.varve.broker.data.DataTimes;
 import io.varve.proto.v1.ErrorReason;
@@ -75,7 +76,12 @@ public final class LatencyMetrics implements DataTimes {
     }
 
     static Timer timer(MeterRegistry registry, String name, String meaning) {
+        return timer(registry, name, meaning, Tags.empty());
+    }
+
+    static Timer timer(MeterRegistry registry, String name, String meaning, Tags tags) {
         return Timer.builder(name)
+                .tags(tags)
                 .description(meaning)
                 .serviceLevelObjectives(BOUNDS)
                 .register(registry);

@@ -4,13 +4,13 @@ package io.varve.node.bootstrap;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.varve.node.metrics.NodeMetrics;
 import io.varve.node.sample.TallyFeature;
 import io.varve.proto.v1.ClusterProblem;
 import io.varve.proto.v1.DescribeClusterRequest;
 import io.varve.proto.v1.ReadRequest;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -18,7 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(120)
 class FeatureTest {
     private TallyFeature tally;
-    private NodeMetrics metrics;
+    private FeatureContext context;
 
     @Test
     void shouldGiveAFurtherFeatureItsTopicItsHealthCheckAndItsMetric(@TempDir Path directory) throws Exception {
@@ -29,7 +29,13 @@ class FeatureTest {
 
             var stored = ReadRequest.newBuilder().setTopic(TallyFeature.TOPIC.name());
             assertThat(node.records().read(stored.build()).getRecordsList()).hasSize(1);
-            assertThat(metrics.scrape()).contains("tally_marks 1.0");
+            await().untilAsserted(() -> assertThat(context.metrics().scrape())
+                    .contains(
+                            "tally_marks 1.0",
+                            "varve_coordinator_shards{feature=\"tally\",state=\"active\"} 1.0",
+                            "varve_coordinator_shards{feature=\"tally\",state=\"loading\"} 0.0",
+                            "varve_coordinator_load_seconds_count{feature=\"tally\"} 1")
+                    .containsPattern("varve_coordinator_queue_seconds_count.feature=.tally.. [1-9]"));
             await().atMost(Duration.ofMinutes(1))
                     .untilAsserted(() -> assertThat(node.cluster()
                                     .describeCluster(DescribeClusterRequest.getDefaultInstance())
@@ -39,8 +45,25 @@ class FeatureTest {
         }
     }
 
+    @Test
+    void shouldKeepTheReleasedReasonsOfTheNoticesAboutInternalTopics() {
+        var groups = new GroupsFeature(context);
+        assertThat(List.of(
+                        groups,
+                        new TransactionsFeature(context, groups),
+                        new QueuesFeature(context),
+                        new MqttFeature(context)))
+                .extracting(feature ->
+                        feature.purpose().topic() + " " + feature.purpose().reason())
+                .containsExactly(
+                        "__consumer_offsets OFFSETS_TOPIC_FEW_REPLICAS",
+                        "__transactions TRANSACTIONS_TOPIC_FEW_REPLICAS",
+                        "__queue_state QUEUE_STATE_TOPIC_FEW_REPLICAS",
+                        "__mqtt_state MQTT_STATE_TOPIC_FEW_REPLICAS");
+    }
+
     private Feature create(FeatureContext node) {
-        metrics = node.metrics();
+        context = node;
         tally = new TallyFeature(node);
         return tally;
     }

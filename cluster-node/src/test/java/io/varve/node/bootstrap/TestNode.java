@@ -4,16 +4,27 @@ package io.varve.node.bootstrap;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grpc.ManagedChannel;
+import io.grpc.StatusRuntimeException;
 import io.varve.node.config.ConfigException;
 import io.varve.node.config.ConfigReader;
 import io.varve.node.config.HostPort;
 import io.varve.node.config.NodeConfig;
+import io.varve.proto.ErrorReasons;
+import io.varve.proto.v1.AppendRequest;
+import io.varve.proto.v1.ClusterMetadata;
 import io.varve.proto.v1.ClusterServiceGrpc;
 import io.varve.proto.v1.ConfigServiceGrpc;
+import io.varve.proto.v1.CreateTopicResult;
+import io.varve.proto.v1.CreateTopicsRequest;
+import io.varve.proto.v1.DescribeTopicsRequest;
+import io.varve.proto.v1.GetMetadataRequest;
 import io.varve.proto.v1.GroupServiceGrpc;
 import io.varve.proto.v1.MetadataServiceGrpc;
+import io.varve.proto.v1.NewRecord;
+import io.varve.proto.v1.NewTopic;
 import io.varve.proto.v1.QuorumServiceGrpc;
 import io.varve.proto.v1.RecordServiceGrpc;
+import io.varve.proto.v1.TopicDescription;
 import io.varve.proto.v1.TopicServiceGrpc;
 import io.varve.storage.file.FileStore;
 import io.varve.transport.ChannelFactory;
@@ -36,49 +47,45 @@ import java.util.function.Function;
 /** A node in this process, on ports of the system's choice, with generated stubs to talk to it. */
 final class TestNode implements AutoCloseable {
 
-    private static final String[] NO_SETTINGS = {};
     private static final long START_SECONDS = 60;
 
     private final ClusterNode node;
-    private final EventLoops loops = EventLoops.open("test-client", 1);
+    private final EventLoops loops;
     private final ManagedChannel channel;
 
-    private TestNode(ClusterNode node) {
+    private TestNode(ClusterNode node) throws Exception {
         this.node = node;
+        node.start();
+        loops = EventLoops.open("test-client", 1);
         HostPort address = node.address("public");
         this.channel = new ChannelFactory(loops, ChannelSettings.forMessagesUpTo(8 << 20, "test"))
                 .create(address.host(), address.port());
     }
 
-    /** Formats the directory unless it is, and starts. */
+    /** Formats the directory unless it is formatted, and starts. */
     static TestNode start(Path directory, String... settings) throws Exception {
-        NodeConfig config = config(directory, settings);
-        NodeFormat.format(config, Optional.empty(), InitialVoterSpec.derived(), true);
-        return start(config);
+        return start(formatted(directory, settings));
     }
 
     /** The same with its logs on this file system. */
     static TestNode start(Path directory, FileStore files) throws Exception {
-        NodeConfig config = config(directory);
-        NodeFormat.format(config, Optional.empty(), InitialVoterSpec.derived(), true);
-        ClusterNode node = ClusterNode.of(config, files);
-        node.start();
-        return new TestNode(node);
+        return new TestNode(ClusterNode.of(formatted(directory), files));
     }
 
     /** The same with one more feature. */
-    static TestNode startWith(Path directory, Function<FeatureContext, Feature> feature) throws Exception {
-        NodeConfig config = config(directory);
-        format(config);
-        ClusterNode node = ClusterNode.with(config, feature);
-        node.start();
-        return new TestNode(node);
+    static TestNode startWith(Path directory, Function<FeatureContext, Feature> feature, String... settings)
+            throws Exception {
+        return new TestNode(ClusterNode.with(formatted(directory, settings), feature));
     }
 
     static TestNode start(NodeConfig config) throws Exception {
-        ClusterNode node = ClusterNode.of(config);
-        node.start();
-        return new TestNode(node);
+        return new TestNode(ClusterNode.of(config));
+    }
+
+    private static NodeConfig formatted(Path directory, String... settings) throws Exception {
+        NodeConfig config = config(directory, settings);
+        NodeFormat.format(config, Optional.empty(), InitialVoterSpec.derived(), true);
+        return config;
     }
 
     /** Formats and starts voters, none of which starts without the others; the first that fails says why. */
@@ -120,20 +127,18 @@ final class TestNode implements AutoCloseable {
                 .clusterId();
     }
 
-    static NodeConfig config(Path directory) throws ConfigException {
-        return config(directory, NO_SETTINGS);
-    }
-
-    /** @param settings more lines of YAML, none of the test's own again; without watermarks of theirs the disk is never full */
+    /** @param settings more lines of YAML; by default there is one gRPC listener, and the disk is never full */
     static NodeConfig config(Path directory, String... settings) throws ConfigException {
         String yaml = """
                 node.id: 1
                 storage.directories: ["%s"]
-                listeners: [{name: public, bind: "127.0.0.1:0"}]
                 raft.bind: 127.0.0.1:0
                 peer.bind: 127.0.0.1:0
                 http.bind: 127.0.0.1:0
                 """.formatted(directory);
+        if (!String.join("", settings).contains("listeners:")) {
+            yaml += "listeners: [{name: public, bind: \"127.0.0.1:0\"}]\n";
+        }
         if (!String.join("", settings).contains("disk.watermark")) {
             yaml += "disk.watermark.soft.bytes: 0\ndisk.watermark.hard.bytes: 0\n";
         }
@@ -176,6 +181,49 @@ final class TestNode implements AutoCloseable {
 
     GroupServiceGrpc.GroupServiceBlockingStub groups() {
         return GroupServiceGrpc.newBlockingStub(channel).withDeadlineAfter(20, TimeUnit.SECONDS);
+    }
+
+    static NewTopic.Builder topic(String name, int partitions, int replicas) {
+        return NewTopic.newBuilder().setName(name).setPartitions(partitions).setReplicationFactor(replicas);
+    }
+
+    CreateTopicResult tryCreate(NewTopic.Builder topic) {
+        var request = CreateTopicsRequest.newBuilder().addTopics(topic);
+        return topics().createTopics(request.build()).getResults(0);
+    }
+
+    void create(NewTopic.Builder topic) {
+        CreateTopicResult result = tryCreate(topic);
+        assertThat(result.hasError()).as(result.toString()).isFalse();
+    }
+
+    TopicDescription describe(String topic) {
+        var request = DescribeTopicsRequest.newBuilder().addNames(topic);
+        return topics().describeTopics(request.build()).getTopics(0);
+    }
+
+    /** Returns the metadata with all topics. */
+    ClusterMetadata clusterMetadata() {
+        var request = GetMetadataRequest.newBuilder().setAllTopics(true);
+        return metadata().getMetadata(request.build()).getMetadata();
+    }
+
+    /** Returns the record's offset. */
+    long append(String topic, int partition, NewRecord.Builder record) {
+        var request = AppendRequest.newBuilder().setTopic(topic).setPartition(partition);
+        return records().append(request.addRecords(record).build()).getBaseOffset();
+    }
+
+    /** Returns "ok", or the reason of the error with which the call fails. */
+    static String outcome(Runnable call) {
+        try {
+            call.run();
+            return "ok";
+        } catch (StatusRuntimeException e) {
+            return ErrorReasons.fromThrowable(e)
+                    .map(error -> ErrorReasons.name(error.getReason()))
+                    .orElse(String.valueOf(e.getMessage()));
+        }
     }
 
     ManagedChannel channel() {

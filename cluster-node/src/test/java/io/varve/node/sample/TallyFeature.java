@@ -2,8 +2,10 @@
 package io.varve.node.sample;
 
 import io.micrometer.core.instrument.Gauge;
+import io.varve.broker.Broker;
 import io.varve.broker.coordinator.InternalTopic;
 import io.varve.broker.coordinator.InternalTopicCreator;
+import io.varve.broker.diagnostics.TopicPurpose;
 import io.varve.coordinator.Coordinator;
 import io.varve.coordinator.CoordinatorTopic;
 import io.varve.coordinator.core.Entry;
@@ -30,6 +32,7 @@ public final class TallyFeature implements Feature {
     private Coordinator<Tally> coordinator;
     private InternalTopic topic;
     private InternalTopicCreator creator;
+    private Broker broker;
 
     public TallyFeature(FeatureContext node) {
         this.node = node;
@@ -60,8 +63,22 @@ public final class TallyFeature implements Feature {
     }
 
     @Override
+    public TopicPurpose purpose() {
+        return new TopicPurpose(TOPIC.name(), "TALLY_TOPIC_FEW_REPLICAS", "tallies", "marks");
+    }
+
+    @Override
     public InternalTopic topic() {
         return topic;
+    }
+
+    @Override
+    public void serve(Broker assembled) {
+        broker = assembled;
+    }
+
+    public Broker broker() {
+        return broker;
     }
 
     /** Completes when the mark is committed, and fails while the shard is not loaded. */

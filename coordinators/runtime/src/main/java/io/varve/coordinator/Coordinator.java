@@ -45,6 +45,7 @@ public final class Coordinator<M extends StateMachine> implements AutoCloseable 
     private final BiConsumer<String, Throwable> onFailure;
     private final CoordinatorMemory memory;
     private final Loop loop;
+    private volatile CoordinatorObserver observer = CoordinatorObserver.NONE; // volatile: set once, read by all
 
     // Confined to the loop.
     private final Map<Integer, Shard> shards = new TreeMap<>(); // every shard that this node has ever led
@@ -95,6 +96,11 @@ public final class Coordinator<M extends StateMachine> implements AutoCloseable 
         return topic;
     }
 
+    /** Sets the observer. Call it before the first {@link #onLeading}. */
+    public void observe(CoordinatorObserver next) {
+        observer = next;
+    }
+
     // ---- operations
 
     /** Runs an operation, and completes with its answer when its records and all earlier ones are committed. */
@@ -120,7 +126,7 @@ public final class Coordinator<M extends StateMachine> implements AutoCloseable 
     /** Runs a task on the loop, and completes with the result that the task gives to its reply. */
     public <A> CompletableFuture<A> submit(Consumer<Reply<A>> task) {
         CompletableFuture<A> future = new CompletableFuture<>();
-        loop.post(() -> task.accept(
+        execute(() -> task.accept(
                 Reply.of(future::complete, error -> future.completeExceptionally(new CoordinatorException(error)))));
         return future;
     }
@@ -148,7 +154,7 @@ public final class Coordinator<M extends StateMachine> implements AutoCloseable 
 
     /** Runs a task on the loop, in order with the calling thread's operations. */
     public void execute(Runnable task) {
-        loop.post(task);
+        loop.post(observer.onQueued(task));
     }
 
     /** Returns the loop, for work that belongs to no shard. The coordinator closes it. */
@@ -255,6 +261,7 @@ public final class Coordinator<M extends StateMachine> implements AutoCloseable 
             shards.values().forEach(shard -> shard.core().fireTimers());
             endOfTurn.run();
             memory.update();
+            shards.values().forEach(Shard::reportRole);
         } finally { // An exception must not stop the timers.
             scheduleWakeUp();
         }
@@ -279,13 +286,16 @@ public final class Coordinator<M extends StateMachine> implements AutoCloseable 
 
     /** Connects one core to its log, and moves the log's callbacks to the loop. */
     private final class Shard implements ShardPort {
+        private final int number;
         private final String name;
         private final ShardCore<M> core;
         private CoordinatorLog log;
+        private ShardCore.Role reportedRole = ShardCore.Role.FOLLOWING;
         private @Nullable AutoCloseable loading;
         private int loads; // A shard can load several times in one epoch, and only the latest load's events count.
 
         Shard(int number, CoordinatorLog log) {
+            this.number = number;
             this.name = topic.partitionName(number);
             this.log = log;
             this.core = new ShardCore<>(name, timers -> machines.apply(number, timers), this, log.maxBatchBytes());
@@ -302,6 +312,13 @@ public final class Coordinator<M extends StateMachine> implements AutoCloseable 
             log = led;
             memory.track(name, core::heapBytes);
             reload(epoch);
+        }
+
+        void reportRole() {
+            if (core.role() != reportedRole) {
+                observer.onShardChanged(number, reportedRole, core.role());
+                reportedRole = core.role();
+            }
         }
 
         void endLoading() {
@@ -360,6 +377,7 @@ public final class Coordinator<M extends StateMachine> implements AutoCloseable 
         @Override
         public void reload(int epoch) {
             core().lead(epoch, log.endOffset());
+            reportRole(); // The load may end within this turn.
         }
 
         @Override

@@ -26,7 +26,8 @@ import org.jspecify.annotations.Nullable;
  * write, so it knows every offset in advance. *Not thread-safe.*
  */
 public final class ShardCore<M extends StateMachine> {
-    private enum Role {
+    /** The state of a shard on this node. */
+    public enum Role {
         FOLLOWING,
         LOADING,
         ACTIVE,
@@ -72,6 +73,10 @@ public final class ShardCore<M extends StateMachine> {
     /** Returns the leader epoch of the current or most recent leadership. */
     public int epoch() {
         return epoch;
+    }
+
+    public Role role() {
+        return role;
     }
 
     /** Sets the clock. Call it before every event. */
