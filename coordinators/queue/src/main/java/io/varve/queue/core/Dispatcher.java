@@ -15,8 +15,10 @@ import org.jspecify.annotations.Nullable;
 
 /** Gives ready records to the waiting workers in turn (Q6), within the window of Q9. */
 final class Dispatcher {
-    /** A record with this many failures is sent alone (Q7). */
+    /** A record with this many failures is a suspect, which is kept apart from other records (Q7). */
     private static final int SUSPECT_FAILURES = 2;
+
+    private static final int SUSPECT_GROUP_RECORDS = 32;
 
     private record Reservation(Worker worker, Grant grant) {}
 
@@ -181,11 +183,13 @@ final class Dispatcher {
         long bytes = 0;
         boolean isSuspect = false;
         boolean holdsAbandoned = holdsAbandoned(worker);
-        for (long first = nextCached(0); first >= 0 && records < limit && !isSuspect; ) {
+        for (long first = nextCached(0); first >= 0 && records < limit; ) {
             Run run = Objects.requireNonNull(table.from(table.ready, first));
             QueueBatch batch = Objects.requireNonNull(cache.from(first));
             boolean mayBeAlone = records == 0 && demand.isAlone() && !(run.wasAbandoned && holdsAbandoned);
-            if (run.failures >= SUSPECT_FAILURES && !mayBeAlone) { // Q7
+            if (isSuspect && run.failures != SUSPECT_FAILURES) {
+                break;
+            } else if (!isSuspect && run.failures >= SUSPECT_FAILURES && !mayBeAlone) { // Q7
                 first = nextCached(run.last + 1);
                 continue;
             }
@@ -197,8 +201,11 @@ final class Dispatcher {
                 batches.add(batch);
                 bytes += batch.sizeBytes();
             }
-            isSuspect = run.failures >= SUSPECT_FAILURES;
-            long last = Math.min(Math.min(run.last, batch.lastOffset()), first + (isSuspect ? 1 : limit - records) - 1);
+            if (run.failures >= SUSPECT_FAILURES) {
+                isSuspect = true;
+                limit = Math.min(wanted, suspectsPerGrant(run, demand));
+            }
+            long last = Math.min(Math.min(run.last, batch.lastOffset()), first + limit - records - 1);
             add(ranges, new Grant.Range(first, last, run.failures + 1));
             records += last - first + 1;
             first = nextCached(last + 1);
@@ -210,6 +217,18 @@ final class Dispatcher {
         Grant grant = new Grant(batches, ranges, new Receipt(stateEpoch, ++acquisitions), lockMillis);
         reserve(worker, grant, isSuspect);
         return grant;
+    }
+
+    /**
+     * Kafka's share consumers fail all that they have prefetched when they close, so two restarts make thousands of suspects. One fetch for each
+     * would stall the group. The last two deliveries are always single.
+     */
+    private int suspectsPerGrant(Run run, Worker.Demand demand) {
+        int limit = context.settings.deliveryLimit();
+        boolean hasSpareDelivery = limit == 0 || limit > SUSPECT_FAILURES + 2;
+        return demand.finishesBatch() && run.failures == SUSPECT_FAILURES && hasSpareDelivery
+                ? SUSPECT_GROUP_RECORDS
+                : 1;
     }
 
     /** A stream can hold many grants. If it held two records that may have crashed a worker, the harmless one would fail as often as the other. */

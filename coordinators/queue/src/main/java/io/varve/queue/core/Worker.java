@@ -25,7 +25,7 @@ public interface Worker {
      * The core has acquired records, and the demand must shrink accordingly. Either {@link #deliver} or {@link #cancel} follows with the same grant's
      * receipt, in the same turn unless the core must first store its state (Q7, Q8).
      *
-     * @param isSuspect whether the grant is a single record that should be sent alone
+     * @param isSuspect whether the grant has records that failed repeatedly, and must not be combined with other grants
      */
     void reserve(Grant grant, boolean isSuspect);
 

@@ -110,6 +110,7 @@ final class CoreHarness implements QueuePort {
     /** A worker that wants as many records as {@link #take} has asked for. */
     final class TestWorker implements Worker {
         final List<Grant> grants = new ArrayList<>();
+        boolean finishesBatch;
         private int wanted;
         private int reported;
 
@@ -146,7 +147,7 @@ final class CoreHarness implements QueuePort {
 
         @Override
         public Demand demand() {
-            return new Demand(wanted, Long.MAX_VALUE, false, true, 0);
+            return new Demand(wanted, Long.MAX_VALUE, finishesBatch, true, 0);
         }
 
         @Override

@@ -7,6 +7,8 @@ import io.varve.proto.v1.Error;
 import io.varve.proto.v1.ErrorReason;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Locks, failures and the window (Q6 to Q9). */
 class QueueDeliveryTest extends CoreFixture {
@@ -112,6 +114,26 @@ class QueueDeliveryTest extends CoreFixture {
 
         assertThat(worker.take(3)).containsExactly(0L, 1L, 2L);
         assertThat(worker.grants).extracting(Grant::recordCount).containsExactly(2, 2, 1, 1, 1);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"5, 2, 32", "0, 2, 32", "4, 2, 1", "5, 3, 1"})
+    void shouldGroupSuspectsForAShareConsumerUnlessOnlyTwoDeliveriesAreLeft(int limit, int failures, int grouped) {
+        deliveryLimit = limit;
+        var worker = start();
+        worker.finishesBatch = true;
+        queue.append(20);
+        queue.append(20);
+        for (int i = 0; i < failures; i++) {
+            worker.take(40);
+            queue.send(worker, Ack.of(0, 39, Ack.Action.RELEASE, null));
+        }
+        queue.append(1);
+        int earlier = worker.grants.size();
+
+        assertThat(worker.take(41)).hasSize(41);
+        assertThat(worker.grants.get(earlier).recordCount()).isEqualTo(grouped);
+        assertThat(worker.last().recordCount()).isEqualTo(1);
     }
 
     @Test
