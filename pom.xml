@@ -38,6 +38,7 @@
     <module>cluster-node</module>
     <module>dev/simulation</module>
     <module>dev/benchmarks</module>
+    <module>dev/tools</module>
     <module>cli</module>
     <module>distribution</module>
     <module>client-shaded</module>

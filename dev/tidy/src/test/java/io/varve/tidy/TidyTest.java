@@ -203,6 +203,8 @@ class TidyTest {
     }
 
     private static boolean isDescribed(Path packageInfo) {
-        return Files.exists(packageInfo) && SourceTree.text(packageInfo).contains("@NullMarked");
+        // The tools have packages that are written against libraries without nullness annotations.
+        String marker = TREE.name(packageInfo).matches("dev/tools/.*/(diff|thirdparty)/.*") ? "@Null" : "@NullMarked";
+        return Files.exists(packageInfo) && SourceTree.text(packageInfo).contains(marker);
     }
 }
