@@ -4,6 +4,7 @@ package io.varve.tidy;
 import com.sun.source.tree.ClassTree;
 import com.sun.source.tree.CompilationUnitTree;
 import com.sun.source.tree.LineMap;
+import com.sun.source.tree.MemberSelectTree;
 import com.sun.source.tree.MethodInvocationTree;
 import com.sun.source.tree.MethodTree;
 import com.sun.source.tree.Tree;
@@ -55,11 +56,13 @@ final class JavaSources {
 
     private static final class Scanner extends TreePathScanner<@Nullable Void, @Nullable Void> {
         private final CompilationUnitTree unit;
+        private final Path file;
         private final SourcePositions positions;
         private final List<Element> elements;
 
         Scanner(CompilationUnitTree unit, SourcePositions positions, List<Element> elements) {
             this.unit = unit;
+            this.file = Path.of(unit.getSourceFile().toUri());
             this.positions = positions;
             this.elements = elements;
         }
@@ -88,9 +91,11 @@ final class JavaSources {
 
         @Override
         public @Nullable Void visitMethodInvocation(MethodInvocationTree call, @Nullable Void unused) {
-            String target = call.getMethodSelect().toString();
-            if (target.equals("Thread.sleep") || target.matches("(TimeUnit\\.)?[A-Z]+SECONDS\\.sleep")) {
-                add(call, target, Kind.SLEEP, 0);
+            // The name comes first, because printing the target of a chained call prints the whole chain.
+            if (call.getMethodSelect() instanceof MemberSelectTree target
+                    && target.getIdentifier().contentEquals("sleep")
+                    && target.getExpression().toString().matches("Thread|(TimeUnit\\.)?[A-Z]+SECONDS")) {
+                add(call, target.toString(), Kind.SLEEP, 0);
             }
             return super.visitMethodInvocation(call, unused);
         }
@@ -111,7 +116,6 @@ final class JavaSources {
             LineMap map = unit.getLineMap();
             int first = (int) map.getLineNumber(positions.getStartPosition(unit, tree));
             int last = (int) map.getLineNumber(positions.getEndPosition(unit, tree));
-            Path file = Path.of(unit.getSourceFile().toUri());
             elements.add(new Element(file, first, name, kind, last - first + 1, parameters));
         }
     }

@@ -6,7 +6,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -27,6 +30,7 @@ class ManualTest {
     private static final List<Path> FILES = TREE.textFiles();
     private static final List<Path> PAGES =
             FILES.stream().filter(file -> file.toString().endsWith(".md")).toList();
+    private static final Map<Path, Set<String>> ANCHORS = new HashMap<>();
 
     @Test
     void shouldLinkOnlyToFilesAndHeadingsThatExist() {
@@ -42,7 +46,7 @@ class ManualTest {
     @Test
     void shouldCiteOnlyHeadingsThatExistInMessagesAndComments() {
         List<String> broken = new ArrayList<>();
-        for (Path file : FILES) {
+        for (Path file : TREE.textFilesWith(".md#")) {
             CITED_SECTION
                     .matcher(SourceTree.text(file))
                     .results()
@@ -129,6 +133,7 @@ class ManualTest {
             return Files.exists(file);
         }
         return Files.isRegularFile(file)
-                && MarkdownLinks.anchors(SourceTree.text(file)).contains(parts[1]);
+                && ANCHORS.computeIfAbsent(file.normalize(), page -> MarkdownLinks.anchors(SourceTree.text(page)))
+                        .contains(parts[1]);
     }
 }

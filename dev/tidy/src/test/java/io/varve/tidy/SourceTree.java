@@ -40,6 +40,13 @@ final class SourceTree {
         return files().stream().filter(SourceTree::isText).toList();
     }
 
+    /** Narrows a search, because a regular expression takes far longer to try at every position. */
+    List<Path> textFilesWith(String part) {
+        return files().stream()
+                .filter(file -> text(file).contains(part) && isText(file))
+                .toList();
+    }
+
     List<Path> javaFiles() {
         return files().stream()
                 .filter(file -> file.toString().endsWith(".java"))

@@ -144,7 +144,7 @@ class TidyTest {
     @Test
     void shouldReferToDocumentsThatAreHere() {
         List<String> gone = new ArrayList<>();
-        for (Path file : TREE.textFiles()) {
+        for (Path file : TREE.textFilesWith("docs/")) {
             DOCUMENT.matcher(SourceTree.text(file))
                     .results()
                     .map(MatchResult::group)
@@ -191,12 +191,12 @@ class TidyTest {
         List<Pattern> compiled = Arrays.stream(patterns).map(Pattern::compile).toList();
         List<String> mentions = new ArrayList<>();
         for (Path file : TREE.textFiles()) {
-            List<String> lines = SourceTree.lines(file);
-            for (int i = 0; i < lines.size(); i++) {
-                String line = lines.get(i);
-                if (compiled.stream().anyMatch(pattern -> pattern.matcher(line).find())) {
-                    mentions.add(TREE.name(file) + ":" + (i + 1) + ": " + line.strip());
-                }
+            String text = SourceTree.text(file);
+            for (Pattern pattern : compiled) {
+                pattern.matcher(text).results().forEach(match -> {
+                    long line = text.substring(0, match.end()).lines().count();
+                    mentions.add(TREE.name(file) + ":" + line + ": " + match.group());
+                });
             }
         }
         return mentions;
