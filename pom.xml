@@ -696,10 +696,10 @@
               <include>src/*/java/**/*.java</include>
               <include>examples/*.java</include>
             </includes>
+            <!-- It also orders the imports, and removes unused ones. -->
             <palantirJavaFormat>
               <version>2.103.0</version>
             </palantirJavaFormat>
-            <removeUnusedImports />
             <licenseHeader>
               <content>// SPDX-License-Identifier: Apache-2.0</content>
             </licenseHeader>
