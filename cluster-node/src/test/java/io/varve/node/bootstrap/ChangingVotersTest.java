@@ -101,9 +101,7 @@ class ChangingVotersTest {
 
     @AfterEach
     void close() throws Exception {
-        for (TestNode node : nodes.values()) {
-            node.close();
-        }
+        TestNode.closeAll(nodes.values());
     }
 
     private NodeConfig config(int id) {

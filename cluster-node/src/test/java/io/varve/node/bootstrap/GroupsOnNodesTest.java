@@ -65,9 +65,7 @@ class GroupsOnNodesTest {
 
     @AfterEach
     void close() throws Exception {
-        for (TestNode node : nodes) {
-            node.close();
-        }
+        TestNode.closeAll(nodes);
     }
 
     @Test

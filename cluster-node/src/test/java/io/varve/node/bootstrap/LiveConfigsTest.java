@@ -80,9 +80,7 @@ class LiveConfigsTest {
 
     @AfterAll
     static void close() throws Exception {
-        for (TestNode node : NODES) {
-            node.close();
-        }
+        TestNode.closeAll(NODES);
     }
 
     @Test

@@ -54,9 +54,7 @@ class QueuesOnNodesTest {
 
     @AfterEach
     void close() throws Exception {
-        for (TestNode node : nodes) {
-            node.close();
-        }
+        TestNode.closeAll(nodes);
     }
 
     @Test

@@ -96,6 +96,22 @@ final class TestNode implements AutoCloseable {
         return startFormatted(configs);
     }
 
+    /** Stops them all at once. In turn, each of the last ones would wait five seconds for a controller that is gone. */
+    static void closeAll(Iterable<TestNode> nodes) throws Exception {
+        ExecutorService threads = Executors.newCachedThreadPool();
+        List<Future<?>> closing = new ArrayList<>();
+        for (TestNode node : nodes) {
+            closing.add(threads.submit(() -> {
+                node.close();
+                return node;
+            }));
+        }
+        threads.shutdown();
+        for (Future<?> one : closing) {
+            one.get();
+        }
+    }
+
     /** Starts them all at once. */
     static List<TestNode> startFormatted(List<NodeConfig> configs) throws Exception {
         ExecutorService threads = Executors.newFixedThreadPool(configs.size());

@@ -53,9 +53,7 @@ class ThreeNodesTest {
 
     @AfterEach
     void close() throws Exception {
-        for (TestNode node : nodes) {
-            node.close();
-        }
+        TestNode.closeAll(nodes);
     }
 
     @Test
