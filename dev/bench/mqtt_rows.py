@@ -7,8 +7,8 @@ import subprocess
 import time
 from dataclasses import dataclass
 
-from mqtt_systems import SYSTEMS, Server, Varve, kill
-from peer_systems import HOME, Cluster
+from cluster import HOME, Cluster
+from mqtt_systems import SYSTEMS, Server, Varve
 
 ANSWER_SECONDS = 60
 Figures = dict[str, float]
@@ -56,10 +56,10 @@ class Trial:
         command = [f"{HOME}/dev/bench/mqtt-load", self.row.workload, ports, str(clients)]
         command += [self.server.bootstrap()] if self.row.reads_log and isinstance(self.server, Varve) else []
         pipes = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE}
-        self.generator.processes = [subprocess.Popen(command, bufsize=0, start_new_session=True, **pipes)]
+        self.generator.processes[1] = subprocess.Popen(command, bufsize=0, start_new_session=True, **pipes)
 
     def ask(self, command: object, seconds: float = 0) -> Figures:
-        process = self.generator.processes[0]
+        process = self.generator.processes[1]
         if process.poll() is None:
             process.stdin.write(f"{command}\n".encode())
         if not select.select([process.stdout], [], [], seconds + ANSWER_SECONDS)[0]:
@@ -82,8 +82,7 @@ class Trial:
         return figures
 
     def close(self) -> None:
-        while self.generator.processes:
-            kill(self.generator.processes.pop())
+        self.generator.kill()
 
 
 class IdleTrial(Trial):
@@ -120,11 +119,11 @@ class ReconnectTrial(Trial):
     def measure(self, seconds: float) -> Figures:
         cluster, victim = self.server.cluster, len(self.runs) % self.row.nodes
         if self.runs:
-            cluster.restart(victim - 1)
+            cluster.start(self.server.nodes[victim - 1])
             self.server.await_ready()
             self.server.balance_leaders()
         self.ask(f"gather {victim}", ANSWER_SECONDS)
-        kill(cluster.processes[victim])
+        cluster.kill(self.server.nodes[victim])
         return self.ask(f"resume {victim}")
 
 

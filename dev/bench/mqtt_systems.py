@@ -1,62 +1,33 @@
 # SPDX-License-Identifier: Apache-2.0
 """The servers that dev/bench/mqtt compares. Each has 50 ports, listens on loopback only, and starts without data."""
 
-import contextlib
+import functools
 import os
 import re
 import shutil
-import signal
-import socket
 import subprocess
 import tempfile
-import time
-import urllib.request
 from collections.abc import Callable
 from pathlib import Path
 
-from peer_rabbit import Rabbit, await_port, missing_programs
-from peer_systems import HOME, Cluster
+from cluster import HOST, VARVE, Cluster, Command, VarveCluster, http_get, require_free
+from peer_rabbit import Rabbit, missing_programs
 
 PORTS = 50
 IN_FLIGHT = 1000  # unacknowledged deliveries per subscriber, on every server
-READY_SECONDS = 60
-Command = tuple[list[str], Path, Path]
-os.environ.setdefault("VARVE_MEMORY", "768m")  # By default, each node would take a quarter of the machine.
+COMMAND_SECONDS = 60
 
 
 def output(*command: object) -> str:
     words = [str(word) for word in command]
-    result = subprocess.run(words, stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=READY_SECONDS)
+    result = subprocess.run(words, stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=COMMAND_SECONDS)
     if result.returncode != 0:
         raise RuntimeError(f"{' '.join(words)} exited with {result.returncode}\n{result.stdout}{result.stderr}")
     return result.stdout
 
 
-def http_get(port: int, path: str) -> str:
-    without_proxy = urllib.request.build_opener(urllib.request.ProxyHandler({}))
-    with without_proxy.open(f"http://127.0.0.1:{port}{path}", timeout=10) as response:
-        return response.read().decode()
-
-
-def await_http(port: int, path: str) -> None:
-    deadline = time.monotonic() + READY_SECONDS
-    while time.monotonic() < deadline:
-        with contextlib.suppress(OSError):
-            http_get(port, path)
-            return
-        time.sleep(0.2)
-    raise RuntimeError(f"{path} on port {port} did not succeed within {READY_SECONDS} s")
-
-
-def kill(process: subprocess.Popen) -> None:
-    """Ends a process that was started in its own session, with its children."""
-    if process.poll() is None:
-        os.killpg(process.pid, signal.SIGKILL)
-        process.wait()
-
-
 class Server:
-    """Node N, counted from 1, serves MQTT at `port` + N."""
+    """Node N, counted from 1, serves MQTT at `ports`[N - 1]."""
 
     title: str
     program: str
@@ -80,11 +51,7 @@ class Server:
         """Does nothing if the server is running."""
         if self.cluster.processes:
             return
-        for port in range(self.port, self.port + PORTS):
-            try:
-                socket.create_server(("127.0.0.1", port)).close()
-            except OSError as error:
-                raise RuntimeError(f"port {port} is in use; choose others with --port") from error
+        require_free(range(self.port, self.port + PORTS))
         self.launch(Path(tempfile.mkdtemp(prefix=f"{self.program}-", dir=self.work)))
 
     def launch(self, directory: Path) -> None:
@@ -97,12 +64,11 @@ class Server:
         return self.configure(node, home), home, home / "output.log"
 
     def await_ready(self) -> None:
-        for index, port in enumerate(self.ports):
-            await_port(self.cluster, index, port)
+        for node, port in enumerate(self.ports, 1):
+            self.cluster.await_port(node, port)
 
     def stop(self) -> None:
-        while self.cluster.processes:
-            kill(self.cluster.processes.pop())
+        self.cluster.kill()
 
     def memory_kib(self) -> dict[str, float]:
         """Measures a server that has one node."""
@@ -111,13 +77,13 @@ class Server:
 
 class Varve(Server):
     title, program, is_java = "Varve", "varve", True
-    GRPC, PEER, RAFT, HTTP = 10, 20, 30, 40  # added to a node's MQTT port
+    cluster: VarveCluster
 
     def executable(self) -> str:
-        return f"{HOME}/varve"
+        return VARVE
 
-    def jcmd(self, index: int, *command: str) -> str:
-        return output("jcmd", self.cluster.processes[index].pid, *command)
+    def jcmd(self, node: int, *command: str) -> str:
+        return output("jcmd", self.cluster.processes[node].pid, *command)
 
     def balance_leaders(self) -> None:
         """The controller would wait a minute before it returns partitions to a restarted node."""
@@ -130,36 +96,24 @@ class Varve(Server):
                     raise
 
     def bootstrap(self) -> str:
-        return ",".join(f"127.0.0.1:{port + self.GRPC}" for port in self.ports)
+        return self.cluster.servers("grpc")
 
-    def configure(self, node: int, home: Path) -> list[str]:
-        port, config = self.port + node, home / "node.yaml"
-        voters = [f"{one - self.port}@127.0.0.1:{one + self.RAFT}:{one + self.PEER}" for one in self.ports]
-        config.write_text(f"""node.id: {node}
-storage.directories: ["{home}/data"]
-listeners:
-  - {{name: local, bind: "127.0.0.1:{port + self.GRPC}", advertised: "127.0.0.1:{port + self.GRPC}"}}
-  - {{name: mqtt, protocol: mqtt, bind: "127.0.0.1:{port}"}}
-peer.bind: 127.0.0.1:{port + self.PEER}
-raft.bind: 127.0.0.1:{port + self.RAFT}
-http.bind: 127.0.0.1:{port + self.HTTP}
-quorum.voters: {voters}
-mqtt.max.in.flight: {IN_FLIGHT}
-""")
-        cluster = ["--cluster-id", "AAAAAAAAAAAAAAAAAAAAAQ", "--initial-voters", "derived"]
-        output(self.executable(), "node", "format", *cluster, "--config", config)
-        return [self.executable(), "node", "run", "--config", str(config)]
+    def launch(self, directory: Path) -> None:
+        self.cluster = VarveCluster(directory, self.port, len(self.nodes), own_sessions=True)
+        self.ports = [self.cluster.port(node, "mqtt") for node in self.nodes]
+        self.cluster.format("mqtt", settings={"mqtt.max.in.flight": IN_FLIGHT})
+        self.cluster.start()
+        self.await_ready()
 
     def await_ready(self) -> None:
         super().await_ready()
-        for port in self.ports:
-            await_http(port + self.HTTP, "/health/ready?caught-up=true")
+        self.cluster.await_ready("?caught-up=true")
 
     def memory_kib(self) -> dict[str, float]:
-        metrics = http_get(self.ports[0] + self.HTTP, "/metrics")
+        metrics = self.cluster.get(1, "/metrics")
         direct = re.search(r'^jvm_buffer_memory_used_bytes\{.*id="direct".*\} (\S+)', metrics, re.MULTILINE)
         memory = super().memory_kib()
-        heap = int(self.jcmd(0, "GC.class_histogram").split()[-1])  # It begins with a full collection.
+        heap = int(self.jcmd(1, "GC.class_histogram").split()[-1])  # It begins with a full collection.
         return memory | {"live": heap / 1024, "live+direct": (heap + float(direct[1])) / 1024}
 
 
@@ -203,8 +157,8 @@ mqtt {{listen: "127.0.0.1:{port}", max_ack_pending: {IN_FLIGHT}, stream_replicas
 
     def await_ready(self) -> None:
         super().await_ready()
-        for port in self.ports:
-            await_http(port + self.HTTP, "/healthz")
+        for node, port in enumerate(self.ports, 1):
+            self.cluster.wait(node, functools.partial(http_get, f"http://{HOST}:{port + self.HTTP}/healthz"))
 
 
 class RabbitNodes(Rabbit):

@@ -13,9 +13,10 @@ from dataclasses import dataclass
 from pathlib import Path
 
 import peer_machine as machine
+from cluster import Cluster
 from peer_generator import Generator
 from peer_log_rows import BACKLOG, ROWS, Row
-from peer_systems import LIB, Cluster, KafkaClient, VarveClient, ask, run
+from peer_systems import LIB, KafkaClient, VarveClient, ask, run
 from warm_memory import WarmMemory
 
 REPLICAS = 3
@@ -50,10 +51,6 @@ class Measurement:
     figures: dict[str, float]
     # The thread groups of "nodes" and of "client".
     profile: dict[str, dict[str, list[float]]]
-
-
-def pids(cluster: Cluster) -> list[int]:
-    return [process.pid for process in cluster.processes]
 
 
 def library(client: KafkaClient) -> str:
@@ -166,8 +163,8 @@ class Runner:
 
     def measure(self, client: KafkaClient, row: Row, seconds: float, max_bytes: int, profile: bool) -> Measurement:
         generator = self.generators[library(client)]
-        parts = {"nodes": pids(client.cluster), "client": [generator.process.pid]}
-        bystanders = [pid for cluster in self.clusters - {client.cluster} for pid in pids(cluster)]
+        parts = {"nodes": client.cluster.pids(), "client": [generator.process.pid]}
+        bystanders = [pid for cluster in self.clusters - {client.cluster} for pid in cluster.pids()]
 
         def counters() -> dict[str, float]:
             used = {part: machine.process_seconds(ids) for part, ids in parts.items()}
@@ -209,7 +206,7 @@ class Runner:
             client.cluster.start()
             ask("whole", client.servers, topic.name)
             figures = {"seconds": time.monotonic() - began, "cpu": client.cluster.cpu_seconds()}
-            shares = machine.thread_shares({}, machine.threads(pids(client.cluster)), {})
+            shares = machine.thread_shares({}, machine.threads(client.cluster.pids()), {})
             self.open(client, row, topic)
             figures["serving"] = time.monotonic() - began
         first = self.measure(client, row, UNHURRIED_SECONDS, size, profile=False).figures
@@ -225,7 +222,7 @@ class Runner:
         more += [self.lines] if mode == "lz4" else []
         jars = [f"{LIB}/classes", *map(str, Path(LIB).glob("lz4-java-*.jar"))]
         java = ["java", "--enable-native-access=ALL-UNNAMED", "-Dsun.misc.unsafe.memory.access=allow"]
-        bystanders = [pid for cluster in self.clusters for pid in pids(cluster)]
+        bystanders = [pid for cluster in self.clusters for pid in cluster.pids()]
         self.prepare(bulk and mode != "consume")
         with self.memory.lent() if bulk else contextlib.nullcontext():
             before = machine.busy_seconds() - machine.process_seconds(bystanders)

@@ -112,7 +112,7 @@ class Schedule:
                 for client in self.pair(ROWS["consume"]):
                     self.runner.write_backlog(client)
             for cluster in {client.cluster for client in self.clients if client.name != "kafka"}:
-                if steps and not machine.maps_class_cache(cluster.processes[0].pid):
+                if steps and not machine.maps_class_cache(cluster.pids()[0]):
                     self.results.note("Varve's nodes ran without their AOT cache or CDS archive.")
             for row, seconds in steps:
                 self.uncounted(row, seconds * (QUICK_WARM_UP_SHARE if self.asked.quick else 1))

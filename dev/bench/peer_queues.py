@@ -173,7 +173,7 @@ def measure(bench: Bench, system: System, name: str, number: int, scale: float) 
         ask("create", system.servers, topic, 6, 3, "durability=flushed", "delayed.delivery=true")
     elif isinstance(system, KafkaClient):
         system.create(topic, {})
-    pids = [process.pid for process in system.cluster.processes]
+    pids = system.cluster.pids()
     # The nodes take turns, so that three runs include the loss of the controller.
     victim = number % len(pids)
     if row.kills:
@@ -190,7 +190,7 @@ def measure(bench: Bench, system: System, name: str, number: int, scale: float) 
     result = json.loads(bench.load(system, functools.partial(run, command), size)[0])
     if row.kills:
         bench.warm = False
-        system.cluster.restart(victim)
+        system.cluster.start(victim + 1)
         if isinstance(system, Rabbit):
             system.await_nodes()
         else:

@@ -4,13 +4,11 @@
 import os
 import secrets
 import shutil
-import socket
-import time
 from pathlib import Path
 
-from peer_systems import Cluster, run
+from cluster import Cluster, require_free
+from peer_systems import run
 
-START_SECONDS = 180
 PROGRAMS = ("rabbitmq-server", "rabbitmqctl", "erl", "epmd")
 
 
@@ -22,18 +20,6 @@ def search_path(directory: str | None) -> str:
 
 def missing_programs(directory: str | None) -> list[str]:
     return [program for program in PROGRAMS if not shutil.which(program, path=search_path(directory))]
-
-
-def await_port(cluster: Cluster, index: int, port: int) -> None:
-    deadline = time.monotonic() + START_SECONDS
-    while cluster.processes[index].poll() is None and time.monotonic() < deadline:
-        try:
-            socket.create_connection(("127.0.0.1", port)).close()
-            return
-        except ConnectionRefusedError:
-            time.sleep(0.2)
-    output = Path(cluster.commands[index][2]).read_text(encoding="utf-8")[-4000:]
-    raise SystemExit(f"port {port} was not opened; the process printed:\n{output}")
 
 
 class Rabbit:
@@ -98,20 +84,16 @@ class Rabbit:
         return [*self.env, *variables, "rabbitmq-server", "-noinput"], home, home / "log"
 
     def start(self) -> None:
-        for port in (self.port, *(self.port + node for node in self.nodes)):
-            try:
-                socket.create_server(("127.0.0.1", port)).close()
-            except OSError as error:
-                raise SystemExit(f"rabbit: port {port} is in use; choose others with --port") from error
+        require_free([self.port, *(self.port + node for node in self.nodes)])
         self.epmd.start()
-        await_port(self.epmd, 0, self.port)
+        self.epmd.await_port(1, self.port)
         self.cluster.start()
         self.await_nodes()
 
     def await_nodes(self) -> None:
-        for index, node in enumerate(self.nodes):
-            await_port(self.cluster, index, self.port + node)
-            program = Path(f"/proc/{self.cluster.processes[index].pid}/comm").read_text(encoding="utf-8").strip()
+        for node in self.nodes:
+            self.cluster.await_port(node, self.port + node)
+            program = Path(f"/proc/{self.cluster.processes[node].pid}/comm").read_text(encoding="utf-8").strip()
             if not program.startswith("beam"):
                 raise SystemExit(f"rabbit: rabbitmq-server runs as {program}; name the directory of the real script")
         run([*self.env, "rabbitmqctl", "--node", "bench-1@localhost", "await_online_nodes", str(len(self.nodes))])

@@ -3,10 +3,10 @@
 import functools
 import json
 import os
-import signal
 import subprocess
 
-HOME = os.path.realpath(os.path.join(os.path.dirname(__file__), "../.."))
+from cluster import HOME, Cluster
+
 KAFKA = "4.3.1"
 KAFKA_PORT = 9092 - 7171  # from a local node's first port to its listener for Kafka's protocol
 LIB = f"{HOME}/integration-tests/target/peer/{KAFKA}"
@@ -28,65 +28,6 @@ def machine_seconds():
     with open("/proc/stat", encoding="ascii") as stat:
         ticks = list(map(int, stat.readline().split()[1:9]))
     return (sum(ticks) - ticks[3] - ticks[4] - ticks[7]) / TICK  # not idle, waiting or stolen
-
-
-class Cluster:
-    """Three processes, started by the same commands each time."""
-
-    def __init__(self, commands):
-        self.commands = commands  # (arguments, directory, file for what it says)
-        self.processes = []
-
-    def start(self):
-        for command in self.commands:
-            self.processes.append(self.launch(*command))
-
-    @staticmethod
-    def launch(arguments, directory, log):
-        with open(log, "a", encoding="utf-8") as out:
-            return subprocess.Popen(arguments, cwd=directory, stdin=subprocess.DEVNULL, stdout=out, stderr=out,
-                                    start_new_session=True)  # fmt: skip
-
-    def restart(self, index):
-        """Starts a node that was killed."""
-        self.processes[index].wait(60)
-        self.processes[index] = self.launch(*self.commands[index])
-
-    def revive(self) -> bool:
-        """Starts the nodes that are not running, and returns whether there were any."""
-        if not self.processes:
-            self.start()
-            return True
-        ended = [index for index, process in enumerate(self.processes) if process.poll() is not None]
-        for index in ended:
-            self.restart(index)
-        return bool(ended)
-
-    def stop(self, how=signal.SIGTERM):
-        for process in self.processes:
-            process.send_signal(how)
-        for process in self.processes:
-            try:
-                process.wait(60)
-            except subprocess.TimeoutExpired:
-                process.kill()
-                process.wait()
-        self.processes = []
-
-    def cpu_seconds(self):
-        total = 0
-        for process in self.processes:
-            with open(f"/proc/{process.pid}/stat", encoding="ascii") as stat:
-                fields = stat.read().rsplit(")", 1)[1].split()
-            total += int(fields[11]) + int(fields[12])
-        return total / TICK
-
-    def memory_mib(self):
-        total = 0
-        for process in self.processes:
-            with open(f"/proc/{process.pid}/status", encoding="ascii") as status:
-                total += next(int(line.split()[1]) for line in status if line.startswith("VmRSS"))
-        return total / len(self.processes) / 1024
 
 
 def kafka_load(*options):

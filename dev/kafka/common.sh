@@ -52,6 +52,10 @@ start_cluster() {
   servers=localhost:$((port + 1921)),localhost:$((port + 2021)),localhost:$((port + 2121))
 }
 
+node_pids() { # prints the process id of each node, in the order of their ids
+  "$home/varve" local status --dir "$work/cluster" | awk '$1 ~ /^[0-9]+$/ { print $3 }'
+}
+
 finish() {
   "$home/varve" local down --dir "$work/cluster" > /dev/null 2>&1 || true
   if [ $failed = 0 ] && [ -z "${KAFKA_CLIENTS_KEEP:-}" ]; then rm -rf "$work"; else echo "kept: $work"; fi
