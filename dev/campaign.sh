@@ -24,8 +24,9 @@ kill_and_wait() { # PID...
   wait "$@" 2> /dev/null || true
 }
 
-begin_campaign() { # NAME: builds Varve, and sets $port and $work
+begin_campaign() { # NAME JVM_OPTION...: builds Varve and the auditor, which gets these options; sets $port and $work
   "$home/varve" version > /dev/null
+  tool_command auditor "${@:2}" Auditor
   export VARVE_BUILD=never # An edit during the run must not start a build when a node restarts.
   prepare "$1"
   trap clean_up EXIT
@@ -59,9 +60,9 @@ nodes() { # COMMAND [ARGUMENT...]: see dev/cluster.py; sets $result
   result=${result#ok }
 }
 
-start_auditor() { # COMMAND...
+start_auditor() { # ARGUMENT...: of the command in $auditor
   mkfifo "$work/commands" "$work/answers"
-  "$@" < "$work/commands" > "$work/answers" 2> "$work/auditor.log" &
+  "${auditor[@]}" "$@" < "$work/commands" > "$work/answers" 2> "$work/auditor.log" &
   exec 3> "$work/commands" 4< "$work/answers"
 }
 

@@ -1,12 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Runs logs/LogLoad.java, the load generator for the log rows of dev/bench/peer."""
+"""Runs LogLoad of dev/tools, the load generator for the log rows of dev/bench/peer."""
 
-import functools
-import glob
 import json
 import subprocess
 
-from peer_systems import HOME, LIB, run
+from peer_systems import JAVA_QUIET, LIB, tool
 
 # Both clients get the same options, and none that tunes a library. The last two prevent warnings on Java 24 and later.
 JAVA_OPTIONS = [
@@ -23,20 +21,12 @@ JAVA_OPTIONS = [
 ]
 
 
-@functools.cache
-def class_paths() -> dict[str, str]:
-    """Compiles the generator, and returns its class path for each library, with that library's own dependencies."""
-    # The manifest of the CLI's jar lists all dependencies of the client.
-    jars = {"varve": glob.glob(f"{HOME}/.varve/runtime/current/lib/varve-cli-*.jar")[0], "kafka": f"{LIB}/*"}
-    sources = glob.glob(f"{HOME}/dev/bench/logs/*.java")
-    run(["javac", "-proc:none", "-cp", ":".join(jars.values()), "-d", f"{LIB}/logs", *sources])
-    return {library: f"{LIB}/logs:{path}" for library, path in jars.items()}
-
-
 class Generator:
     def __init__(self, library: str, java_options: list[str]) -> None:
         self.library = library
-        self.command = ["java", *JAVA_OPTIONS, *java_options, "-cp", class_paths()[library], "LogLoad", library]
+        own_jars = ["--class-path", f"{LIB}/*"] if library == "kafka" else []  # Kafka keeps its own lz4 and logging.
+        java, *rest = tool(*own_jars, JAVA_QUIET, "LogLoad", library)
+        self.command = [java, *JAVA_OPTIONS, *java_options, *rest]
         self.start()
 
     def start(self) -> None:

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The workloads of the log rows of dev/bench/peer. logs/LogLoad.java explains their commands and options."""
+"""The workloads of the log rows of dev/bench/peer. LogLoad.java explains their commands and options."""
 
 from dataclasses import dataclass, field, replace
 

@@ -16,7 +16,7 @@ import peer_machine as machine
 from cluster import Cluster
 from peer_generator import Generator
 from peer_log_rows import BACKLOG, ROWS, Row
-from peer_systems import LIB, KafkaClient, VarveClient, ask, run
+from peer_systems import LIB, KafkaClient, VarveClient, ask, run, tool
 from warm_memory import WarmMemory
 
 REPLICAS = 3
@@ -220,13 +220,13 @@ class Runner:
         bulk = mode not in ("paced", "single")
         kib = max(6144 if bulk else 100, round(kib * min(self.scale, 1)))
         more += [self.lines] if mode == "lz4" else []
-        jars = [f"{LIB}/classes", *map(str, Path(LIB).glob("lz4-java-*.jar"))]
-        java = ["java", "--enable-native-access=ALL-UNNAMED", "-Dsun.misc.unsafe.memory.access=allow"]
+        options = ["--enable-native-access=ALL-UNNAMED", "-Dsun.misc.unsafe.memory.access=allow"]
+        command = tool("--class-path", ":".join(map(str, Path(LIB).glob("lz4-java-*.jar"))), *options, "BareCluster")
         bystanders = [pid for cluster in self.clusters for pid in cluster.pids()]
         self.prepare(bulk and mode != "consume")
         with self.memory.lent() if bulk else contextlib.nullcontext():
             before = machine.busy_seconds() - machine.process_seconds(bystanders)
-            text, _ = run([*java, "-cp", ":".join(jars), "BareCluster", mode, self.directory, *map(str, [kib, *more])])
+            text, _ = run([*command, mode, self.directory, *map(str, [kib, *more])])
             used = machine.busy_seconds() - machine.process_seconds(bystanders) - before
         cost = {"machine": 1e9 * used / (kib * 1024)} if bulk else {"machine_per_record": 1000 * used / kib}
         return json.loads(text) | cost

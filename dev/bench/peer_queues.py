@@ -1,9 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The rows of dev/bench/peer that use queues. queues/QueueLoad.java generates their load and explains the options."""
+"""The rows of dev/bench/peer that use queues. QueueLoad.java generates their load and explains the options."""
 
 import argparse
 import functools
-import glob
 import json
 import sys
 from collections.abc import Callable
@@ -12,9 +11,8 @@ from typing import Protocol
 
 import peer_rabbit
 from peer_rabbit import Rabbit
-from peer_systems import HOME, KAFKA, KafkaClient, VarveClient, ask, run
+from peer_systems import JAVA_QUIET, KafkaClient, VarveClient, ask, run, tool
 
-RABBIT_CLIENT = "5.38.0"
 RABBIT_PORT = 700  # above the first port of Varve's nodes
 RECORD_BYTES = 1024
 MIN_RECORDS = 60
@@ -131,23 +129,6 @@ class Bench(Protocol):
     def load(self, client: System, work: Callable[[], tuple[str, float]], size: int) -> tuple[str, float]: ...
 
 
-@functools.cache
-def class_path() -> str:
-    """Fetches the clients of Kafka and RabbitMQ, and compiles the load generator."""
-    script = '. "$1/dev/kafka/common.sh"; jars "${@:2}"'
-    coordinates = [
-        "org.slf4j:slf4j-nop:2.0.17",
-        f"org.apache.kafka:kafka-clients:{KAFKA}",
-        f"com.rabbitmq:amqp-client:{RABBIT_CLIENT}",
-    ]
-    jars = run(["bash", "-c", script, "jars", HOME, f"peer/queues-{KAFKA}-{RABBIT_CLIENT}", *coordinates])[0].strip()
-    # The manifest of the CLI's jar lists all dependencies of the client.
-    path = ":".join([jars, *glob.glob(f"{HOME}/.varve/runtime/current/lib/varve-cli-*.jar"), f"{jars}/*"])
-    sources = f"{HOME}/dev/bench/queues"
-    run(["javac", "-proc:none", "-cp", path, "-d", jars, *glob.glob(f"{sources}/*.java")])
-    return path
-
-
 def load_options(row: Row, scale: float) -> dict[str, int]:
     options = {"workers": row.workers, "max": row.max_records, **row.options}
     options["records"] = max(MIN_RECORDS, round(row.records * scale))
@@ -178,13 +159,11 @@ def measure(bench: Bench, system: System, name: str, number: int, scale: float) 
     victim = number % len(pids)
     if row.kills:
         options["kill"] = pids[victim]
-    java = ["java", "-Xmx2g", "-XX:+UseParallelGC", "-Dio.netty.leakDetection.level=disabled", "-cp", class_path()]
+    java = ["-Xmx2g", "-XX:+UseParallelGC", "-Dio.netty.leakDetection.level=disabled", JAVA_QUIET]
     if row.workload != "drain" or row.max_records == 1:
         # With so few records the C2 compiler does not finish within a run, and only takes the cores from the nodes.
         java += ["-XX:TieredStopAtLevel=1"]
-    # A client logs the loss of a node, and the output must be the result alone.
-    java += ["-Dslf4j.provider=org.slf4j.nop.NOPServiceProvider", "-Dslf4j.internal.verbosity=ERROR"]
-    command = [*java, "QueueLoad", row.workload, *target(system), topic, ",".join(map(str, pids))]
+    command = [*tool(*java, "QueueLoad"), row.workload, *target(system), topic, ",".join(map(str, pids))]
     command += [f"{option}={value}" for option, value in options.items()]
     size = RECORD_BYTES * (options["warmup"] + options["records"])
     result = json.loads(bench.load(system, functools.partial(run, command), size)[0])
@@ -227,7 +206,6 @@ def takes_part(system: System, row: Row, number: int) -> bool:
 
 def rows(bench: Bench, names: list[str], asked: argparse.Namespace) -> None:
     """Runs the rows, with RabbitMQ's nodes up for just that long. Runs with a number below 1 are not counted."""
-    class_path()
     rabbit = find_rabbit(bench, names, asked)
     systems: list[System] = [*bench.clients]
     try:

@@ -10,6 +10,7 @@ from cluster import HOME, Cluster
 KAFKA = "4.3.1"
 KAFKA_PORT = 9092 - 7171  # from a local node's first port to its listener for Kafka's protocol
 LIB = f"{HOME}/integration-tests/target/peer/{KAFKA}"
+JAVA_QUIET = "-Dorg.slf4j.simpleLogger.defaultLogLevel=off"  # Logging must not take time from a load generator.
 TICK = os.sysconf("SC_CLK_TCK")
 
 
@@ -30,9 +31,14 @@ def machine_seconds():
     return (sum(ticks) - ticks[3] - ticks[4] - ticks[7]) / TICK  # not idle, waiting or stolen
 
 
+@functools.cache
+def tool(*words: str) -> list[str]:
+    """Returns the command for these arguments of dev/tool. Any build happens now, outside the measurement."""
+    return run([f"{HOME}/dev/tool", "--print-command", *words])[0].splitlines()
+
+
 def kafka_load(*options):
-    return ["java", "-Xmx512m", *options, f"-Dlog4j2.configurationFile={LIB}/log4j2.properties",
-            "-cp", f"{LIB}/classes:{LIB}/*", "KafkaLoad"]  # fmt: skip
+    return tool("--class-path", f"{LIB}/*", "-Xmx512m", *options, f"-Dlog4j2.configurationFile={LIB}/log4j2.properties", "KafkaCommands")
 
 
 def kafka_client(*arguments):
@@ -118,12 +124,10 @@ def fetch_kafka():
                    "org.apache.logging.log4j:log4j-1.2-api:2.24.3", "org.apache.logging.log4j:log4j-slf4j-impl:2.24.3",
                    "org.slf4j:slf4j-api:1.7.36"]  # fmt: skip
     run(["bash", "-c", '. "$1/dev/kafka/common.sh"; jars "${@:2}"', "jars", HOME, f"peer/{KAFKA}", *coordinates])
-    os.makedirs(f"{LIB}/classes", exist_ok=True)
     with open(f"{LIB}/log4j2.properties", "w", encoding="utf-8") as logs:
         logs.write("appender.out.type = Console\nappender.out.name = out\nappender.out.layout.type = PatternLayout\n"
                    "rootLogger.level = ${sys:log4j2.level:-info}\nrootLogger.appenderRef.out.ref = out\n")  # fmt: skip
-    run(["javac", "-proc:none", "-cp", f"{LIB}/*", "-d", f"{LIB}/classes", f"{HOME}/dev/bench/KafkaLoad.java",
-         f"{HOME}/dev/bench/BareCluster.java"])  # fmt: skip
+    tool("KafkaCommands")  # builds the load generators before any node runs
 
 
 def kafka_cluster(directory, port):

@@ -2,12 +2,11 @@
 """The rows of dev/bench/peer that use transactions. TransactionLoad.java generates their load."""
 
 import functools
-import glob
 import json
 from collections.abc import Callable, Iterable
 from typing import Protocol
 
-from peer_systems import HOME, KAFKA, KafkaClient, VarveClient, ask, run
+from peer_systems import JAVA_QUIET, KafkaClient, VarveClient, ask, run, tool
 
 PRODUCERS = {"transactions-50": 50, "transactions-1": 1}
 ROWS = [*PRODUCERS, "streams"]
@@ -36,24 +35,12 @@ class Bench(Protocol):
     def load(self, client: KafkaClient, work: Callable[[], tuple[str, float]], size: int) -> tuple[str, float]: ...
 
 
-@functools.cache
-def class_path() -> str:
-    """Fetches Kafka Streams and compiles the load generator."""
-    script = '. "$1/dev/kafka/common.sh"; jars "${@:2}"'
-    coordinates = [f"org.apache.kafka:kafka-streams:{KAFKA}", "org.slf4j:slf4j-nop:2.0.17"]
-    jars = run(["bash", "-c", script, "jars", HOME, f"peer/streams-{KAFKA}", *coordinates])[0].strip()
-    # The manifest of the CLI's jar lists all dependencies of the client.
-    path = ":".join([jars, *glob.glob(f"{HOME}/.varve/runtime/current/lib/varve-cli-*.jar"), f"{jars}/*"])
-    run(["javac", "-proc:none", "-cp", path, "-d", jars, f"{HOME}/dev/bench/TransactionLoad.java"])
-    return path
-
-
 def generate(bench: Bench, client: KafkaClient, workload: str, arguments: list[object], size: int) -> dict[str, float]:
     """Runs a workload that writes about `size` bytes. The result includes the nodes' CPU time in seconds."""
     target = ["varve", client.bootstrap] if isinstance(client, VarveClient) else ["kafka", client.servers]
     # Netty's options are those of `varve bench`, and do not affect Kafka's client.
-    java = ["java", "-Xmx1g", "-XX:+UseParallelGC", "-Dio.netty.leakDetection.level=disabled", "-cp", class_path()]
-    command = [*java, "TransactionLoad", workload, *target, *map(str, arguments)]
+    options = ["-Xmx1g", "-XX:+UseParallelGC", "-Dio.netty.leakDetection.level=disabled", JAVA_QUIET]
+    command = [*tool(*options, "TransactionLoad"), workload, *target, *map(str, arguments)]
     text, node_seconds = bench.load(client, functools.partial(run, command), size)
     return json.loads(text) | {"node_seconds": node_seconds}
 

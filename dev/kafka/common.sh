@@ -21,8 +21,10 @@ jars() { # NAME GROUP:ARTIFACT:VERSION...: says where they and all that they nee
   echo "$target"
 }
 
-compiled() { # DIRECTORY PROGRAM: one of dev/kafka's, beside the jars that it is compiled with
-  [ "$1/$2.class" -nt "$home/dev/kafka/$2.java" ] || javac -cp "$1/*" -d "$1" "$home/dev/kafka/$2.java" >&2
+tool_command() { # ARRAY ARGUMENT...: sets the array to the command of dev/tool, so that no build starts later in the run
+  local words
+  words=$("$home/dev/tool" --print-command "${@:2}") || return
+  mapfile -t "$1" <<< "$words"
 }
 
 soon() { # SECONDS COMMAND...

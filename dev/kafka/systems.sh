@@ -2,10 +2,10 @@
 # shellcheck shell=bash disable=SC2034,SC2154 # The variables are shared with common.sh and dev/kafka-clients.
 # Starts and stops the systems that dev/kafka-clients compares, and reads their logs. A system with TLS sets $secure_servers,
 # $ca (the file of its CA's certificate) and $password (of the user admin).
-java=(java -Xmx256m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Dorg.slf4j.simpleLogger.defaultLogLevel=warn)
+java_options=(-Xmx256m -XX:+UseSerialGC -XX:TieredStopAtLevel=1)
 
-setup() { # COMMAND ARGUMENT...: see Setup.java
-  timeout 180 "${java[@]}" -cp "$installed/4.3.1:$installed/4.3.1/*" Setup "$servers" "$@" 2>> "$work/setup.log" ||
+setup() { # COMMAND ARGUMENT...: see KafkaCommands.java
+  timeout 180 "${kafka_commands[@]}" "$1" "$servers" "${@:2}" 2>> "$work/setup.log" ||
     { failed=1; echo "\"$1\" failed on $servers: see $work/setup.log" >&2; return 1; }
 }
 

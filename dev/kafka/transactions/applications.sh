@@ -1,41 +1,30 @@
 # SPDX-License-Identifier: Apache-2.0
 # shellcheck shell=bash disable=SC2034,SC2154 # The variables are shared with dev/transaction-run and common.sh.
-# Fetches, compiles and starts the applications of dev/transaction-run. Each one writes to the topic `output`.
-java=(java -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:-UsePerfData -Dorg.slf4j.simpleLogger.showDateTime=true
-  -Dorg.slf4j.simpleLogger.dateTimeFormat=HH:mm:ss.SSS)
+# Prepares and starts the applications of dev/transaction-run. Each one writes to the topic `output`.
+java_options=(-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:-UsePerfData -Dorg.slf4j.simpleLogger.defaultLogLevel=info
+  -Dorg.slf4j.simpleLogger.showDateTime=true -Dorg.slf4j.simpleLogger.dateTimeFormat=HH:mm:ss.SSS)
 
-compile() { # CLASS_PATH PROGRAM
-  local sources=$home/dev/kafka/transactions
-  javac -J-XX:+UseSerialGC -J-XX:TieredStopAtLevel=1 -proc:none -cp "$1" -sourcepath "$sources" -d "$work/classes" "$sources/$2.java"
-}
-
-build_programs() { # sets $kafka_jars, $class_path and $main
-  local logger=org.slf4j:slf4j-simple:1.7.36 program=
-  kafka_jars=$(jars transaction-run/kafka org.apache.kafka:kafka-streams:4.3.1 "$logger")
+prepare_application() { # sets the array $program to its command
+  local logger=org.slf4j:slf4j-simple:1.7.36 options=("${java_options[@]}" -Xmx384m "-Djava.io.tmpdir=$work/tmp") libraries
+  mkdir "$work/tmp" # A killed process leaves its temporary files behind.
   case $workload in
-    streams) class_path="$kafka_jars/*" program=StreamsCount main=(StreamsCount) ;;
-    bank) class_path="$kafka_jars/*" program=Bank main=(Bank) ;;
+    streams) tool_command program "${options[@]}" StreamsCount ;;
+    bank) tool_command program "${options[@]}" Bank ;;
+    native) tool_command program "${options[@]}" NativeCopy ;;
     flink)
-      class_path="$(jars transaction-run/flink org.apache.flink:flink-{clients,streaming-java,connector-base}:2.2.1 \
-        org.apache.flink:flink-connector-kafka:5.0.0-2.2 "$logger")/*"
-      program=FlinkCount main=(FlinkCount)
-      ;;
-    connect)
-      class_path="$(jars transaction-run/connect org.apache.kafka:{connect-runtime,connect-file,kafka-clients}:4.3.1 "$logger")/*"
-      main=(org.apache.kafka.connect.cli.ConnectDistributed)
-      ;;
-    native)
-      # The manifest of the CLI's jar lists all dependencies of the client.
-      class_path=$(echo "$(readlink -f "$home/.varve/runtime/current")"/lib/varve-cli-*.jar)
-      program=NativeCopy main=(NativeCopy)
+      libraries=$(jars transaction-run/flink org.apache.flink:flink-{clients,streaming-java,connector-base}:2.2.1 \
+        org.apache.flink:flink-connector-kafka:5.0.0-2.2 "$logger")
+      tool_command program --class-path "$libraries/*" "${options[@]}" FlinkCount
       ;;
     spring)
-      class_path="$(jars transaction-run/spring org.springframework.boot:spring-boot-starter-kafka:4.2.0)/*"
-      program=SpringCopy main=(example.SpringCopy)
+      libraries=$(jars transaction-run/spring org.springframework.boot:spring-boot-starter-kafka:4.2.0)
+      tool_command program --class-path "$libraries/*" "${options[@]}" SpringCopy
+      ;;
+    connect)
+      libraries=$(jars transaction-run/connect org.apache.kafka:{connect-runtime,connect-file,kafka-clients}:4.3.1 "$logger")
+      program=(java "${options[@]}" -cp "$libraries/*" org.apache.kafka.connect.cli.ConnectDistributed)
       ;;
   esac
-  compile "$kafka_jars/*" Auditor
-  [ -z "$program" ] || compile "$class_path" "$program"
 }
 
 start_application() { # sets $application to its process id
@@ -44,9 +33,7 @@ start_application() { # sets $application to its process id
     native) arguments=("$VARVE_BOOTSTRAP") ;;
     connect) arguments=("$work/worker.properties") && worker_settings > "$work/worker.properties" ;;
   esac
-  mkdir -p "$work/tmp" # A killed process leaves its temporary files behind.
-  "${java[@]}" -Xmx384m "-Djava.io.tmpdir=$work/tmp" -cp "$work/classes:$class_path" "${main[@]}" "${arguments[@]}" \
-    >> "$work/application.log" 2>&1 < /dev/null &
+  "${program[@]}" "${arguments[@]}" >> "$work/application.log" 2>&1 < /dev/null &
   application=$!
 }
 
