@@ -177,34 +177,35 @@ class VarveCluster(Cluster):
     def listener(self, node: int, protocol: str) -> dict[str, str]:
         return {"name": protocol, "protocol": protocol, "bind": self.address(node, protocol)}
 
-    def voter(self, node: int, peer_port: int | None = None) -> str:
-        return f"{node}@{self.address(node, 'raft')}:{peer_port or self.port(node, 'peer')}"
+    def advertised_peer_port(self, node: int) -> int:
+        return self.port(node, "peer")
 
-    def format(
-        self,
-        *protocols: str,
-        settings: dict[str, object] | None = None,
-        environment: dict[str, object] | None = None,
-        launcher: str = VARVE,
-    ) -> None:
-        """Creates the nodes, with listeners for gRPC and these protocols. In any value, `{node}` is the node's id."""
+    def settings(self, node: int) -> dict[str, object]:
+        """A subclass adds the settings that differ between its nodes."""
+        voters = [f"{one}@{self.address(one, 'raft')}:{self.advertised_peer_port(one)}" for one in self.nodes]
+        return {
+            "node.id": node,
+            "storage.directories": [str(self.directory / f"node-{node}/data")],
+            **{f"{name}.bind": self.address(node, name) for name in ("peer", "raft", "http")},
+            "peer.advertised": f"{HOST}:{self.advertised_peer_port(node)}",
+            "quorum.voters": voters,
+        }
+
+    def environment(self, node: int) -> dict[str, object]:
         # By default, each node would take a quarter of the machine.
-        environment = {"VARVE_MEMORY": os.environ.get("VARVE_MEMORY") or "768m", **(environment or {})}
+        return {"VARVE_MEMORY": os.environ.get("VARVE_MEMORY") or "768m"}
+
+    def format(self, *protocols: str, settings: dict[str, object] | None = None, launcher: str = VARVE) -> None:
+        """Creates the nodes, with listeners for gRPC and these protocols, and with these further settings."""
         launcher = os.path.abspath(launcher) if "/" in launcher else launcher
         formatting = Cluster([], own_sessions=False)
         for node in self.nodes:
             home = self.directory / f"node-{node}"
             home.mkdir(parents=True)
-            config = {
-                "node.id": node,
-                "storage.directories": [str(home / "data")],
-                "listeners": [self.listener(node, protocol) for protocol in ("grpc", *protocols)],
-                **{f"{name}.bind": self.address(node, name) for name in ("peer", "raft", "http")},
-                "quorum.voters": [self.voter(voter) for voter in self.nodes],
-                **(settings or {}),
-            }
-            (home / "node.yaml").write_text(json.dumps(config, indent=2).replace("{node}", str(node)))
-            variables = [f"{name}={value}".replace("{node}", str(node)) for name, value in environment.items()]
+            listeners = [self.listener(node, protocol) for protocol in ("grpc", *protocols)]
+            config = {**self.settings(node), "listeners": listeners, **(settings or {})}
+            (home / "node.yaml").write_text(json.dumps(config, indent=2))
+            variables = [f"{name}={value}" for name, value in self.environment(node).items()]
             command, options = ["env", *variables, launcher, "node"], ["--config", str(home / "node.yaml")]
             identity = ["--cluster-id", CLUSTER_ID, "--initial-voters", "derived"]
             formatting.commands.append(([*command, "format", *identity, *options], home, home / "format.log"))
