@@ -106,7 +106,7 @@ class FollowerReadTest {
 
     private static void metadata(Partition partition, int leader, int epoch, int partitionEpoch, List<Integer> isr) {
         get(partition.onMetadata(
-                new PartitionState(leader, epoch, partitionEpoch, BOTH, isr, List.of(), 1, 0), new TestNode()));
+                new PartitionState(leader, epoch, partitionEpoch, BOTH, isr, List.of(), 1, 0), TestNode.REGISTRY));
     }
 
     private static void openSession(Partition partition, long endOffset) {

@@ -19,116 +19,106 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import org.junit.jupiter.api.Test;
 
-class PartitionReaderTest {
+class PartitionReaderTest extends PartitionFixture {
     private static final int WINDOW = 1 << 20;
     private static final long MUCH = 1L << 40;
 
     @Test
     void shouldTellTheNumbersAtOnceWhenThereIsNothingToRead() {
-        try (ReplicaHouse house = new ReplicaHouse(WINDOW)) {
-            CollectingReader reader = read(house.lead(0, 1), 0, MUCH, WINDOW);
-            await().until(() -> reader.deliveries() == 1);
-            assertThat(reader.batches()).isZero();
-        }
+        house = new ReplicaHouse(WINDOW);
+        CollectingReader reader = read(house.lead(0, 1), 0, MUCH, WINDOW);
+        await().until(() -> reader.deliveries() == 1);
+        assertThat(reader.batches()).isZero();
     }
 
     @Test
     void shouldServeEverythingWithoutALeaseIfNoOtherReplicaCanBeElected() {
-        try (ReplicaHouse house = new ReplicaHouse(WINDOW)) {
-            Partition partition = house.lead(0, 1);
-            house.loops.isolated(true);
-            CollectingReader reader = read(partition, 0, MUCH, WINDOW);
-            get(append(partition, TestBatches.of(2)));
-            await().until(() -> reader.nextOffset() == 2);
-            assertThat(get(partition.end())).isEqualTo(new OffsetAnswer.Found(2, OffsetAnswer.NO_TIMESTAMP, 1));
-            assertThat(reader.ended()).isNull();
-        }
+        Partition partition = leadWithTailCache(WINDOW);
+        house.loops.isolated(true);
+        CollectingReader reader = read(partition, 0, MUCH, WINDOW);
+        get(append(partition, TestBatches.of(2)));
+        await().until(() -> reader.nextOffset() == 2);
+        assertThat(get(partition.end())).isEqualTo(new OffsetAnswer.Found(2, OffsetAnswer.NO_TIMESTAMP, 1));
+        assertThat(reader.ended()).isNull();
     }
 
     @Test
     void shouldServeCommittedRecordsButNotTheEndIfItMayHaveBeenDeposed() { // I11, I12
-        try (ReplicaHouse house = new ReplicaHouse(WINDOW)) {
-            Partition partition = house.lead(0, 1);
-            get(append(partition, TestBatches.of(2)));
-            List<Integer> both = List.of(1, 2);
-            get(partition.onMetadata(new PartitionState(1, 2, 2, both, both, List.of(), 1, 0), new TestNode()));
-            house.loops.isolated(true);
+        Partition partition = leadWithTailCache(WINDOW);
+        get(append(partition, TestBatches.of(2)));
+        List<Integer> both = List.of(1, 2);
+        get(partition.onMetadata(new PartitionState(1, 2, 2, both, both, List.of(), 1, 0), TestNode.REGISTRY));
+        house.loops.isolated(true);
 
-            CollectingReader behind = read(partition, 0, MUCH, WINDOW);
-            CollectingReader ahead = read(partition, 50, MUCH, WINDOW); // It has read from a newer leader.
+        CollectingReader behind = read(partition, 0, MUCH, WINDOW);
+        CollectingReader ahead = read(partition, 50, MUCH, WINDOW); // It has read from a newer leader.
 
-            await().until(() -> behind.ended() != null && ahead.ended() != null);
-            assertThat(behind.nextOffset()).isEqualTo(2);
-            assertThat(behind.ended()).isEqualTo(RejectReason.NOT_LEADER_OR_FOLLOWER);
-            assertThat(ahead.ended())
-                    .as("OFFSET_OUT_OF_RANGE would reset it")
-                    .isEqualTo(RejectReason.NOT_LEADER_OR_FOLLOWER);
-            assertThat(get(partition.beginning())).isInstanceOf(OffsetAnswer.Found.class);
-            assertThat(get(partition.end())).isInstanceOf(OffsetAnswer.Refused.class);
-            assertThat(get(partition.trim(1))).isInstanceOf(OffsetAnswer.Refused.class);
-        }
+        await().until(() -> behind.ended() != null && ahead.ended() != null);
+        assertThat(behind.nextOffset()).isEqualTo(2);
+        assertThat(behind.ended()).isEqualTo(RejectReason.NOT_LEADER_OR_FOLLOWER);
+        assertThat(ahead.ended())
+                .as("OFFSET_OUT_OF_RANGE would reset it")
+                .isEqualTo(RejectReason.NOT_LEADER_OR_FOLLOWER);
+        assertThat(get(partition.beginning())).isInstanceOf(OffsetAnswer.Found.class);
+        assertThat(get(partition.end())).isInstanceOf(OffsetAnswer.Refused.class);
+        assertThat(get(partition.trim(1))).isInstanceOf(OffsetAnswer.Refused.class);
     }
 
     @Test
     void shouldDeliverFromTheTailWithoutTouchingTheDisk() {
-        try (ReplicaHouse house = new ReplicaHouse(WINDOW)) {
-            Partition partition = house.lead(0, 1);
-            get(append(partition, TestBatches.of(2)));
-            house.files.failAfter(SimFs.Operation.READ, 1);
-            CollectingReader reader = read(partition, 0, MUCH, WINDOW);
-            get(append(partition, TestBatches.of(2)));
-            await().until(() -> reader.nextOffset() == 4);
-        }
+        Partition partition = leadWithTailCache(WINDOW);
+        get(append(partition, TestBatches.of(2)));
+        house.files.failAfter(SimFs.Operation.READ, 1);
+        CollectingReader reader = read(partition, 0, MUCH, WINDOW);
+        get(append(partition, TestBatches.of(2)));
+        await().until(() -> reader.nextOffset() == 4);
     }
 
     @Test
     void shouldLeadAppendAndLoadWhileTheReadsOfConsumersAreQueued() {
-        try (ReplicaHouse house = new ReplicaHouse(0)) {
-            Queue<Runnable> queued = new ConcurrentLinkedQueue<>();
-            house.backlogGate = queued::add;
-            Partition partition = house.lead(0, 1);
-            get(append(partition, TestBatches.of(2)));
-            CollectingReader consumer = read(partition, 0, MUCH, WINDOW);
-            await().until(() -> queued.size() == 1);
+        house = new ReplicaHouse(0);
+        Queue<Runnable> queued = new ConcurrentLinkedQueue<>();
+        house.backlogGate = queued::add;
+        Partition partition = house.lead(0, 1);
+        get(append(partition, TestBatches.of(2)));
+        CollectingReader consumer = read(partition, 0, MUCH, WINDOW);
+        await().until(() -> queued.size() == 1);
 
-            assertThat(get(append(house.lead(1, 1), TestBatches.of(2)))).isInstanceOf(AppendResult.Appended.class);
-            CompletableFuture<Long> loaded = new CompletableFuture<>();
-            partition.read(new ReadRequest(0, 0, MUCH, WINDOW), new ReadListener() {
-                @Override
-                public boolean isUrgent() {
-                    return true;
-                }
+        assertThat(get(append(house.lead(1, 1), TestBatches.of(2)))).isInstanceOf(AppendResult.Appended.class);
+        CompletableFuture<Long> loaded = new CompletableFuture<>();
+        partition.read(new ReadRequest(0, 0, MUCH, WINDOW), new ReadListener() {
+            @Override
+            public boolean isUrgent() {
+                return true;
+            }
 
-                @Override
-                public void onDelivery(Delivery delivery) {
-                    delivery.batches().release();
-                    loaded.complete(delivery.nextOffset());
-                }
+            @Override
+            public void onDelivery(Delivery delivery) {
+                delivery.batches().release();
+                loaded.complete(delivery.nextOffset());
+            }
 
-                @Override
-                public void onEnd(RejectReason reason, String message) {}
-            });
-            assertThat(get(loaded)).isEqualTo(2);
+            @Override
+            public void onEnd(RejectReason reason, String message) {}
+        });
+        assertThat(get(loaded)).isEqualTo(2);
 
-            assertThat(consumer.batches()).isZero();
-            queued.remove().run();
-            await().until(() -> consumer.nextOffset() == 2);
-        }
+        assertThat(consumer.batches()).isZero();
+        queued.remove().run();
+        await().until(() -> consumer.nextOffset() == 2);
     }
 
     @Test
     void shouldReadFromTheFilesWhatTheTailNoLongerHas() {
-        try (ReplicaHouse house = new ReplicaHouse(0)) {
-            Partition partition = house.lead(0, 1);
-            for (int i = 0; i < 200; i++) {
-                get(append(partition, TestBatches.sized(3, 400, 0)));
-            }
-            CollectingReader reader = read(partition, 0, MUCH, WINDOW);
-            await().until(() -> reader.nextOffset() == 600);
-            CollectingReader inside = read(partition, 301, MUCH, WINDOW); // in the middle of a batch
-            await().until(() -> inside.nextOffset() == 600);
-            assertThat(inside.batches()).isEqualTo(100);
+        Partition partition = leadWithTailCache(0);
+        for (int i = 0; i < 200; i++) {
+            get(append(partition, TestBatches.sized(3, 400, 0)));
         }
+        CollectingReader reader = read(partition, 0, MUCH, WINDOW);
+        await().until(() -> reader.nextOffset() == 600);
+        CollectingReader inside = read(partition, 301, MUCH, WINDOW); // in the middle of a batch
+        await().until(() -> inside.nextOffset() == 600);
+        assertThat(inside.batches()).isEqualTo(100);
     }
 
     @Test
@@ -166,40 +156,36 @@ class PartitionReaderTest {
 
     @Test
     void shouldDeliverNoMoreThanCreditAndWindowAllow() {
-        try (ReplicaHouse house = new ReplicaHouse(WINDOW)) {
-            Partition partition = house.lead(0, 1);
-            for (int i = 0; i < 20; i++) {
-                get(append(partition, TestBatches.sized(1, 1_000, 0)));
-            }
-            CollectingReader poor = new CollectingReader();
-            PartitionReader reader = partition.read(new ReadRequest(0, 0, 0, WINDOW), poor);
-            get(partition.end()); // a turn of the loop after the reader was added
-            assertThat(poor.batches()).isZero();
-            reader.addCredit(1); // the least: one whole batch
-            await().until(() -> poor.batches() == 1);
-            get(partition.end());
-            assertThat(poor.batches()).isEqualTo(1);
-
-            CollectingReader slow = new CollectingReader();
-            PartitionReader windowed = partition.read(new ReadRequest(0, 0, MUCH, 3_000), slow);
-            await().until(() -> slow.batches() > 0);
-            get(partition.end());
-            assertThat(slow.bytes()).isLessThan(3_000 + 1_200);
-            long before = slow.bytes();
-            windowed.consumed(slow.takeUnconsumed());
-            await().until(() -> slow.bytes() > before);
+        Partition partition = leadWithTailCache(WINDOW);
+        for (int i = 0; i < 20; i++) {
+            get(append(partition, TestBatches.sized(1, 1_000, 0)));
         }
+        CollectingReader poor = new CollectingReader();
+        PartitionReader reader = partition.read(new ReadRequest(0, 0, 0, WINDOW), poor);
+        get(partition.end()); // a turn of the loop after the reader was added
+        assertThat(poor.batches()).isZero();
+        reader.addCredit(1); // the least: one whole batch
+        await().until(() -> poor.batches() == 1);
+        get(partition.end());
+        assertThat(poor.batches()).isEqualTo(1);
+
+        CollectingReader slow = new CollectingReader();
+        PartitionReader windowed = partition.read(new ReadRequest(0, 0, MUCH, 3_000), slow);
+        await().until(() -> slow.batches() > 0);
+        get(partition.end());
+        assertThat(slow.bytes()).isLessThan(3_000 + 1_200);
+        long before = slow.bytes();
+        windowed.consumed(slow.takeUnconsumed());
+        await().until(() -> slow.bytes() > before);
     }
 
     @Test
     void shouldSayTheRangeWhenAnOffsetIsOutsideOfIt() {
-        try (ReplicaHouse house = new ReplicaHouse(WINDOW)) {
-            Partition partition = house.lead(0, 1);
-            get(append(partition, TestBatches.of(5)));
-            CollectingReader reader = read(partition, 6, MUCH, WINDOW);
-            await().until(() -> reader.ended() == RejectReason.OFFSET_OUT_OF_RANGE);
-            assertThat(reader.endMessage()).contains("offset 6").contains("0 to 5");
-        }
+        Partition partition = leadWithTailCache(WINDOW);
+        get(append(partition, TestBatches.of(5)));
+        CollectingReader reader = read(partition, 6, MUCH, WINDOW);
+        await().until(() -> reader.ended() == RejectReason.OFFSET_OUT_OF_RANGE);
+        assertThat(reader.endMessage()).contains("offset 6").contains("0 to 5");
     }
 
     @Test
@@ -220,36 +206,33 @@ class PartitionReaderTest {
 
     @Test
     void shouldRefuseReadersOfAnotherEpochAndEndThemWhenLeadershipGoes() {
-        try (ReplicaHouse house = new ReplicaHouse(WINDOW)) {
-            Partition partition = house.lead(0, 3);
-            CollectingReader old = new CollectingReader();
-            partition.read(new ReadRequest(0, 2, MUCH, WINDOW), old);
-            await().until(() -> old.ended() == RejectReason.FENCED_LEADER_EPOCH);
-            CollectingReader ahead = new CollectingReader();
-            partition.read(new ReadRequest(0, 4, MUCH, WINDOW), ahead);
-            await().until(() -> ahead.ended() == RejectReason.UNKNOWN_LEADER_EPOCH);
-            CollectingReader current = new CollectingReader();
-            partition.read(new ReadRequest(0, 3, MUCH, WINDOW), current);
-            get(follow(partition, 9));
-            await().until(() -> current.ended() == RejectReason.NOT_LEADER_OR_FOLLOWER);
-            assertThat(current.endMessage()).contains("node 2 is the leader");
-        }
+        house = new ReplicaHouse(WINDOW);
+        Partition partition = house.lead(0, 3);
+        CollectingReader old = new CollectingReader();
+        partition.read(new ReadRequest(0, 2, MUCH, WINDOW), old);
+        await().until(() -> old.ended() == RejectReason.FENCED_LEADER_EPOCH);
+        CollectingReader ahead = new CollectingReader();
+        partition.read(new ReadRequest(0, 4, MUCH, WINDOW), ahead);
+        await().until(() -> ahead.ended() == RejectReason.UNKNOWN_LEADER_EPOCH);
+        CollectingReader current = new CollectingReader();
+        partition.read(new ReadRequest(0, 3, MUCH, WINDOW), current);
+        get(follow(partition, 9));
+        await().until(() -> current.ended() == RejectReason.NOT_LEADER_OR_FOLLOWER);
+        assertThat(current.endMessage()).contains("node 2 is the leader");
     }
 
     @Test
     void shouldTellDamageAndNeverDeliverIt() {
-        try (ReplicaHouse house = new ReplicaHouse(0)) {
-            Partition partition = house.lead(0, 1);
-            get(append(partition, TestBatches.sized(1, 1_000, 0)));
-            var log = house.files.files().keySet().stream()
-                    .filter(path -> path.toString().endsWith(".log"))
-                    .findFirst()
-                    .orElseThrow();
-            house.files.flipBit(log, 8 * 500);
-            CollectingReader reader = read(partition, 0, MUCH, WINDOW);
-            await().until(() -> reader.ended() == RejectReason.CORRUPT_MESSAGE);
-            assertThat(reader.batches()).isZero();
-        }
+        Partition partition = leadWithTailCache(0);
+        get(append(partition, TestBatches.sized(1, 1_000, 0)));
+        var log = house.files.files().keySet().stream()
+                .filter(path -> path.toString().endsWith(".log"))
+                .findFirst()
+                .orElseThrow();
+        house.files.flipBit(log, 8 * 500);
+        CollectingReader reader = read(partition, 0, MUCH, WINDOW);
+        await().until(() -> reader.ended() == RejectReason.CORRUPT_MESSAGE);
+        assertThat(reader.batches()).isZero();
     }
 
     private static CollectingReader read(Partition partition, long offset, long credit, int window) {

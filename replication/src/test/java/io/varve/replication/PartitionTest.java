@@ -23,37 +23,34 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-class PartitionTest {
+class PartitionTest extends PartitionFixture {
     private static final long TAIL = 1 << 20;
 
     @Test
     void shouldAppendInOrderAndReportWhereItStands() {
-        try (ReplicaHouse house = new ReplicaHouse(TAIL)) {
-            Partition partition = house.lead(0, 1);
-            List<CompletableFuture<AppendResult>> results = new ArrayList<>();
-            for (int i = 0; i < 100; i++) {
-                results.add(append(partition, TestBatches.of(3)));
-            }
-            for (int i = 0; i < 100; i++) {
-                assertThat(get(results.get(i))).isEqualTo(new Appended(i * 3L, AppendResult.NO_TIME, 0));
-            }
-            await().untilAsserted(() ->
-                    assertThat(partition.status().positions().highWatermark()).isEqualTo(300));
-            PartitionStatus status = partition.status();
-            assertThat(status.state()).isEqualTo(Role.LEADING);
-            assertThat(status.isHealthy()).isTrue();
-            assertThat(status.leaderEpoch()).isEqualTo(1);
-            assertThat(status.positions().logEndOffset()).isEqualTo(300);
-            assertThat(status.positions().flushedEndOffset()).isEqualTo(300);
+        Partition partition = leadWithTailCache(TAIL);
+        List<CompletableFuture<AppendResult>> results = new ArrayList<>();
+        for (int i = 0; i < 100; i++) {
+            results.add(append(partition, TestBatches.of(3)));
         }
+        for (int i = 0; i < 100; i++) {
+            assertThat(get(results.get(i))).isEqualTo(new Appended(i * 3L, AppendResult.NO_TIME, 0));
+        }
+        await().untilAsserted(() ->
+                assertThat(partition.status().positions().highWatermark()).isEqualTo(300));
+        PartitionStatus status = partition.status();
+        assertThat(status.state()).isEqualTo(Role.LEADING);
+        assertThat(status.isHealthy()).isTrue();
+        assertThat(status.leaderEpoch()).isEqualTo(1);
+        assertThat(status.positions().logEndOffset()).isEqualTo(300);
+        assertThat(status.positions().flushedEndOffset()).isEqualTo(300);
     }
 
     @Test
     void shouldRefuseAppendsUntilItLeads() {
-        try (ReplicaHouse house = new ReplicaHouse(TAIL)) {
-            Partition partition = house.open(0);
-            assertRejected(get(append(partition, TestBatches.of(1))), RejectReason.NOT_LEADER_OR_FOLLOWER);
-        }
+        house = new ReplicaHouse(TAIL);
+        Partition partition = house.open(0);
+        assertRejected(get(append(partition, TestBatches.of(1))), RejectReason.NOT_LEADER_OR_FOLLOWER);
     }
 
     @Test
@@ -82,69 +79,63 @@ class PartitionTest {
 
     @Test
     void shouldResignWhenAWriteFailsAndLeadAgainUnderANewEpochOnceReopened() {
-        try (ReplicaHouse house = new ReplicaHouse(TAIL)) {
-            Partition partition = house.lead(0, 1);
-            get(append(partition, TestBatches.of(1)));
-            CollectingReader collected = new CollectingReader();
-            partition.read(new ReadRequest(0, 0, TAIL, 1 << 20), collected);
-            house.files.setCapacityBytes(0);
-            assertThat(get(append(partition, TestBatches.of(1))))
-                    .isInstanceOfSatisfying(
-                            Indeterminate.class,
-                            result -> assertThat(result.reason()).isEqualTo(RejectReason.DISK_FULL));
-            await().untilAsserted(() -> assertThat(house.events).isNotEmpty());
-            assertThat(house.events).allSatisfy(event -> assertThat(event).startsWith("t-0 resigned 1 DISK_FULL"));
-            await().untilAsserted(() -> assertThat(collected.ended()).isEqualTo(RejectReason.NOT_LEADER_OR_FOLLOWER));
-            assertRejected(get(append(partition, TestBatches.of(1))), RejectReason.NOT_LEADER_OR_FOLLOWER);
-            assertThat(partition.status().state()).isEqualTo(Role.RESIGNED);
-            house.files.setCapacityBytes(Long.MAX_VALUE);
-            await().untilAsserted(() -> assertThat(house.events).contains("t-0 resigned 1 DISK_FULL reopened"));
-            get(lead(partition, 2));
-            assertThat(get(append(partition, TestBatches.of(1)))).isInstanceOf(Appended.class);
-            assertThat(partition.status().isHealthy()).isTrue();
-        }
+        Partition partition = leadWithTailCache(TAIL);
+        get(append(partition, TestBatches.of(1)));
+        CollectingReader collected = new CollectingReader();
+        partition.read(new ReadRequest(0, 0, TAIL, 1 << 20), collected);
+        house.files.setCapacityBytes(0);
+        assertThat(get(append(partition, TestBatches.of(1))))
+                .isInstanceOfSatisfying(
+                        Indeterminate.class,
+                        result -> assertThat(result.reason()).isEqualTo(RejectReason.DISK_FULL));
+        await().untilAsserted(() -> assertThat(house.events).isNotEmpty());
+        assertThat(house.events).allSatisfy(event -> assertThat(event).startsWith("t-0 resigned 1 DISK_FULL"));
+        await().untilAsserted(() -> assertThat(collected.ended()).isEqualTo(RejectReason.NOT_LEADER_OR_FOLLOWER));
+        assertRejected(get(append(partition, TestBatches.of(1))), RejectReason.NOT_LEADER_OR_FOLLOWER);
+        assertThat(partition.status().state()).isEqualTo(Role.RESIGNED);
+        house.files.setCapacityBytes(Long.MAX_VALUE);
+        await().untilAsserted(() -> assertThat(house.events).contains("t-0 resigned 1 DISK_FULL reopened"));
+        get(lead(partition, 2));
+        assertThat(get(append(partition, TestBatches.of(1)))).isInstanceOf(Appended.class);
+        assertThat(partition.status().isHealthy()).isTrue();
     }
 
     @Test
     void shouldNotLeadAgainFromADiskThatFailed() { // P36
-        try (ReplicaHouse house = new ReplicaHouse(TAIL)) {
-            Partition partition = house.lead(0, 1);
-            get(append(partition, TestBatches.of(1)));
-            house.files.failAfter(SimFs.Operation.WRITE, 1);
-            assertThat(get(append(partition, TestBatches.of(1))))
-                    .isInstanceOfSatisfying(
-                            Indeterminate.class,
-                            result -> assertThat(result.reason()).isEqualTo(RejectReason.KAFKA_STORAGE_ERROR));
-            await().untilAsserted(() -> assertThat(house.events).contains("t-0 resigned 1 KAFKA_STORAGE_ERROR"));
-            assertThatThrownBy(() -> get(lead(partition, 2))).hasMessageContaining("offline");
-            assertThat(house.events).noneSatisfy(event -> assertThat(event).contains("reopened"));
-        }
+        Partition partition = leadWithTailCache(TAIL);
+        get(append(partition, TestBatches.of(1)));
+        house.files.failAfter(SimFs.Operation.WRITE, 1);
+        assertThat(get(append(partition, TestBatches.of(1))))
+                .isInstanceOfSatisfying(
+                        Indeterminate.class,
+                        result -> assertThat(result.reason()).isEqualTo(RejectReason.KAFKA_STORAGE_ERROR));
+        await().untilAsserted(() -> assertThat(house.events).contains("t-0 resigned 1 KAFKA_STORAGE_ERROR"));
+        assertThatThrownBy(() -> get(lead(partition, 2))).hasMessageContaining("offline");
+        assertThat(house.events).noneSatisfy(event -> assertThat(event).contains("reopened"));
     }
 
     @Test
     void shouldStopOnlyTheReplicaWhoseInvariantBroke() {
-        try (ReplicaHouse house = new ReplicaHouse(TAIL)) {
-            Partition broken = house.lead(0, 1);
-            Partition healthy = house.lead(1, 1);
-            CompletableFuture<AppendResult> waiting = append(broken, TestBatches.of(1));
-            broken.read(new ReadRequest(0, 0, TAIL, 1 << 20), new ReadListener() {
-                @Override
-                public void onDelivery(Delivery delivery) {
-                    delivery.batches().release();
-                    throw new InvariantException("made up");
-                }
+        Partition broken = leadWithTailCache(TAIL);
+        Partition healthy = house.lead(1, 1);
+        CompletableFuture<AppendResult> waiting = append(broken, TestBatches.of(1));
+        broken.read(new ReadRequest(0, 0, TAIL, 1 << 20), new ReadListener() {
+            @Override
+            public void onDelivery(Delivery delivery) {
+                delivery.batches().release();
+                throw new InvariantException("made up");
+            }
 
-                @Override
-                public void onEnd(RejectReason reason, String message) {}
-            });
-            await().untilAsserted(() -> assertThat(broken.status().state()).isEqualTo(Role.FAILED));
-            get(waiting);
-            assertThat(house.events).containsExactly("t-0 failed: made up", "t-0 resigned 1 KAFKA_STORAGE_ERROR");
-            assertThat(broken.status().detail()).contains("made up");
-            assertRejected(get(append(broken, TestBatches.of(1))), RejectReason.KAFKA_STORAGE_ERROR);
-            assertThatThrownBy(() -> get(lead(broken, 2))).hasMessageContaining("made up");
-            assertThat(get(append(healthy, TestBatches.of(1)))).isInstanceOf(Appended.class);
-        }
+            @Override
+            public void onEnd(RejectReason reason, String message) {}
+        });
+        await().untilAsserted(() -> assertThat(broken.status().state()).isEqualTo(Role.FAILED));
+        get(waiting);
+        assertThat(house.events).containsExactly("t-0 failed: made up", "t-0 resigned 1 KAFKA_STORAGE_ERROR");
+        assertThat(broken.status().detail()).contains("made up");
+        assertRejected(get(append(broken, TestBatches.of(1))), RejectReason.KAFKA_STORAGE_ERROR);
+        assertThatThrownBy(() -> get(lead(broken, 2))).hasMessageContaining("made up");
+        assertThat(get(append(healthy, TestBatches.of(1)))).isInstanceOf(Appended.class);
     }
 
     @Test
@@ -197,16 +188,15 @@ class PartitionTest {
 
     @Test
     void shouldFindOffsetsByPositionAndTime() {
-        try (ReplicaHouse house = new ReplicaHouse(TAIL)) {
-            Partition partition = house.lead(0, 4);
-            for (int i = 0; i < 10; i++) {
-                get(append(partition, TestBatches.sized(2, 100, 1_000L * i)));
-            }
-            assertThat(get(partition.beginning())).isEqualTo(new OffsetAnswer.Found(0, -1, 4));
-            assertThat(get(partition.end())).isEqualTo(new OffsetAnswer.Found(20, -1, 4));
-            assertThat(get(partition.at(5_001))).isEqualTo(new OffsetAnswer.Found(11, 5_001, 4));
-            assertThat(get(partition.at(99_000))).isEqualTo(new OffsetAnswer.Found(20, -1, 4));
+        house = new ReplicaHouse(TAIL);
+        Partition partition = house.lead(0, 4);
+        for (int i = 0; i < 10; i++) {
+            get(append(partition, TestBatches.sized(2, 100, 1_000L * i)));
         }
+        assertThat(get(partition.beginning())).isEqualTo(new OffsetAnswer.Found(0, -1, 4));
+        assertThat(get(partition.end())).isEqualTo(new OffsetAnswer.Found(20, -1, 4));
+        assertThat(get(partition.at(5_001))).isEqualTo(new OffsetAnswer.Found(11, 5_001, 4));
+        assertThat(get(partition.at(99_000))).isEqualTo(new OffsetAnswer.Found(20, -1, 4));
     }
 
     @Test
@@ -259,19 +249,17 @@ class PartitionTest {
 
     @Test
     void shouldTrimToAnyOffsetAndNoFurtherThanWhatIsCommitted() {
-        try (ReplicaHouse house = new ReplicaHouse(TAIL)) {
-            Partition partition = house.lead(0, 1);
-            for (int i = 0; i < 10; i++) {
-                get(append(partition, TestBatches.of(3)));
-            }
-            assertThat(get(partition.trim(4))).isEqualTo(beginningAt(4));
-            assertThat(get(partition.beginning())).isEqualTo(beginningAt(4));
-            assertThat(get(partition.trim(2))).isEqualTo(beginningAt(4));
-            assertThat(get(partition.trim(1000))).isEqualTo(beginningAt(30));
+        Partition partition = leadWithTailCache(TAIL);
+        for (int i = 0; i < 10; i++) {
             get(append(partition, TestBatches.of(3)));
-            assertThat(get(partition.trim(Partition.HIGH_WATERMARK))).isEqualTo(beginningAt(33));
-            assertThat(partition.status().positions().sizeBytes()).isZero();
         }
+        assertThat(get(partition.trim(4))).isEqualTo(beginningAt(4));
+        assertThat(get(partition.beginning())).isEqualTo(beginningAt(4));
+        assertThat(get(partition.trim(2))).isEqualTo(beginningAt(4));
+        assertThat(get(partition.trim(1000))).isEqualTo(beginningAt(30));
+        get(append(partition, TestBatches.of(3)));
+        assertThat(get(partition.trim(Partition.HIGH_WATERMARK))).isEqualTo(beginningAt(33));
+        assertThat(partition.status().positions().sizeBytes()).isZero();
     }
 
     private static OffsetAnswer beginningAt(long offset) {
@@ -280,12 +268,11 @@ class PartitionTest {
 
     @Test
     void shouldNotTrimWhatItDoesNotLead() {
-        try (ReplicaHouse house = new ReplicaHouse(TAIL)) {
-            assertThat(get(house.open(0).trim(0)))
-                    .isInstanceOfSatisfying(
-                            OffsetAnswer.Refused.class,
-                            refused -> assertThat(refused.reason()).isEqualTo(RejectReason.NOT_LEADER_OR_FOLLOWER));
-        }
+        house = new ReplicaHouse(TAIL);
+        assertThat(get(house.open(0).trim(0)))
+                .isInstanceOfSatisfying(
+                        OffsetAnswer.Refused.class,
+                        refused -> assertThat(refused.reason()).isEqualTo(RejectReason.NOT_LEADER_OR_FOLLOWER));
     }
 
     @Test

@@ -66,27 +66,17 @@ class ProducerReplayTest {
     @Test
     void shouldFindEveryWrongBitOfAHeaderThatWouldChangeWhatIsKnownOfProducers() throws Exception {
         Path segment = FOLDER.resolve("0".repeat(20) + ".log");
-        ProducerStates right = ProducerReplay.of(log, "t-0", 0, true);
+        ProducerStates right = replay(true);
         assertThat(right.size()).isEqualTo(2);
 
         for (long at = 0; at < log.sizeBytes(); at += log.sizeBytes() / BATCHES) {
             for (long bit = 8 * (at + BatchHeader.ATTRIBUTES_AT); bit < 8 * (at + BatchHeader.SIZE_BYTES); bit++) {
-                files.flipBit(segment, bit);
-                try {
-                    assertThat(ProducerReplay.of(log, "t-0", 0, true).sameAs(right))
-                            .as("with bit %d", bit)
-                            .isTrue();
-                } catch (LogException e) {
-                    assertThat(e.kind()).isEqualTo(LogException.Kind.DAMAGED);
-                }
-                files.flipBit(segment, bit);
+                assertSameOrDamaged(right, segment, bit);
             }
         }
 
         files.flipBit(segment, 8 * log.sizeBytes() - 1);
-        assertThat(ProducerReplay.of(log, "t-0", 0, false).sameAs(right))
-                .as("the only copy goes on")
-                .isTrue();
+        assertThat(replay(false).sameAs(right)).as("the only copy goes on").isTrue();
     }
 
     @Test
@@ -97,12 +87,10 @@ class ProducerReplayTest {
         log.scrub(0, 1 << 20);
 
         assertThatExceptionOfType(LogException.class)
-                .isThrownBy(() -> ProducerReplay.of(log, "t-0", 0, true))
+                .isThrownBy(() -> replay(true))
                 .withMessageContaining(snapshot(12).toString())
                 .matches(e -> e.kind() == LogException.Kind.DAMAGED);
-        assertThat(ProducerReplay.of(log, "t-0", 0, false).size())
-                .as("the only copy goes on")
-                .isEqualTo(2);
+        assertThat(replay(false).size()).as("the only copy goes on").isEqualTo(2);
     }
 
     @Test
@@ -123,25 +111,19 @@ class ProducerReplayTest {
 
     @Test
     void shouldDoWithoutASnapshotWhoseBatchesAreStillThere() throws Exception {
-        ProducerStates right = ProducerReplay.of(log, "t-0", 0, true);
+        ProducerStates right = replay(true);
         moveStart(6);
         LogStarts.keepProducers(log, owner, 12, 0, true);
         files.flipBit(snapshot(12), 300);
 
-        assertThat(ProducerReplay.of(log, "t-0", 0, true).sameAs(right)).isTrue();
+        assertThat(replay(true).sameAs(right)).isTrue();
     }
 
     @Test
     void shouldKeepProducersAgainWhenACutTookTheirSnapshot() throws Exception {
-        Chunk large = TestBatches.idempotentSized(0, 300_000);
-        large.assign(18, 1);
-        log.stage(large);
-        Chunk last = TestBatches.idempotentSized(1, 10);
-        last.assign(19, 1);
-        log.stage(last);
-        log.flush().join();
+        stage(TestBatches.idempotentSized(0, 300_000), TestBatches.idempotentSized(1, 10));
         ProducerSnapshotter keeper = new ProducerSnapshotter("t-0", log, Runnable::run);
-        keeper.take(ProducerReplay.of(log, "t-0", 0, true), 20).join();
+        keeper.take(replay(true), 20).join();
 
         keeper.truncated(log.truncateTo(20).join());
         assertThat(keeper.isWorthwhile()).isFalse();
@@ -159,18 +141,10 @@ class ProducerReplayTest {
             stage(TestBatches.marker(9, i + 1, false, 1));
         }
         Path segment = FOLDER.resolve("0".repeat(20) + ".log");
-        ProducerStates right = ProducerReplay.of(log, "t-0", 0, true);
+        ProducerStates right = replay(true);
 
         for (long bit = 8 * (positions.get(2) + BatchHeader.ATTRIBUTES_AT); bit < 8 * positions.get(4); bit++) {
-            files.flipBit(segment, bit);
-            try {
-                assertThat(ProducerReplay.of(log, "t-0", 0, true).sameAs(right))
-                        .as("with bit %d", bit)
-                        .isTrue();
-            } catch (LogException e) {
-                assertThat(e.kind()).isEqualTo(LogException.Kind.DAMAGED);
-            }
-            files.flipBit(segment, bit);
+            assertSameOrDamaged(right, segment, bit);
         }
     }
 
@@ -195,11 +169,8 @@ class ProducerReplayTest {
         stage(TestBatches.transactional(9, 0, 0, 1), TestBatches.marker(9, 0, false, 1), TestBatches.of(1));
         LogStarts.keepProducers(log, owner, 20, 0, true);
 
-        List<AbortedRanges.File> listed = ProducerReplay.of(log, "t-0", 0, true)
-                .transactions()
-                .aborted()
-                .view()
-                .files(18, 19);
+        List<AbortedRanges.File> listed =
+                replay(true).transactions().aborted().view().files(18, 19);
 
         assertThat(listed).hasSize(1);
         assertThat(ProducerReplay.aborted(log, owner, listed.get(0))).containsExactly(new AbortedRange(9, 18, 19));
@@ -208,10 +179,10 @@ class ProducerReplayTest {
     @Test
     void shouldReopenATransactionWhoseMarkerWasTruncated() throws Exception { // T17
         stage(TestBatches.transactional(9, 0, 0, 1), TestBatches.marker(9, 0, false, 1));
-        log.writeProducerSnapshot(20, ProducerReplay.of(log, "t-0", 0, true).encode());
+        log.writeProducerSnapshot(20, replay(true).encode());
         log.truncateTo(19).join();
 
-        Transactions transactions = ProducerReplay.of(log, "t-0", 0, true).transactions();
+        Transactions transactions = replay(true).transactions();
 
         assertThat(transactions.lastStableOffset(19)).isEqualTo(18);
         assertThat(transactions.aborted().isEmpty()).isTrue();
@@ -221,7 +192,7 @@ class ProducerReplayTest {
     void shouldNotKeepOpenATransactionOfAnOldSnapshotWhoseMarkerCompactionRemoved() throws Exception { // T20
         log.configure(LogSettings.DEFAULT.withCompaction(new CompactionSettings(true, 0, 0, Long.MAX_VALUE, 0)));
         stage(TestBatches.transactional(9, 0, 0, 1));
-        log.writeProducerSnapshot(19, ProducerReplay.of(log, "t-0", 0, true).encode());
+        log.writeProducerSnapshot(19, replay(true).encode());
         stage(TestBatches.marker(9, 0, false, 1));
         for (int pass = 1; pass <= 3; pass++) {
             stage(TestBatches.of(1));
@@ -238,7 +209,7 @@ class ProducerReplayTest {
         }
         assertThat(log.tombstoneHorizon()).as("the marker is gone").isGreaterThan(19);
 
-        assertThat(ProducerReplay.of(log, "t-0", 0, true).openTransaction(9)).isNull();
+        assertThat(replay(true).openTransaction(9)).isNull();
     }
 
     private void stage(Chunk... batches) {
@@ -260,5 +231,19 @@ class ProducerReplayTest {
 
     private static Path snapshot(long endOffset) {
         return FOLDER.resolve("%020d.producers".formatted(endOffset));
+    }
+
+    private ProducerStates replay(boolean verify) throws LogException {
+        return ProducerReplay.of(log, "t-0", 0, verify);
+    }
+
+    private void assertSameOrDamaged(ProducerStates right, Path segment, long bit) {
+        files.flipBit(segment, bit);
+        try {
+            assertThat(replay(true).sameAs(right)).as("with bit %d", bit).isTrue();
+        } catch (LogException e) {
+            assertThat(e.kind()).isEqualTo(LogException.Kind.DAMAGED);
+        }
+        files.flipBit(segment, bit);
     }
 }

@@ -43,7 +43,6 @@ import java.util.concurrent.TimeoutException;
 final class ReplicaHouse implements AutoCloseable {
     private static final Path PATH = Path.of("/data");
     private static final UUID TOPIC = new UUID(7, 7);
-    private static final TestNode SOLE = new TestNode();
     static final Duration TIMEOUT = Duration.ofSeconds(10);
 
     final SimFs files;
@@ -146,13 +145,15 @@ final class ReplicaHouse implements AutoCloseable {
 
     static CompletableFuture<Void> lead(Partition partition, int leaderEpoch) {
         return partition.onMetadata(
-                new PartitionState(1, leaderEpoch, leaderEpoch, List.of(1), List.of(1), List.of(), 1, 0), SOLE);
+                new PartitionState(1, leaderEpoch, leaderEpoch, List.of(1), List.of(1), List.of(), 1, 0),
+                TestNode.REGISTRY);
     }
 
     /** Node 2 leads. */
     static CompletableFuture<Void> follow(Partition partition, int leaderEpoch) {
         return partition.onMetadata(
-                new PartitionState(2, leaderEpoch, leaderEpoch, List.of(1, 2), List.of(2), List.of(), 1, 0), SOLE);
+                new PartitionState(2, leaderEpoch, leaderEpoch, List.of(1, 2), List.of(2), List.of(), 1, 0),
+                TestNode.REGISTRY);
     }
 
     static CompletableFuture<AppendResult> append(Partition partition, Chunk chunk) {

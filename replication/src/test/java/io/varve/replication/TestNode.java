@@ -3,10 +3,11 @@ package io.varve.replication;
 
 import io.varve.replication.producer.ProducerMemory;
 import io.varve.replication.protocol.NodeRegistry;
-import java.util.OptionalLong;
 
 /** A node, and all nodes as it sees them: every one is registered under broker epoch 1. */
-final class TestNode implements NodeFacts, NodeRegistry {
+final class TestNode implements NodeFacts {
+    static final NodeRegistry REGISTRY = new TestRegistry(1, node -> 1);
+
     ProducerMemory producerMemory = ProducerMemory.unbounded();
 
     @Override
@@ -27,15 +28,5 @@ final class TestNode implements NodeFacts, NodeRegistry {
     @Override
     public long nextSession() {
         throw new UnsupportedOperationException("a node without peers");
-    }
-
-    @Override
-    public OptionalLong brokerEpoch(int nodeId) {
-        return OptionalLong.of(1);
-    }
-
-    @Override
-    public boolean isEligible(int nodeId) {
-        return true;
     }
 }

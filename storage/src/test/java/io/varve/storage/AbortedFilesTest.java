@@ -13,7 +13,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 class AbortedFilesTest {
-    private static final Path FILE = TransactionalLog.FOLDER.resolve("00000000000000000004.aborted");
+    private static final Path FILE = Directories.FOLDER.resolve("00000000000000000004.aborted");
     private static final List<AbortedRange> RANGES = List.of(new AbortedRange(7, 0, 3));
 
     private TransactionalLog replica;
@@ -59,7 +59,7 @@ class AbortedFilesTest {
                 LongStream.range(0, 1000)
                         .mapToObj(i -> new AbortedRange(1, 2 * i, 2 * i + 1))
                         .toList());
-        Path file = TransactionalLog.FOLDER.resolve("00000000000000004000.aborted");
+        Path file = Directories.FOLDER.resolve("00000000000000004000.aborted");
         replica.files.flipBit(file, 8L * replica.files.contents(file).length - 1);
 
         assertThat(aborted.read(0, 4000, 10, 12)).containsExactly(new AbortedRange(1, 10, 11));
@@ -92,11 +92,11 @@ class AbortedFilesTest {
     void shouldBeVerifiedByTheCheckAndDeletedByTheScrubWhenDamaged() throws Exception {
         aborted.write(0, 4, RANGES);
         aborted.write(4, 8, List.of());
-        assertThat(StorageCheck.of(replica.files, TransactionalLog.FOLDER).findings())
+        assertThat(StorageCheck.of(replica.files, Directories.FOLDER).findings())
                 .isEmpty();
 
         replica.files.flipBit(FILE, 500);
-        assertThat(StorageCheck.of(replica.files, TransactionalLog.FOLDER).findings())
+        assertThat(StorageCheck.of(replica.files, Directories.FOLDER).findings())
                 .extracting(StorageCheck.Finding::severity)
                 .containsExactly(StorageCheck.Severity.REBUILT);
         assertThat(replica.log.scrub(10, 1 << 20).finished()).isTrue();

@@ -1,18 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.storage;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.UnpooledByteBufAllocator;
 import io.varve.record.BatchBuilder;
 import io.varve.record.BatchCodec;
-import io.varve.record.BatchHeader;
 import io.varve.record.BatchReader;
 import io.varve.record.LogRecord;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Function;
 
 /** Batches made for tests, and what is in those that were read. */
 final class Batches {
@@ -41,9 +43,21 @@ final class Batches {
         return chunk;
     }
 
+    /** Stages one batch for each value at the end of the log, which must accept them. */
+    static void append(PartitionLog log, int epoch, String... values) {
+        for (String value : values) {
+            assertThat(log.stage(at(log.stagedEndOffset(), epoch, produced(1, value))))
+                    .isTrue();
+        }
+    }
+
     /** "offset:value" of every record, reading in steps of {@code maxBytes}. */
     static List<String> readAll(PartitionLog log, int maxBytes) throws LogException {
-        List<String> all = new ArrayList<>();
+        return readAll(log, maxBytes, record -> record.offset() + ":" + text(record.value()));
+    }
+
+    static <T> List<T> readAll(PartitionLog log, int maxBytes, Function<LogRecord, T> copy) throws LogException {
+        List<T> all = new ArrayList<>();
         long next = log.logStartOffset();
         long end = log.writtenEndOffset();
         while (next < end) {
@@ -54,7 +68,7 @@ final class Batches {
                 while (records.hasNext()) {
                     LogRecord record = records.next();
                     if (record.offset() >= next) {
-                        all.add(record.offset() + ":" + text(record.value()));
+                        all.add(copy.apply(record));
                     }
                 }
                 long reached = records.nextOffset();
@@ -73,9 +87,5 @@ final class Batches {
         return value == null
                 ? "null"
                 : StandardCharsets.UTF_8.decode(value.duplicate()).toString();
-    }
-
-    static int headerBytes() {
-        return BatchHeader.SIZE_BYTES;
     }
 }

@@ -20,32 +20,21 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-class CompactionTest {
+class CompactionTest extends LogFixture {
     private static final CompactionSettings COMPACT = new CompactionSettings(true, 0, 0, Long.MAX_VALUE, 1000);
     private static final LogSettings SETTINGS = LogSettings.DEFAULT
             .withSegmentSizeBytes(400)
             .withIndexIntervalBytes(100)
             .withCompaction(COMPACT);
 
-    private SimFs files;
-    private DataDirectory directory;
-    private PartitionLog log;
     private final List<Keyed> all = new ArrayList<>();
 
     @BeforeEach
     void begin() throws Exception {
-        files = new SimFs(1);
-        directory = Directories.format(files.newProcess(), Directories.ROOT, SETTINGS);
-        log = directory.create(Directories.LOG, SETTINGS);
-    }
-
-    @AfterEach
-    void allChunksAreReleased() {
-        assertThat(Chunk.openCount()).isZero();
+        create(SETTINGS);
     }
 
     private void append(int epoch, BatchCodec codec, Keyed... records) {
@@ -138,7 +127,7 @@ class CompactionTest {
             append(1 + i / 20, BatchCodec.NONE, new Keyed(i, "a", "v" + i, 100));
         }
         log.roll().join();
-        int before = segments().size();
+        int before = filesNamed(".log").size();
         assertThat(compact(500)).isPresent();
         append(3, BatchCodec.NONE, new Keyed(40, "a", "last", 100));
         log.roll().join();
@@ -147,7 +136,7 @@ class CompactionTest {
             compacted(500);
         }
         assertThat(before).isGreaterThan(5);
-        assertThat(segments()).hasSizeLessThan(4);
+        assertThat(filesNamed(".log")).hasSizeLessThan(4);
         assertThat(text()).containsExactly("40 a=last", "45 b=last");
         assertThat(header(0).lastOffsetDelta()).isEqualTo(19);
         assertThat(header(20).lastOffsetDelta()).isEqualTo(19);
@@ -328,7 +317,7 @@ class CompactionTest {
         append("a", "1");
         append("a", "2");
         log.roll().join();
-        Path segment = segments().get(0);
+        Path segment = filesNamed(".log").get(0);
         files.flipBit(segment, 8 * 65);
         CompactionPass pass =
                 log.compaction(new CompactionRequest(500, 2, 1 << 20)).orElseThrow();
@@ -352,12 +341,10 @@ class CompactionTest {
             boolean died = true;
             for (int operations = 1; died; operations++) {
                 List<Keyed> expected = logOfManySegments(operations);
-                SimFs copy = files;
-                copy.crashAfter(operations, powerLoss);
+                files.crashAfter(operations, powerLoss);
                 died = diesCompacting();
-                copy.crash();
-                directory = Directories.open(copy.newProcess(), Directories.ROOT, SETTINGS);
-                log = directory.find(Directories.LOG).orElseThrow();
+                files.crash();
+                open();
                 assertThat(log.damage()).isEmpty();
                 assertThat(log.writtenEndOffset()).isEqualTo(60);
                 assertThat(Keyed.lastOfEachKey(Keyed.readAll(log)))
@@ -379,8 +366,7 @@ class CompactionTest {
         directory.close();
         files = new SimFs(seed);
         Random random = new Random(5);
-        directory = Directories.format(files.newProcess(), Directories.ROOT, SETTINGS);
-        log = directory.create(Directories.LOG, SETTINGS);
+        create(SETTINGS);
         all.clear();
         for (int i = 0; i < 60; i += 2) {
             append(
@@ -412,14 +398,7 @@ class CompactionTest {
 
     private void reopen() throws Exception {
         directory.close();
-        directory = Directories.open(files.newProcess(), Directories.ROOT, SETTINGS);
-        log = directory.find(Directories.LOG).orElseThrow();
-    }
-
-    private List<Path> segments() {
-        return files.files().keySet().stream()
-                .filter(path -> path.toString().endsWith(".log"))
-                .toList();
+        open();
     }
 
     private record Header(

@@ -3,6 +3,7 @@ package io.varve.storage;
 
 import static io.varve.storage.Batches.at;
 import static io.varve.storage.Batches.produced;
+import static io.varve.storage.Directories.FOLDER;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -23,30 +24,30 @@ import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
 
 /** Every byte of a small log flipped, and every length cut. */
-class DamageTest {
+class DamageTest extends LogFixture {
     private static final LogSettings SETTINGS = LogSettings.DEFAULT
             .withDurability(Durability.WRITTEN)
             .withSegmentSizeBytes(450)
             .withIndexIntervalBytes(1);
-    private static final Path FOLDER = Directories.ROOT.resolve("logs").resolve(Directories.LOG.toString());
 
-    private final SimFs files = new SimFs(1);
     private final List<String> records = new ArrayList<>();
     private final ListAppender<ILoggingEvent> logged = new ListAppender<>();
     private long recoveryPoint;
 
     @BeforeEach
     void writeThreeSegments() throws Exception {
-        DataDirectory directory = Directories.format(files, Directories.ROOT, SETTINGS);
-        PartitionLog log = directory.create(Directories.LOG, SETTINGS);
-        append(log, 12, 1); // five batches of about 85 bytes each per segment
+        create(SETTINGS);
+        appendPairs(1, 12); // five batches of about 85 bytes each per segment
         log.flush().join();
         log.checkpointHighWatermark(log.flushedEndOffset());
         directory.checkpoint();
         recoveryPoint = log.flushedEndOffset();
-        append(log, 1, 2);
+        appendPairs(2, 1);
         log.flush().join(); // flushed and not checkpointed
-        append(log, 1, 2); // not flushed
+        appendPairs(2, 1); // not flushed
+        for (long base = 0; base < log.stagedEndOffset(); base += 2) {
+            records.addAll(List.of(base + ":a" + base, base + 1 + ":b" + base));
+        }
         files.crash();
         files.cut(Directories.ROOT.resolve(".ballast"), 0); // copied thousands of times below
         assertThat(files.list(FOLDER).stream().filter(name -> name.endsWith(".log")))
@@ -62,25 +63,10 @@ class DamageTest {
         ((Logger) LoggerFactory.getLogger("io.varve.storage.segment.LogRecovery")).detachAppender(logged);
     }
 
-    private void append(PartitionLog log, int batches, int epoch) {
-        for (int i = 0; i < batches; i++) {
-            long base = log.stagedEndOffset();
-            log.stage(at(base, epoch, produced(1000 + base, "a" + base, "b" + base)));
-            records.add(base + ":a" + base);
-            records.add(base + 1 + ":b" + base);
-        }
-    }
-
     private static PartitionLog open(SimFs copy) throws LogException {
         return Directories.open(copy, Directories.ROOT, SETTINGS)
                 .find(Directories.LOG)
                 .orElseThrow();
-    }
-
-    private List<Path> filesNamed(String suffix) {
-        return files.files().keySet().stream()
-                .filter(path -> path.startsWith(FOLDER) && path.toString().endsWith(suffix))
-                .toList();
     }
 
     /** The offset of the batch that owns a byte of a segment. */
@@ -109,9 +95,7 @@ class DamageTest {
         Path first = filesNamed(".log").stream().min(Path::compareTo).orElseThrow();
         PartitionLog log = open(files);
         files.flipBit(first, 8L * BatchHeader.LAST_OFFSET_DELTA_AT); // while the log is in use
-        assertThatThrownBy(() -> log.replayBatches(0, (headers, at) -> {}))
-                .isInstanceOfSatisfying(
-                        LogException.class, e -> assertThat(e.kind()).isEqualTo(LogException.Kind.DAMAGED));
+        assertFails(LogException.Kind.DAMAGED, () -> log.replayBatches(0, (headers, at) -> {}));
     }
 
     @Test

@@ -3,6 +3,7 @@ package io.varve.storage;
 
 import static io.varve.storage.Batches.at;
 import static io.varve.storage.Batches.produced;
+import static io.varve.storage.Directories.FOLDER;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -10,74 +11,39 @@ import io.varve.storage.LogException.Kind;
 import io.varve.storage.testkit.SimFs;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** What becomes of a log whose bytes rot while it is open, until an empty one has taken its place (P34). */
-class DamagedLogTest {
+class DamagedLogTest extends LogFixture {
     private static final LogSettings SETTINGS =
             LogSettings.DEFAULT.withSegmentSizeBytes(450).withIndexIntervalBytes(1);
     private static final Path LOGS = Directories.ROOT.resolve("logs");
-    private static final Path FOLDER = LOGS.resolve(Directories.LOG.toString());
 
-    private SimFs files = new SimFs(1);
-    private final List<Damage> found = new ArrayList<>();
-    private DataDirectory directory;
-    private PartitionLog log;
+    private final Directories.Listener listener = new Directories.Listener();
+    private final List<Damage> found = listener.damage;
 
     @BeforeEach
     void write() throws Exception {
-        directory = Directories.format(files, Directories.ROOT, SETTINGS);
-        log = directory.create(Directories.LOG, SETTINGS);
-        append(log, 12);
-        listen();
-    }
-
-    private void listen() {
-        log.attach(new LogListener() {
-            @Override
-            public void onProgress(long writtenEndOffset, long flushedEndOffset) {}
-
-            @Override
-            public void onFailure(LogException cause, long writtenEndOffset, long flushedEndOffset) {}
-
-            @Override
-            public void onDamageFound(Damage damage) {
-                found.add(damage);
-            }
-        });
-    }
-
-    private static void append(PartitionLog log, int batches) {
-        for (int i = 0; i < batches; i++) {
-            long base = log.stagedEndOffset();
-            assertThat(log.stage(at(base, 1, produced(1000 + base, "a" + base, "b" + base))))
-                    .isTrue();
-        }
+        create(SETTINGS);
+        appendPairs(1, 12);
+        log.attach(listener);
     }
 
     private void flipFirstBatch() {
         files.flipBit(FOLDER.resolve("00000000000000000000.log"), 8 * 70);
     }
 
-    private void reopen() throws LogException {
-        directory = Directories.open(files, Directories.ROOT, SETTINGS);
-        log = directory.find(Directories.LOG).orElseThrow();
-    }
-
     @Test
     void shouldTellOfDamageThatReadMetAndGoOn() throws Exception {
         flipFirstBatch();
-        assertThatThrownBy(() -> log.read(0, 100, 100, Batches.MEMORY))
-                .isInstanceOfSatisfying(
-                        LogException.class, e -> assertThat(e.kind()).isEqualTo(Kind.DAMAGED));
+        assertFails(Kind.DAMAGED, () -> log.read(0, 100, 100, Batches.MEMORY));
         assertThat(found).hasSize(1);
         assertThat(found.get(0).offset()).isZero();
         assertThat(found.get(0).detail()).contains("00000000000000000000.log at byte 0", "CRC");
         assertThat(log.damage()).isEmpty();
-        append(log, 1);
+        appendPairs(1, 1);
         log.read(2, 100, 100, Batches.MEMORY).release();
         assertThat(found).hasSize(1);
     }
@@ -108,7 +74,7 @@ class DamagedLogTest {
         assertThatThrownBy(() -> log.read(4, 100, 100, Batches.MEMORY)).hasMessageContaining("bad CRC");
         files.losePower();
         for (int start = 0; start < 3; start++) {
-            reopen();
+            open();
             assertThat(log.damage()).contains(new Damage(0, "bad CRC"));
             files.crash();
         }
@@ -120,23 +86,23 @@ class DamagedLogTest {
         log.markDamaged("bad CRC").join();
         directory.close();
         files.put(FOLDER.resolve("damaged"), new byte[0]);
-        reopen();
+        open();
         assertThat(log.damage()).isPresent();
     }
 
     @Test
     void shouldRememberDamageThatRecoveryFoundWhenCheckpointsAreLost() throws Exception {
-        append(log, 1); // the last segment has two batches
+        appendPairs(1, 1); // the last segment has two batches
         log.checkpointHighWatermark(log.flushedEndOffset());
         directory.checkpoint();
         files.crash();
         Path last = FOLDER.resolve("00000000000000000020.log");
         files.cut(last, files.contents(last).length - 1);
-        reopen();
+        open();
         assertThat(log.damage()).isPresent();
         files.crash();
         files.delete(Directories.ROOT.resolve("checkpoints")); // without it the end would only look torn
-        reopen();
+        open();
         assertThat(log.damage()).isPresent();
     }
 
@@ -155,9 +121,10 @@ class DamagedLogTest {
         Path aside = LOGS.resolve(Directories.LOG + ".1000000.damaged");
         assertThat(files.contents(aside.resolve("00000000000000000000.log"))).isEqualTo(damaged);
         assertThat(files.exists(aside.resolve("damaged"))).isTrue();
-        append(fresh, 2);
+        log = fresh;
+        appendPairs(1, 2);
         files.losePower();
-        reopen();
+        open();
         assertThat(log.damage()).isEmpty();
         assertThat(Batches.readAll(log, 1000)).hasSize(4);
         assertThat(files.isDirectory(aside)).isTrue();
@@ -200,7 +167,7 @@ class DamagedLogTest {
                 if (!interrupted) {
                     files.losePower();
                 }
-                reopen();
+                open();
                 if (log.damage().isEmpty()) {
                     assertThat(log.writtenEndOffset()).isZero();
                     assertThat(log.epochChain()).isEmpty();

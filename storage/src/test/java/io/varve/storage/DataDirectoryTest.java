@@ -3,6 +3,7 @@ package io.varve.storage;
 
 import static io.varve.storage.Batches.at;
 import static io.varve.storage.Batches.produced;
+import static io.varve.storage.LogFixture.assertFails;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -16,7 +17,6 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.UUID;
-import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -38,21 +38,14 @@ class DataDirectoryTest {
         return Directories.open(files, root, LogSettings.DEFAULT);
     }
 
-    private static void assertKind(Kind kind, ThrowingCallable call) {
-        assertThatThrownBy(call)
-                .isInstanceOfSatisfying(
-                        LogException.class,
-                        e -> assertThat(e.kind()).as(e.getMessage()).isEqualTo(kind));
-    }
-
     @Test
     void shouldSayWhoseItIs() throws Exception {
-        assertKind(Kind.NOT_FORMATTED, this::open);
+        assertFails(Kind.NOT_FORMATTED, this::open);
         DataDirectory.format(files, root, Directories.IDENTITY);
         assertThat(DataDirectory.identify(files, root)).isEqualTo(Directories.IDENTITY);
         assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(root)))
                 .isEqualTo("rwx------");
-        assertKind(Kind.FOREIGN, () -> DataDirectory.format(files, root, Directories.IDENTITY));
+        assertFails(Kind.FOREIGN, () -> DataDirectory.format(files, root, Directories.IDENTITY));
     }
 
     @Test
@@ -70,11 +63,11 @@ class DataDirectoryTest {
         Path meta = root.resolve("meta.properties");
         String good = Files.readString(meta);
         Files.writeString(meta, good.replace("node.id=1", "node.id=2"));
-        assertKind(Kind.DAMAGED, this::open);
+        assertFails(Kind.DAMAGED, this::open);
         Files.writeString(meta, "");
-        assertKind(Kind.DAMAGED, this::open);
+        assertFails(Kind.DAMAGED, this::open);
         Files.writeString(meta, good.replace("version=1", "version=2"));
-        assertKind(Kind.FOREIGN, this::open);
+        assertFails(Kind.FOREIGN, this::open);
     }
 
     @Test
@@ -95,11 +88,11 @@ class DataDirectoryTest {
         Path elsewhere = Files.createDirectory(temporary.resolve("elsewhere"));
         Files.delete(root.resolve("logs"));
         Files.createSymbolicLink(root.resolve("logs"), elsewhere);
-        assertKind(Kind.FOREIGN, this::open);
+        assertFails(Kind.FOREIGN, this::open);
         Files.delete(root.resolve("logs"));
         Files.createDirectory(root.resolve("logs"));
         Files.createSymbolicLink(root.resolve("logs").resolve(Directories.LOG.toString()), elsewhere);
-        assertKind(Kind.FOREIGN, this::open);
+        assertFails(Kind.FOREIGN, this::open);
         Files.delete(root.resolve("logs").resolve(Directories.LOG.toString()));
         Path target = Files.writeString(temporary.resolve("target"), "untouched", StandardCharsets.UTF_8);
         Files.delete(root.resolve("epochs"));
@@ -131,7 +124,7 @@ class DataDirectoryTest {
             log.stage(at(0, 7, produced(1, "a")));
             directory.checkpoint();
             directory.delete(Directories.LOG);
-            assertKind(Kind.CLOSED, () -> log.read(0, 10, 10, Batches.MEMORY));
+            assertFails(Kind.CLOSED, () -> log.read(0, 10, 10, Batches.MEMORY));
             assertThat(root.resolve("logs")).isEmptyDirectory();
             PartitionLog again = directory.create(Directories.LOG, LogSettings.DEFAULT);
             assertThat(again.stagedEndOffset()).isZero();

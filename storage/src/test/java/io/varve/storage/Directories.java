@@ -14,6 +14,7 @@ import java.util.UUID;
 final class Directories {
     static final Path ROOT = Path.of("/data");
     static final LogId LOG = new LogId(new UUID(1, 2), 0);
+    static final Path FOLDER = ROOT.resolve("logs").resolve(LOG.toString());
     static final DirectoryIdentity IDENTITY =
             new DirectoryIdentity(new UUID(3, 4), 1, new UUID(5, 6), DirectoryIdentity.FORMAT_VERSION);
 
@@ -47,21 +48,21 @@ final class Directories {
     /** Notes what a log tells. */
     static final class Listener implements LogListener {
         final List<String> heard = new ArrayList<>();
-        long written;
-        long flushed;
+        final List<Damage> damage = new ArrayList<>();
 
         @Override
         public synchronized void onProgress(long writtenEndOffset, long flushedEndOffset) {
-            written = writtenEndOffset;
-            flushed = flushedEndOffset;
             heard.add("progress " + writtenEndOffset + " " + flushedEndOffset);
         }
 
         @Override
         public synchronized void onFailure(LogException cause, long writtenEndOffset, long flushedEndOffset) {
-            written = writtenEndOffset;
-            flushed = flushedEndOffset;
             heard.add("failure " + cause.kind() + " " + writtenEndOffset + " " + flushedEndOffset);
+        }
+
+        @Override
+        public synchronized void onDamageFound(Damage found) {
+            damage.add(found);
         }
 
         @Override

@@ -1,26 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.storage;
 
+import static io.varve.storage.Directories.FOLDER;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.varve.record.BatchHeader;
 import io.varve.storage.directory.DirectoryDump;
 import io.varve.storage.file.FileStore;
-import io.varve.storage.testkit.SimFs;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-class DirectoryDumpTest {
-    private static final Path FOLDER = Directories.ROOT.resolve("logs").resolve(Directories.LOG.toString());
+class DirectoryDumpTest extends LogFixture {
     private static final Path SEGMENT = FOLDER.resolve("0".repeat(20) + ".log");
 
-    private final SimFs files = new SimFs(1);
     private final List<Long> baseOffsets = new ArrayList<>();
-    private final DataDirectory directory;
-    private final PartitionLog log;
 
     DirectoryDumpTest() throws IOException {
         DataDirectory.format(files, Directories.ROOT, Directories.IDENTITY);
@@ -29,7 +25,7 @@ class DirectoryDumpTest {
                 Directories.ROOT,
                 LogSettings.DEFAULT,
                 IoPool.of(Runnable::run),
-                new JournalSettings(1, 64 << 10, 16 << 10, 2));
+                new JournalSettings(1, 64 << 10, 16 << 10, 2, 0, 0));
         log = directory.create(Directories.LOG, LogSettings.DEFAULT);
         for (int i = 0; i < 3; i++) {
             assertThat(log.stage(Batches.at(i, 1, Batches.produced(1, "value"))))

@@ -1,28 +1,25 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.storage;
 
+import static io.varve.storage.Batches.append;
 import static io.varve.storage.Batches.at;
 import static io.varve.storage.Batches.produced;
+import static io.varve.storage.Directories.FOLDER;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.varve.storage.LogException.Kind;
-import io.varve.storage.testkit.SimFs;
 import io.varve.storage.testkit.SimFs.Operation;
 import java.nio.file.Path;
 import java.util.List;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-class FullDiskTest {
+class FullDiskTest extends LogFixture {
     private static final LogSettings SETTINGS = LogSettings.DEFAULT.withSegmentSizeBytes(400);
 
-    private final SimFs files = new SimFs(1);
     private final StepExecutor pool = new StepExecutor();
     private final Directories.Listener listener = new Directories.Listener();
-    private DataDirectory directory;
-    private PartitionLog log;
 
     @BeforeEach
     void openALogOfTwoRecords() throws Exception {
@@ -30,21 +27,15 @@ class FullDiskTest {
         directory = pool.directly(() -> Directories.open(files, Directories.ROOT, SETTINGS, pool));
         log = directory.create(Directories.LOG, SETTINGS);
         log.attach(listener);
-        stage("a", "b");
+        append(log, 1, "a", "b");
         pool.drain();
         listener.heard.clear();
     }
 
-    @AfterEach
-    void allChunksAreReleased() {
-        assertThat(Chunk.openCount()).isZero();
-    }
-
-    private void stage(String... values) {
-        for (String value : values) {
-            assertThat(log.stage(at(log.stagedEndOffset(), 1, produced(1, value))))
-                    .isTrue();
-        }
+    @Override
+    void open() throws Exception {
+        directory = pool.directly(() -> Directories.open(files, Directories.ROOT, SETTINGS, pool));
+        log = directory.find(Directories.LOG).orElseThrow();
     }
 
     private void fillDisk(int roomBytes) {
@@ -55,7 +46,7 @@ class FullDiskTest {
 
     @Test
     void shouldSayHowFarItGotAndRefuseUntilReopened() throws Exception {
-        stage("c", "d", "e");
+        append(log, 1, "c", "d", "e");
         fillDisk(100); // one batch and a part of the next
         pool.drain();
         assertThat(listener.heard).containsExactly("failure DISK_FULL 3 2");
@@ -66,7 +57,7 @@ class FullDiskTest {
         assertThat(pool.directly(() -> log.reopen().join())).isEqualTo(3);
         assertThat(log.failure()).isEmpty();
         assertThat(directory.failure()).isEmpty();
-        stage("new");
+        append(log, 1, "new");
         pool.drain();
         assertThat(listener.heard).endsWith("progress 3 3", "progress 4 4");
         assertThat(Batches.readAll(log, 1000)).containsExactly("0:a", "1:b", "2:c", "3:new");
@@ -75,10 +66,7 @@ class FullDiskTest {
     @Test
     void shouldDeleteLogsAlsoWhenNothingIsLeft() throws Exception {
         fillDisk(0);
-        pool.directly(() -> {
-            directory.delete(Directories.LOG);
-            return null;
-        });
+        delete(Directories.LOG);
         assertThat(directory.find(Directories.LOG)).isEmpty();
         assertThat(directory.failure()).isEmpty();
         assertThat(files.files().keySet().stream().map(Path::toString))
@@ -88,10 +76,7 @@ class FullDiskTest {
 
         files.setCapacityBytes(Long.MAX_VALUE);
         pool.directly(() -> directory.create(Directories.LOG, SETTINGS));
-        pool.directly(() -> {
-            directory.checkpoint();
-            return null;
-        });
+        pool.run(directory::checkpoint);
         assertThat(files.files()).as("for the next time").containsKey(ballast);
     }
 
@@ -102,9 +87,7 @@ class FullDiskTest {
         fillDisk(0);
         delete(other); // which takes what was kept for that
         fillDisk(0);
-        assertThatThrownBy(() -> delete(Directories.LOG))
-                .isInstanceOfSatisfying(
-                        LogException.class, e -> assertThat(e.kind()).isEqualTo(Kind.DISK_FULL));
+        assertFails(Kind.DISK_FULL, () -> delete(Directories.LOG));
         assertThatThrownBy(() -> pool.directly(() -> directory.create(Directories.LOG, SETTINGS)))
                 .hasMessageContaining("is being removed");
 
@@ -118,15 +101,12 @@ class FullDiskTest {
     }
 
     private void delete(LogId id) throws Exception {
-        pool.directly(() -> {
-            directory.delete(id);
-            return null;
-        });
+        pool.run(() -> directory.delete(id));
     }
 
     @Test
     void shouldBeReopenedLaterWhenTheDiskIsFullDuringRecovery() throws Exception {
-        stage("c", "d");
+        append(log, 1, "c", "d");
         fillDisk(100);
         pool.drain();
         files.failWith("No space left on device");
@@ -136,14 +116,14 @@ class FullDiskTest {
         assertThat(log.failure()).isPresent();
         files.setCapacityBytes(Long.MAX_VALUE);
         assertThat(pool.directly(() -> log.reopen().join())).isEqualTo(3);
-        stage("new");
+        append(log, 1, "new");
         pool.drain();
         assertThat(Batches.readAll(log, 1000)).containsExactly("0:a", "1:b", "2:c", "3:new");
     }
 
     @Test
     void shouldTakeTheDirectoryOfflineWhenAFlushFailsForLackOfSpaceDuringRecovery() throws Exception {
-        stage("c", "d");
+        append(log, 1, "c", "d");
         fillDisk(100);
         pool.drain();
         files.failWith("No space left on device");
@@ -156,47 +136,40 @@ class FullDiskTest {
     void shouldFailAndNotStandStillWhenAWriteThrowsAnError() throws Exception {
         files.failWithError(new OutOfMemoryError("for a test"));
         files.failAfter(Operation.WRITE, 1);
-        stage("c", "d");
+        append(log, 1, "c", "d");
         pool.drain();
         assertThat(listener.heard).containsExactly("failure IO 2 2");
         assertThat(log.stagedBytes()).isZero();
         assertThat(directory.failure()).isEmpty();
         assertThat(pool.directly(() -> log.reopen().join())).isEqualTo(2);
-        stage("e");
+        append(log, 1, "e");
         pool.drain();
         assertThat(Batches.readAll(log, 1000)).containsExactly("0:a", "1:b", "2:e");
     }
 
     @Test
     void shouldStillFindDamageAfterARestartThatAReopenFound() throws Exception {
-        stage("c");
+        append(log, 1, "c");
         fillDisk(10);
         pool.drain();
         assertThat(listener.heard).endsWith("failure DISK_FULL 2 2");
         files.setCapacityBytes(Long.MAX_VALUE);
-        Path segment = Directories.ROOT
-                .resolve("logs")
-                .resolve(Directories.LOG.toString())
-                .resolve("00000000000000000000.log");
+        Path segment = FOLDER.resolve("00000000000000000000.log");
         Chunk first = produced(1, "a");
         long lengthOfSecond = first.sizeBytes() + Long.BYTES + Integer.BYTES - 1;
         first.release();
         files.flipBit(segment, lengthOfSecond * Byte.SIZE); // b is flushed: below the recovery point
         assertThatThrownBy(() -> pool.directly(() -> log.reopen().join())).hasMessageContaining("damaged at offset 1");
-        pool.directly(() -> {
-            directory.checkpoint();
-            directory.close();
-            return null;
-        });
-        directory = pool.directly(() -> Directories.open(files, Directories.ROOT, SETTINGS, pool));
-        PartitionLog again = directory.find(Directories.LOG).orElseThrow();
-        assertThat(again.damage()).isPresent(); // P34: neither cut nor served
-        assertThat(again.epochChain()).isNotEmpty();
+        pool.run(directory::checkpoint);
+        pool.run(directory::close);
+        open();
+        assertThat(log.damage()).isPresent(); // P34: neither cut nor served
+        assertThat(log.epochChain()).isNotEmpty();
     }
 
     @Test
     void shouldMakeRoomByRetentionOnAFullDisk() throws Exception {
-        stage("c", "d", "e", "f", "g", "h", "i", "j", "k");
+        append(log, 1, "c", "d", "e", "f", "g", "h", "i", "j", "k");
         pool.drain();
         log.configure(SETTINGS.withRetention(1, LogSettings.UNLIMITED));
         fillDisk(0);
@@ -213,7 +186,7 @@ class FullDiskTest {
         other.attach(otherListener);
         List<LogException> offline = new java.util.ArrayList<>();
         directory.onOffline(offline::add);
-        stage("c");
+        append(log, 1, "c");
         files.failAfter(Operation.FORCE, 1);
         pool.drain();
         assertThat(listener.heard).containsExactly("failure IO 3 2");
@@ -256,28 +229,22 @@ class FullDiskTest {
     @Test
     void shouldGoOfflineWhenALogCannotBeRemovedFromTheCatalogue() throws Exception {
         files.failAfter(Operation.FORCE, 1);
-        assertThatThrownBy(() -> pool.directly(() -> {
-                    directory.delete(Directories.LOG);
-                    return directory;
-                }))
-                .hasMessageContaining("removing log");
+        assertThatThrownBy(() -> delete(Directories.LOG)).hasMessageContaining("removing log");
         pool.drain();
         assertThat(directory.failure()).isPresent();
     }
 
     @Test
     void shouldNotTrustPagesThatAFailedFlushOfAnEarlierProcessLeftClean() throws Exception {
-        stage("c");
+        append(log, 1, "c");
         files.failAfter(Operation.FORCE, 1);
         pool.drain();
         files.crash(); // the page cache lives on, and shows "c" as if it were on disk
-        directory = pool.directly(() -> Directories.open(files, Directories.ROOT, SETTINGS, pool));
-        log = directory.find(Directories.LOG).orElseThrow();
+        open();
         long end = log.flushedEndOffset();
         files.losePower();
-        directory = pool.directly(() -> Directories.open(files, Directories.ROOT, SETTINGS, pool));
-        assertThat(directory.find(Directories.LOG).orElseThrow().writtenEndOffset())
-                .isEqualTo(end);
+        open();
+        assertThat(log.writtenEndOffset()).isEqualTo(end);
     }
 
     @Test
@@ -286,14 +253,12 @@ class FullDiskTest {
         pool.directly(() -> log.roll().handle((done, failure) -> failure).join());
         for (int i = 0; i < 8; i++) { // a name is lost by chance
             files.crash();
-            directory = pool.directly(() -> Directories.open(files, Directories.ROOT, SETTINGS, pool));
-            log = directory.find(Directories.LOG).orElseThrow();
+            open();
             long end = log.writtenEndOffset();
             log.stage(at(end, 2 + i, produced(1, "n")));
             pool.drain();
             files.losePower();
-            directory = pool.directly(() -> Directories.open(files, Directories.ROOT, SETTINGS, pool));
-            log = directory.find(Directories.LOG).orElseThrow();
+            open();
             assertThat(log.writtenEndOffset()).isEqualTo(end + 1);
         }
     }

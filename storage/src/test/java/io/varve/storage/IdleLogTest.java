@@ -1,37 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.storage;
 
-import static io.varve.storage.Batches.at;
-import static io.varve.storage.Batches.produced;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.varve.storage.testkit.SimFs;
 import java.nio.file.Path;
 import java.util.UUID;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 /** Logs that are written now and then, and housekeeping in between. */
-class IdleLogTest {
+class IdleLogTest extends LogFixture {
     private static final LogSettings SETTINGS = LogSettings.DEFAULT.withIndexIntervalBytes(200);
+    private static final LogSettings KEEPS_AN_HOUR = SETTINGS.withRetention(LogSettings.UNLIMITED, 3_600_000);
     private static final Path SEGMENT = Directories.ROOT.resolve("logs/" + Directories.LOG + "/00000000000000000000");
-
-    private final SimFs files = new SimFs(1);
-
-    @AfterEach
-    void allChunksAreReleased() {
-        assertThat(Chunk.openCount()).isZero();
-    }
-
-    private static void append(PartitionLog log) {
-        assertThat(log.stage(at(log.stagedEndOffset(), 1, produced(1, "value"))))
-                .isTrue();
-    }
-
-    private PartitionLog logThatKeepsAnHour() throws Exception {
-        LogSettings hour = SETTINGS.withRetention(LogSettings.UNLIMITED, 3_600_000);
-        return Directories.format(files.newProcess(), Directories.ROOT, hour).create(Directories.LOG, hour);
-    }
 
     private static void tidyTwice(PartitionLog log) {
         log.tidy(1).join();
@@ -40,22 +21,21 @@ class IdleLogTest {
 
     @Test
     void shouldHoldNoFileOpenWhileNothingIsWritten() throws Exception {
-        DataDirectory directory = Directories.format(files.newProcess(), Directories.ROOT, SETTINGS);
-        PartitionLog log = directory.create(Directories.LOG, SETTINGS);
+        create(SETTINGS);
         int before = files.openFiles();
-        append(log);
+        Batches.append(log, 1, "value");
         assertThat(files.openFiles()).isEqualTo(before + 1);
         tidyTwice(log);
         assertThat(files.openFiles()).isEqualTo(before);
-        append(log);
+        Batches.append(log, 1, "value");
         assertThat(Batches.readAll(log, 1000)).containsExactly("0:value", "1:value");
     }
 
     @Test
     void shouldHoldNoFileOpenWhileRetentionLooksAtIt() throws Exception {
-        PartitionLog log = logThatKeepsAnHour();
+        create(KEEPS_AN_HOUR);
         int before = files.openFiles();
-        append(log);
+        Batches.append(log, 1, "value");
         long now = 3_600_001; // the batch is of 1, so it is just young enough
         for (int pass = 0; pass < 4; pass++) {
             assertThat(log.retentionStart(now, 1)).isZero();
@@ -66,11 +46,11 @@ class IdleLogTest {
 
     @Test
     void shouldCloseAtOnceWhatOnlyUpkeepReads() throws Exception {
-        PartitionLog log = logThatKeepsAnHour();
+        create(KEEPS_AN_HOUR);
         int before = files.openFiles();
-        append(log);
+        Batches.append(log, 1, "value");
         log.roll().join();
-        append(log);
+        Batches.append(log, 1, "value");
         tidyTwice(log);
 
         assertThat(log.retentionStart(3_600_001, 2)).isZero();
@@ -86,10 +66,9 @@ class IdleLogTest {
 
     @Test
     void shouldIndexALogThatIsIdleAfterEveryBatch() throws Exception {
-        PartitionLog log = Directories.format(files.newProcess(), Directories.ROOT, SETTINGS)
-                .create(Directories.LOG, SETTINGS);
+        create(SETTINGS);
         for (int i = 0; i < 30; i++) {
-            append(log);
+            Batches.append(log, 1, "value");
             tidyTwice(log);
         }
         long entries = files.contents(Path.of(SEGMENT + ".index")).length / 16;
@@ -100,7 +79,7 @@ class IdleLogTest {
     void shouldNotFlushEveryLogAgainAfterACleanStop() throws Exception {
         DataDirectory directory = Directories.format(files.newProcess(), Directories.ROOT, SETTINGS);
         for (int i = 0; i < 20; i++) {
-            append(directory.create(new LogId(new UUID(1, 2), i), SETTINGS));
+            Batches.append(directory.create(new LogId(new UUID(1, 2), i), SETTINGS), 1, "value");
         }
         directory.close();
         SimFs crashed = files.copy(2);

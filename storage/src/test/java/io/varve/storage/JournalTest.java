@@ -1,11 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.storage;
 
-import static io.varve.storage.Batches.at;
-import static io.varve.storage.Batches.produced;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.varve.storage.testkit.SimFs;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -14,33 +11,29 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 /** Logs that are flushed together in the directory's journal, and what a power loss leaves of them. */
-class JournalTest {
+class JournalTest extends LogFixture {
     private static final LogSettings SETTINGS = LogSettings.DEFAULT;
     private static final JournalSettings ALWAYS = new JournalSettings(1, 64 << 10, 16 << 10, 2, 32 << 10, 0);
     private static final Path FIRST_FILE = Directories.ROOT.resolve("journal/00.journal");
     private static final LogId OTHER = new LogId(new UUID(1, 2), 1);
 
-    private final SimFs files = new SimFs(1);
-    private DataDirectory directory;
-
     JournalTest() throws Exception {
         DataDirectory.format(files, Directories.ROOT, Directories.IDENTITY);
-        directory = open();
+        directory = openDirectory();
     }
 
     @AfterEach
-    void allChunksAreReleased() {
+    void abandon() {
         directory.abandon();
-        assertThat(Chunk.openCount()).isZero();
     }
 
-    private DataDirectory open() throws Exception {
+    private DataDirectory openDirectory() throws Exception {
         return Directories.open(files.newProcess(), Directories.ROOT, SETTINGS, IoPool.of(Runnable::run), ALWAYS);
     }
 
     private void reopen() throws Exception {
         directory.abandon();
-        directory = open();
+        directory = openDirectory();
     }
 
     private PartitionLog log(LogId id) throws Exception {
@@ -48,11 +41,7 @@ class JournalTest {
     }
 
     private void append(LogId id, int epoch, String... values) throws Exception {
-        for (String value : values) {
-            PartitionLog log = log(id);
-            assertThat(log.stage(at(log.stagedEndOffset(), epoch, produced(1, value))))
-                    .isTrue();
-        }
+        Batches.append(log(id), epoch, values);
     }
 
     private void losePower() throws Exception {

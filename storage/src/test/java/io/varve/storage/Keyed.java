@@ -1,14 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.storage;
 
-import io.netty.buffer.ByteBuf;
 import io.varve.record.BatchBuilder;
 import io.varve.record.BatchCodec;
-import io.varve.record.BatchReader;
-import io.varve.record.LogRecord;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -30,7 +26,7 @@ record Keyed(long offset, @Nullable String key, @Nullable String value, long tim
         log.stage(Batches.at(records[0].offset, epoch, chunk));
     }
 
-    private static byte @Nullable [] bytes(@Nullable String text) {
+    static byte @Nullable [] bytes(@Nullable String text) {
         return text == null ? null : text.getBytes(StandardCharsets.UTF_8);
     }
 
@@ -54,26 +50,10 @@ record Keyed(long offset, @Nullable String key, @Nullable String value, long tim
     }
 
     static List<Keyed> readAll(PartitionLog log) throws LogException {
-        List<Keyed> all = new ArrayList<>();
-        long next = log.logStartOffset();
-        long end = log.writtenEndOffset();
-        while (next < end) {
-            ByteBuf bytes = log.read(next, 300, end, Batches.MEMORY);
-            try {
-                BatchReader records = BatchReader.of(bytes.nioBuffer(), 1 << 20);
-                while (records.hasNext()) {
-                    LogRecord record = records.next();
-                    if (record.offset() >= next) {
-                        all.add(new Keyed(
-                                record.offset(), text(record.key()), text(record.value()), record.timestampMs()));
-                    }
-                }
-                next = records.nextOffset();
-            } finally {
-                bytes.release();
-            }
-        }
-        return all;
+        return Batches.readAll(
+                log,
+                300,
+                record -> new Keyed(record.offset(), text(record.key()), text(record.value()), record.timestampMs()));
     }
 
     private static @Nullable String text(@Nullable ByteBuffer bytes) {

@@ -5,7 +5,6 @@ import static io.varve.storage.Batches.at;
 import static io.varve.storage.Batches.produced;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.varve.storage.LogException.Kind;
 import io.varve.storage.testkit.SimFs;
 import io.varve.storage.testkit.SimFs.Operation;
 import java.nio.ByteBuffer;
@@ -13,28 +12,19 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-class LogResetTest {
+class LogResetTest extends LogFixture {
     private static final LogSettings SETTINGS =
             LogSettings.DEFAULT.withSegmentSizeBytes(300).withIndexIntervalBytes(100);
 
-    private SimFs files;
     private StepExecutor pool;
-    private DataDirectory directory;
-    private PartitionLog log;
     private final List<String> records = new ArrayList<>();
 
     @BeforeEach
     void begin() throws Exception {
         begin(1, 3);
-    }
-
-    @AfterEach
-    void allChunksAreReleased() {
-        assertThat(Chunk.openCount()).isZero();
     }
 
     /** A log [start, 20) of several segments and epochs, all flushed, with a checkpoint and a snapshot of producers. */
@@ -53,7 +43,8 @@ class LogResetTest {
         directory.checkpoint();
     }
 
-    private void open() throws Exception {
+    @Override
+    void open() throws Exception {
         directory = pool.directly(() -> Directories.open(files.newProcess(), Directories.ROOT, SETTINGS, pool));
         log = directory.create(Directories.LOG, SETTINGS);
     }
@@ -61,8 +52,7 @@ class LogResetTest {
     private void append(int epoch, String... values) throws Exception {
         for (String value : values) {
             records.add(log.stagedEndOffset() + ":" + value);
-            assertThat(log.stage(at(log.stagedEndOffset(), epoch, produced(1, value))))
-                    .isTrue();
+            Batches.append(log, epoch, value);
         }
         pool.drain();
     }
@@ -124,10 +114,7 @@ class LogResetTest {
     @Test
     void shouldRefuseWhileAChunkIsStaged() throws Exception {
         StepExecutor late = new StepExecutor();
-        pool.directly(() -> {
-            directory.close();
-            return null;
-        });
+        pool.run(directory::close);
         directory = late.directly(() -> Directories.open(files, Directories.ROOT, SETTINGS, late));
         log = directory.find(Directories.LOG).orElseThrow();
         var reset = log.resetTo(30);
@@ -211,21 +198,17 @@ class LogResetTest {
 
     @Test
     void shouldBeReopenedEmptyAtItsNewStartWhenTheDiskIsFullAtTheEnd() throws Exception {
-        List<Kind> failures = new ArrayList<>();
-        log.attach(new LogListener() {
-            @Override
-            public void onProgress(long writtenEndOffset, long flushedEndOffset) {}
-
-            @Override
-            public void onFailure(LogException cause, long writtenEndOffset, long flushedEndOffset) {
-                failures.add(cause.kind());
-            }
-        });
+        Directories.Listener listener = new Directories.Listener();
+        log.attach(listener);
         files.delete(Directories.ROOT.resolve(".ballast"));
         files.failAfter(Operation.WRITE, 3); // checkpoint, epochs, checkpoint
         files.failWith("No space left on device");
         assertThat(done(log.resetTo(100))).isNull();
-        assertThat(failures).containsExactly(Kind.DISK_FULL);
+        assertThat(listener.heard)
+                .filteredOn(event -> event.startsWith("failure"))
+                .singleElement()
+                .asString()
+                .contains("DISK_FULL");
         assertThat(directory.failure()).isEmpty();
         assertThat(done(log.reopen())).isEqualTo(100);
         assertEmptyAt(100);

@@ -7,7 +7,6 @@ import io.varve.record.BatchBuilder;
 import io.varve.record.BatchCodec;
 import io.varve.storage.LogException.Kind;
 import io.varve.storage.testkit.SimFs;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -15,7 +14,6 @@ import java.util.Random;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import org.jspecify.annotations.Nullable;
 
 /** One run of random work and faults on a data directory with two logs, all from one seed. */
 final class LogSimulation {
@@ -89,10 +87,7 @@ final class LogSimulation {
         restart(2);
         restart(1);
         files.clearFaults();
-        pool.directly(() -> {
-            directory.close();
-            return null;
-        });
+        pool.run(directory::close);
         assertThat(files.openFiles()).isZero();
     }
 
@@ -166,16 +161,12 @@ final class LogSimulation {
                 boolean keyed = random.nextInt(5) > 0;
                 boolean tombstone = keyed && random.nextInt(5) == 0;
                 String key = keyed ? "key" + random.nextInt(6) : null;
-                builder.tryAppend(clock, bytes(key), tombstone ? null : bytes(value), List.of());
+                builder.tryAppend(clock, Keyed.bytes(key), tombstone ? null : Keyed.bytes(value), List.of());
                 model.add(clock, key, tombstone ? null : value);
             }
             boolean staged = log.stage(Batches.at(base, model.epoch, Batches.chunk(builder.build())));
             assertThat(staged).isTrue();
         }
-    }
-
-    private static byte @Nullable [] bytes(@Nullable String text) {
-        return text == null ? null : text.getBytes(StandardCharsets.UTF_8);
     }
 
     /** Begins a pass, or goes on with the one that is under way. */
@@ -366,10 +357,7 @@ final class LogSimulation {
                 }
             }
             boolean anyFailed = models.stream().anyMatch(model -> model.failed);
-            pool.directly(() -> {
-                directory.close();
-                return null;
-            });
+            pool.run(directory::close);
             clean = !anyFailed && models.stream().noneMatch(model -> model.failed);
             files.crash();
         } else {
@@ -481,10 +469,7 @@ final class LogSimulation {
             log(model).attach(LogListener.NONE);
         }
         try {
-            pool.directly(() -> {
-                directory.close();
-                return null;
-            });
+            pool.run(directory::close);
         } catch (Exception e) {
             // every file is dead
         }

@@ -11,26 +11,17 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.PooledByteBufAllocator;
 import io.varve.storage.LogException.Kind;
 import io.varve.storage.file.RealFiles;
-import io.varve.storage.testkit.SimFs;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-class PartitionLogTest {
+class PartitionLogTest extends LogFixture {
     private static final LogSettings SMALL =
             LogSettings.DEFAULT.withSegmentSizeBytes(600).withIndexIntervalBytes(100);
-
-    private final SimFs files = new SimFs(1);
-
-    @AfterEach
-    void allChunksAreReleased() {
-        assertThat(Chunk.openCount()).isZero();
-    }
 
     @Test
     void shouldGiveBackWhatWasAppendedOnARealDisk(@TempDir Path directory) throws Exception {
@@ -82,7 +73,7 @@ class PartitionLogTest {
     @Test
     void shouldNotFlushWrittenLogsUntilAskedOrRolled() throws Exception {
         LogSettings written = LogSettings.DEFAULT.withDurability(Durability.WRITTEN);
-        PartitionLog log = Directories.format(files, Directories.ROOT, written).create(Directories.LOG, written);
+        create(written);
         Directories.Listener listener = new Directories.Listener();
         log.attach(listener);
         log.stage(at(0, 1, produced(1, "a")));
@@ -97,7 +88,7 @@ class PartitionLogTest {
 
     @Test
     void shouldRefuseWhatDoesNotFollow() throws Exception {
-        PartitionLog log = Directories.format(files, Directories.ROOT, SMALL).create(Directories.LOG, SMALL);
+        create(SMALL);
         log.stage(at(0, 3, produced(1, "a", "b")));
         Chunk gap = at(3, 3, produced(1, "c"));
         assertThatThrownBy(() -> log.stage(gap)).isInstanceOf(IllegalStateException.class);
@@ -105,14 +96,12 @@ class PartitionLogTest {
         Chunk stale = at(2, 2, produced(1, "c"));
         assertThatThrownBy(() -> log.stage(stale)).isInstanceOf(IllegalStateException.class);
         stale.release();
-        assertThatThrownBy(() -> log.read(3, 10, 10, PooledByteBufAllocator.DEFAULT))
-                .isInstanceOfSatisfying(
-                        LogException.class, e -> assertThat(e.kind()).isEqualTo(Kind.OUT_OF_RANGE));
+        assertFails(Kind.OUT_OF_RANGE, () -> log.read(3, 10, 10, PooledByteBufAllocator.DEFAULT));
     }
 
     @Test
     void shouldReadNoBatchThatReachesAboveTheGivenEnd() throws Exception {
-        PartitionLog log = Directories.format(files, Directories.ROOT, SMALL).create(Directories.LOG, SMALL);
+        create(SMALL);
         for (int i = 0; i < 6; i += 2) {
             log.stage(at(i, 1, produced(1, "a" + i, "b" + i)));
         }
@@ -142,8 +131,7 @@ class PartitionLogTest {
 
     @Test
     void shouldKeepTheEpochChainAcrossARestart() throws Exception {
-        DataDirectory opened = Directories.format(files, Directories.ROOT, SMALL);
-        PartitionLog log = opened.create(Directories.LOG, SMALL);
+        create(SMALL);
         log.assignEpoch(1, 0); // without a record
         log.assignEpoch(2, 0);
         log.stage(at(0, 2, produced(1, "a")));
@@ -155,21 +143,20 @@ class PartitionLogTest {
                 .startsWith(chain.toArray(EpochEntry[]::new))
                 .hasSize(3);
         files.crash();
-        DataDirectory again = Directories.open(files, Directories.ROOT, SMALL);
-        assertThat(again.find(Directories.LOG).orElseThrow().epochChain()).isEqualTo(chain);
+        open();
+        assertThat(log.epochChain()).isEqualTo(chain);
     }
 
     @Test
     void shouldCutPositionsEpochsAndSnapshotsWhenTruncated() throws Exception {
-        DataDirectory opened = Directories.format(files, Directories.ROOT, SMALL);
-        PartitionLog log = opened.create(Directories.LOG, SMALL);
+        create(SMALL);
         List<String> expected = new ArrayList<>();
         append(log, 20, expected);
         log.stage(at(40, 2, produced(1, "z")));
         log.checkpointHighWatermark(14);
         log.writeProducerSnapshot(10, ByteBuffer.wrap(new byte[] {1}));
         log.writeProducerSnapshot(40, ByteBuffer.wrap(new byte[] {2}));
-        opened.checkpoint();
+        directory.checkpoint();
         assertThat(log.truncateTo(15).join()).isEqualTo(14); // inside a batch
         assertThat(log.stagedEndOffset()).isEqualTo(14);
         assertThat(log.highWatermarkCheckpoint()).isEqualTo(14);
@@ -177,17 +164,16 @@ class PartitionLogTest {
         assertThat(readAll(log, 100)).isEqualTo(expected.subList(0, 14));
         log.stage(at(14, 3, produced(1, "new")));
         files.losePower();
-        DataDirectory again = Directories.open(files, Directories.ROOT, SMALL);
-        PartitionLog reopened = again.find(Directories.LOG).orElseThrow();
-        assertThat(reopened.damage()).isEmpty();
-        assertThat(readAll(reopened, 100)).hasSize(15).endsWith("14:new");
-        assertThat(reopened.epochChain()).containsExactly(new EpochEntry(1, 0), new EpochEntry(3, 14));
-        assertThat(reopened.latestProducerSnapshot().orElseThrow().endOffset()).isEqualTo(10);
+        open();
+        assertThat(log.damage()).isEmpty();
+        assertThat(readAll(log, 100)).hasSize(15).endsWith("14:new");
+        assertThat(log.epochChain()).containsExactly(new EpochEntry(1, 0), new EpochEntry(3, 14));
+        assertThat(log.latestProducerSnapshot().orElseThrow().endOffset()).isEqualTo(10);
     }
 
     @Test
     void shouldShowTheHeadersOfAllBatchesFromAnOffset() throws Exception {
-        PartitionLog log = Directories.format(files, Directories.ROOT, SMALL).create(Directories.LOG, SMALL);
+        create(SMALL);
         append(log, 30, new ArrayList<>());
         List<Long> seen = new ArrayList<>();
         log.replayBatches(21, (headers, at) -> seen.add(io.varve.record.BatchHeader.baseOffset(headers, at)));
@@ -196,7 +182,7 @@ class PartitionLogTest {
 
     @Test
     void shouldKeepTheProducersAsOfItsStartBesideNewerOnes() throws Exception {
-        PartitionLog log = Directories.format(files, Directories.ROOT, SMALL).create(Directories.LOG, SMALL);
+        create(SMALL);
         append(log, 50, new ArrayList<>());
         log.checkpointHighWatermark(90);
         for (long end : new long[] {80, 40, 85}) {
@@ -214,8 +200,7 @@ class PartitionLogTest {
 
     @Test
     void shouldMoveTheStartAndDeleteSegmentsBelowIt() throws Exception {
-        DataDirectory opened = Directories.format(files, Directories.ROOT, SMALL);
-        PartitionLog log = opened.create(Directories.LOG, SMALL);
+        create(SMALL);
         List<String> expected = new ArrayList<>();
         append(log, 40, expected);
         long before = log.sizeBytes();
@@ -224,7 +209,7 @@ class PartitionLogTest {
         assertThat(log.sizeBytes()).isLessThan(before / 2);
         assertThat(readAll(log, 100)).isEqualTo(expected.subList(51, 80));
         files.crash();
-        DataDirectory again = Directories.open(files, Directories.ROOT, SMALL);
-        assertThat(readAll(again.find(Directories.LOG).orElseThrow(), 100)).isEqualTo(expected.subList(51, 80));
+        open();
+        assertThat(readAll(log, 100)).isEqualTo(expected.subList(51, 80));
     }
 }

@@ -21,18 +21,16 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 @Timeout(60)
-class ReadCacheTest {
+class ReadCacheTest extends LogFixture {
     private static final int BUDGET = 1 << 20;
     private static final LogSettings SETTINGS =
             LogSettings.DEFAULT.withCompaction(new CompactionSettings(true, 0, 0, Long.MAX_VALUE, 1000));
 
-    private final SimFs files = new SimFs(1);
     private final UnpooledByteBufAllocator memory = new UnpooledByteBufAllocator(true, true);
     private final ReadCache cache = new ReadCache(BUDGET);
-    private final PartitionLog log;
 
     ReadCacheTest() throws LogException {
-        log = Directories.format(files.newProcess(), Directories.ROOT, SETTINGS).create(Directories.LOG, SETTINGS);
+        create(SETTINGS);
     }
 
     @AfterEach
@@ -164,15 +162,10 @@ class ReadCacheTest {
             append("v".repeat(200_000));
         }
         readTwice();
-        Path segment = files.files().keySet().stream()
-                .filter(path -> path.toString().endsWith("0.log"))
-                .findFirst()
-                .orElseThrow();
+        Path segment = filesNamed("0.log").get(0);
         files.flipBit(segment, 8 * 590_000);
         long usedBytes = memory.metric().usedDirectMemory();
-        assertThatThrownBy(() -> log.read(1, BUDGET, 3, memory, cache))
-                .isInstanceOfSatisfying(
-                        LogException.class, e -> assertThat(e.kind()).isEqualTo(LogException.Kind.DAMAGED));
+        assertFails(LogException.Kind.DAMAGED, () -> log.read(1, BUDGET, 3, memory, cache));
         assertThat(memory.metric().usedDirectMemory()).isEqualTo(usedBytes);
     }
 

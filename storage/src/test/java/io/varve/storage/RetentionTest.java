@@ -7,12 +7,11 @@ import static io.varve.storage.Directories.retain;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.varve.storage.testkit.SimFs;
 import java.time.Duration;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-class RetentionTest {
+class RetentionTest extends LogFixture {
     private static final long MILLI = 1_000_000;
 
     /** Two records of 70 bytes each per segment. */
@@ -20,14 +19,9 @@ class RetentionTest {
 
     private static final long NOTHING_ELSE = LogSettings.UNLIMITED;
 
-    private final SimFs files = new SimFs(1);
-    private DataDirectory directory;
-    private PartitionLog log;
-
     @BeforeEach
     void tenRecords() throws Exception {
-        directory = Directories.format(files, Directories.ROOT, SETTINGS);
-        log = directory.create(Directories.LOG, SETTINGS);
+        create(SETTINGS);
         for (int i = 0; i < 10; i++) {
             log.stage(at(i, 1, produced(1000 + i, "v")));
         }
@@ -134,8 +128,7 @@ class RetentionTest {
 
     private PartitionLog reopened() throws Exception {
         files.losePower();
-        directory = Directories.open(files.newProcess(), Directories.ROOT, SETTINGS);
-        log = directory.find(Directories.LOG).orElseThrow();
+        open();
         return log;
     }
 

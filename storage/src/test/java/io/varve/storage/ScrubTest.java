@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.storage;
 
+
 import static io.varve.storage.Batches.at;
 import static io.varve.storage.Batches.produced;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -8,54 +9,27 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.varve.storage.LogException.Kind;
 import io.varve.storage.PartitionLog.Scrubbed;
-import io.varve.storage.testkit.SimFs;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-class ScrubTest {
+class ScrubTest extends LogFixture {
     private static final LogSettings SETTINGS =
             LogSettings.DEFAULT.withSegmentSizeBytes(450).withIndexIntervalBytes(1);
-    private static final Path FOLDER = Directories.ROOT.resolve("logs").resolve(Directories.LOG.toString());
 
-    private final SimFs files = new SimFs(1);
-    private final AtomicInteger found = new AtomicInteger();
-    private DataDirectory directory;
-    private PartitionLog log;
+    private final Directories.Listener listener = new Directories.Listener();
 
     @BeforeEach
     void write() throws Exception {
-        directory = Directories.format(files, Directories.ROOT, SETTINGS);
-        log = directory.create(Directories.LOG, SETTINGS);
-        for (int i = 0; i < 12; i++) {
-            long base = log.stagedEndOffset();
-            log.stage(at(base, 1, produced(1000 + base, "a" + base, "b" + base)));
-        }
+        create(SETTINGS);
+        appendPairs(1, 12);
         log.writeProducerSnapshot(24, ByteBuffer.allocate(100));
         log.checkpointHighWatermark(24);
         directory.checkpoint();
-        log.attach(new LogListener() {
-            @Override
-            public void onProgress(long writtenEndOffset, long flushedEndOffset) {}
-
-            @Override
-            public void onFailure(LogException cause, long writtenEndOffset, long flushedEndOffset) {}
-
-            @Override
-            public void onDamageFound(Damage damage) {
-                found.incrementAndGet();
-            }
-        });
-    }
-
-    private List<Path> filesNamed(String suffix) {
-        return files.files().keySet().stream()
-                .filter(path -> path.startsWith(FOLDER) && path.toString().endsWith(suffix))
-                .toList();
+        log.attach(listener);
     }
 
     /** A whole pass; what it repaired. */
@@ -87,7 +61,7 @@ class ScrubTest {
             assertThat(pass(maxBytes)).isZero();
         }
         assertThat(directory.scrub()).isEmpty();
-        assertThat(found).hasValue(0);
+        assertThat(listener.damage).isEmpty();
     }
 
     @Test
@@ -101,7 +75,7 @@ class ScrubTest {
                         .as("%s byte %d", segment, i)
                         .isInstanceOfSatisfying(
                                 LogException.class, e -> assertThat(e.kind()).isEqualTo(Kind.DAMAGED));
-                assertThat(found).hasValue(++flips);
+                assertThat(listener.damage).hasSize(++flips);
                 files.flipBit(segment, 8L * i + i % 8);
             }
         }
@@ -124,7 +98,7 @@ class ScrubTest {
             pass(1000);
             assertThat(files.contents(index)).isEqualTo(intact);
         }
-        assertThat(found).hasValue(0);
+        assertThat(listener.damage).isEmpty();
     }
 
     @Test
@@ -153,8 +127,7 @@ class ScrubTest {
         log.assignEpoch(2, 24);
         log.stage(at(24, 2, produced(1, "x")));
         files.crash();
-        directory = Directories.open(files, Directories.ROOT, SETTINGS);
-        log = directory.find(Directories.LOG).orElseThrow();
+        open();
         assertThat(log.damage()).isEmpty();
         assertThat(log.writtenEndOffset()).isEqualTo(25);
         assertThat(log.lastEpoch()).isEqualTo(2);

@@ -3,25 +3,21 @@ package io.varve.storage;
 
 import static io.varve.storage.Batches.at;
 import static io.varve.storage.Batches.produced;
+import static io.varve.storage.Directories.FOLDER;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.varve.storage.testkit.SimFs;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-class SegmentDumpTest {
-    private static final Path SEGMENT =
-            Directories.ROOT.resolve("logs").resolve(Directories.LOG.toString()).resolve("00000000000000000000.log");
-
-    private final SimFs files = new SimFs(1);
+class SegmentDumpTest extends LogFixture {
+    private static final Path SEGMENT = FOLDER.resolve("00000000000000000000.log");
 
     @BeforeEach
     void threeBatches() throws Exception {
-        PartitionLog log = Directories.format(files, Directories.ROOT, LogSettings.DEFAULT)
-                .create(Directories.LOG, LogSettings.DEFAULT);
+        create(LogSettings.DEFAULT);
         for (int i = 0; i < 6; i += 2) {
             log.stage(at(i, 4, produced(1000 + i, "a", "b")));
         }

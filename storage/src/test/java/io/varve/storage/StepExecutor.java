@@ -56,6 +56,18 @@ final class StepExecutor implements IoPool {
         }
     }
 
+    /** As {@link #directly}, for a call without a result. */
+    void run(Action action) throws Exception {
+        directly(() -> {
+            action.run();
+            return null;
+        });
+    }
+
+    interface Action {
+        void run() throws Exception;
+    }
+
     /** The process died. */
     void forget() {
         tasks.clear();

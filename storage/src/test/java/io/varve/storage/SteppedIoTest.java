@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.storage;
 
-import static io.varve.storage.Batches.at;
-import static io.varve.storage.Batches.produced;
+import static io.varve.storage.Batches.append;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -15,10 +14,9 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-class SteppedIoTest {
+class SteppedIoTest extends LogFixture {
     private static final LogSettings SETTINGS = LogSettings.DEFAULT.withSegmentSizeBytes(400);
 
-    private final SimFs files = new SimFs(1);
     private final ArrayDeque<Runnable> scheduled = new ArrayDeque<>();
     private final List<Step> steps = new ArrayList<>();
     private final StepPool pool = new StepPool((step, run) -> {
@@ -26,33 +24,23 @@ class SteppedIoTest {
         scheduled.add(run);
     });
     private final Directories.Listener listener = new Directories.Listener();
-    private DataDirectory directory;
-    private PartitionLog log;
 
     @BeforeEach
     void openALog() throws Exception {
         DataDirectory.format(files, Directories.ROOT, Directories.IDENTITY);
-        directory = open();
+        directory = openDirectory();
         log = directory.create(Directories.LOG, SETTINGS);
         log.attach(listener);
     }
 
     @AfterEach
-    void allChunksAreReleased() {
+    void abandon() {
         pool.forget();
         directory.abandon();
-        assertThat(Chunk.openCount()).isZero();
     }
 
-    private DataDirectory open() throws LogException {
+    private DataDirectory openDirectory() throws LogException {
         return Directories.open(files.newProcess(), Directories.ROOT, SETTINGS, pool);
-    }
-
-    private void stage(String... values) {
-        for (String value : values) {
-            assertThat(log.stage(at(log.stagedEndOffset(), 1, produced(1, value))))
-                    .isTrue();
-        }
     }
 
     private Step step() {
@@ -63,7 +51,7 @@ class SteppedIoTest {
 
     @Test
     void shouldTellOfAGroupThatIsWrittenBeforeItIsFlushed() {
-        stage("a", "b");
+        append(log, 1, "a", "b");
         assertThat(step()).isEqualTo(Step.EPOCH);
         assertThat(listener.heard).isEmpty();
         assertThat(step()).isEqualTo(Step.WRITE);
@@ -83,7 +71,7 @@ class SteppedIoTest {
         DataDirectory opened = threads.directly(() -> Directories.open(other, Directories.ROOT, SETTINGS, threads));
         log = opened.create(Directories.LOG, SETTINGS);
         log.attach(listener);
-        stage("a", "b");
+        append(log, 1, "a", "b");
         assertThat(threads.step()).isTrue(); // all of it in one task
         assertThat(listener.heard).containsExactly("progress 2 2");
         assertThat(threads.step()).isFalse();
@@ -91,10 +79,10 @@ class SteppedIoTest {
 
     @Test
     void shouldLetWhatIsStagedWaitForAPendingFlush() {
-        stage("a");
+        append(log, 1, "a");
         step();
         step();
-        stage("b");
+        append(log, 1, "b");
         assertThat(scheduled).hasSize(1);
         assertThat(step()).isEqualTo(Step.FLUSH);
         assertThat(listener.heard).endsWith("progress 1 1");
@@ -105,18 +93,18 @@ class SteppedIoTest {
 
     @Test
     void shouldLoseNothingButTheUnflushedWhenThePowerGoesBeforeTheFlush() throws Exception {
-        stage("a");
+        append(log, 1, "a");
         step();
         step();
         step();
-        stage("b");
+        append(log, 1, "b");
         step();
         assertThat(log.writtenEndOffset()).isEqualTo(2);
         files.losePower();
         pool.forget();
         directory.abandon();
         scheduled.forEach(Runnable::run); // what is left of the dead process does nothing
-        directory = open();
+        directory = openDirectory();
         log = directory.find(Directories.LOG).orElseThrow();
         assertThat(log.writtenEndOffset()).isBetween(1L, 2L);
     }
@@ -130,20 +118,20 @@ class SteppedIoTest {
         directory.close();
         scheduled.clear();
         steps.clear();
-        directory = open();
+        directory = openDirectory();
         assertThat(steps).containsExactly(Step.OPEN);
     }
 
     @Test
     void shouldNeverWaitForAnotherThread() throws Exception {
-        stage("a", "b", "c");
+        append(log, 1, "a", "b", "c");
         directory.checkpoint();
         directory.create(new LogId(Directories.LOG.topicId(), 1), SETTINGS);
         directory.delete(new LogId(Directories.LOG.topicId(), 1));
         directory.close();
         assertThat(listener.heard).endsWith("progress 3 3");
         assertThat(pool.pending()).isZero();
-        directory = open();
+        directory = openDirectory();
         assertThat(directory.find(Directories.LOG).orElseThrow().writtenEndOffset())
                 .isEqualTo(3);
         directory.setAside(Directories.LOG);
@@ -162,11 +150,11 @@ class SteppedIoTest {
             @Override
             public void onFailure(LogException cause, long writtenEndOffset, long flushedEndOffset) {}
         });
-        stage("a");
+        append(log, 1, "a");
         step();
         assertThatThrownBy(this::step).hasMessage("from a listener");
         step();
-        stage("b");
+        append(log, 1, "b");
         step();
         step();
         assertThat(listener.heard).containsExactly("progress 1 1", "progress 2 1", "progress 2 2");
@@ -174,7 +162,7 @@ class SteppedIoTest {
 
     @Test
     void shouldAnswerForTheEpochOfAnyOffset() {
-        stage("a", "b");
+        append(log, 1, "a", "b");
         log.assignEpoch(4, 2);
         assertThat(log.epochChain()).isSameAs(log.epochChain()).hasSize(2);
         assertThat(log.lastEpoch()).isEqualTo(4);

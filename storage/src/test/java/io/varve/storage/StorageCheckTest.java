@@ -3,35 +3,28 @@ package io.varve.storage;
 
 import static io.varve.storage.Batches.at;
 import static io.varve.storage.Batches.produced;
+import static io.varve.storage.Directories.FOLDER;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.varve.storage.StorageCheck.Finding;
 import io.varve.storage.StorageCheck.Severity;
-import io.varve.storage.testkit.SimFs;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-class StorageCheckTest {
+class StorageCheckTest extends LogFixture {
     private static final LogSettings SETTINGS =
             LogSettings.DEFAULT.withSegmentSizeBytes(450).withIndexIntervalBytes(1);
-    private static final Path FOLDER = Directories.ROOT.resolve("logs").resolve(Directories.LOG.toString());
     private static final Path LAST = FOLDER.resolve("00000000000000000020.log");
-
-    private final SimFs files = new SimFs(1);
-    private PartitionLog log;
 
     @BeforeEach
     void write() throws Exception {
-        DataDirectory directory = Directories.format(files, Directories.ROOT, SETTINGS);
-        log = directory.create(Directories.LOG, SETTINGS);
-        for (int i = 0; i < 12; i++) {
-            long base = log.stagedEndOffset();
-            log.stage(at(base, 1 + i / 6, produced(1000 + base, "a" + base, "b" + base)));
-        }
+        create(SETTINGS);
+        appendPairs(1, 6);
+        appendPairs(2, 6);
         log.writeProducerSnapshot(24, ByteBuffer.allocate(100));
         log.checkpointHighWatermark(24);
         directory.checkpoint();

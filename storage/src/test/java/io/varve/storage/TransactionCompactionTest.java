@@ -186,7 +186,7 @@ class TransactionCompactionTest {
             damaged.end(1, ABORT);
             damaged.send(1, "b=1");
             damaged.end(1, COMMIT);
-            damaged.files.flipBit(TransactionalLog.FOLDER.resolve("%020d.log".formatted(2)), bit);
+            damaged.files.flipBit(Directories.FOLDER.resolve("%020d.log".formatted(2)), bit);
 
             try {
                 damaged.compact(new CompactionRequest(5000, 5, 2, id -> true, KEY_MAP_BYTES_MIN));
@@ -207,7 +207,7 @@ class TransactionCompactionTest {
         replica.compact(5000);
         replica.send(1, "a=aborted");
         replica.end(1, ABORT);
-        Path second = TransactionalLog.FOLDER.resolve("%020d.log".formatted(2));
+        Path second = Directories.FOLDER.resolve("%020d.log".formatted(2));
         replica.files.flipBit(second, 8L * BatchHeader.MAGIC_AT);
 
         try {
@@ -225,12 +225,12 @@ class TransactionCompactionTest {
         replica.send(1, "a=aborted");
         replica.end(1, ABORT);
         replica.compact(5000);
-        assertThat(StorageCheck.of(replica.files, TransactionalLog.FOLDER).findings())
+        assertThat(StorageCheck.of(replica.files, Directories.FOLDER).findings())
                 .isEmpty();
 
-        replica.files.flipBit(TransactionalLog.FOLDER.resolve("compaction"), 200);
+        replica.files.flipBit(Directories.FOLDER.resolve("compaction"), 200);
 
-        assertThat(StorageCheck.of(replica.files, TransactionalLog.FOLDER).findings())
+        assertThat(StorageCheck.of(replica.files, Directories.FOLDER).findings())
                 .extracting(StorageCheck.Finding::severity)
                 .containsExactly(StorageCheck.Severity.REBUILT);
     }
@@ -238,8 +238,7 @@ class TransactionCompactionTest {
     @Test
     void shouldFailAReplayAtAMarkerWhoseOutcomeIsDamaged() throws Exception {
         replica.end(1, ABORT);
-        replica.files.flipBit(
-                TransactionalLog.FOLDER.resolve("%020d.log".formatted(0)), 8L * (BatchHeader.SIZE_BYTES + 8));
+        replica.files.flipBit(Directories.FOLDER.resolve("%020d.log".formatted(0)), 8L * (BatchHeader.SIZE_BYTES + 8));
 
         assertThatThrownBy(replica::markerOffsets)
                 .isInstanceOf(LogException.class)

@@ -8,7 +8,6 @@ import io.varve.record.TransactionMarker;
 import io.varve.storage.testkit.SimFs;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -23,7 +22,6 @@ import java.util.stream.LongStream;
 /** A compacted log on a simulated disk, with transactions in it. */
 final class TransactionalLog {
     static final long RETENTION_MILLIS = 1000;
-    static final Path FOLDER = Directories.ROOT.resolve("logs").resolve(Directories.LOG.toString());
     private static final LogSettings SETTINGS = LogSettings.DEFAULT
             .withSegmentSizeBytes(1000)
             .withCompaction(new CompactionSettings(true, 0, 0, Long.MAX_VALUE, RETENTION_MILLIS));

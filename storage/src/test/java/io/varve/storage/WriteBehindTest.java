@@ -1,13 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.storage;
 
-import static io.varve.storage.Batches.at;
-import static io.varve.storage.Batches.produced;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.varve.record.BatchHeader;
 import io.varve.storage.directory.DirectoryDump;
-import io.varve.storage.testkit.SimFs;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -17,28 +14,25 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 /** Batches that are durable in the journal and are written to their segments later. */
-class WriteBehindTest {
+class WriteBehindTest extends LogFixture {
     private static final int BUDGET_BYTES = 256 << 10;
     private static final Path JOURNAL = Directories.ROOT.resolve("journal");
 
-    private final SimFs files = new SimFs(1);
     private final StepExecutor pool = new StepExecutor(false);
     private final AtomicInteger tasks = new AtomicInteger();
     private JournalSettings settings = new JournalSettings(1, 64 << 10, 4 << 20, 2, BUDGET_BYTES, 0);
-    private DataDirectory directory;
 
     WriteBehindTest() throws Exception {
         DataDirectory.format(files, Directories.ROOT, Directories.IDENTITY);
-        directory = open();
+        directory = openDirectory();
     }
 
     @AfterEach
-    void allChunksAreReleased() {
+    void abandon() {
         directory.abandon();
-        assertThat(Chunk.openCount()).isZero();
     }
 
-    private DataDirectory open() throws Exception {
+    private DataDirectory openDirectory() throws Exception {
         IoPool counted = (step, task) -> {
             tasks.incrementAndGet();
             pool.execute(step, task);
@@ -50,7 +44,7 @@ class WriteBehindTest {
     private void crashAndRestart() throws Exception {
         files.crash();
         directory.abandon();
-        directory = open();
+        directory = openDirectory();
     }
 
     private PartitionLog log(int partition) throws Exception {
@@ -58,8 +52,7 @@ class WriteBehindTest {
     }
 
     private void stage(int partition, String value) throws Exception {
-        PartitionLog log = log(partition);
-        assertThat(log.stage(at(log.stagedEndOffset(), 1, produced(1, value)))).isTrue();
+        Batches.append(log(partition), 1, value);
     }
 
     private void append(String... values) throws Exception {
@@ -128,10 +121,7 @@ class WriteBehindTest {
     void shouldLeaveCompleteSegmentsAfterAShutdown() throws Exception {
         append("a", "b");
 
-        pool.directly(() -> {
-            directory.close();
-            return null;
-        });
+        pool.run(directory::close);
         files.delete(JOURNAL.resolve("00.journal"));
         crashAndRestart();
 
@@ -273,10 +263,7 @@ class WriteBehindTest {
         append("refused");
         files.setCapacityBytes(Long.MAX_VALUE);
 
-        pool.directly(() -> {
-            directory.setAside(id);
-            return null;
-        });
+        pool.run(() -> directory.setAside(id));
 
         assertThat(dumpedOffsets(id)).containsExactly(0L, 1L, 2L);
     }

@@ -4,12 +4,7 @@ package io.varve.metadata.broker;
 import static io.varve.metadata.machine.World.uuid;
 
 import io.varve.metadata.broker.BrokerAction.SendHeartbeat;
-import io.varve.metadata.command.BrokerRef;
-import io.varve.metadata.command.CommandBody.FenceBrokers;
-import io.varve.metadata.command.CommandBody.RegisterBroker;
-import io.varve.metadata.command.CommandBody.UnfenceBroker;
 import io.varve.metadata.image.BrokerImage;
-import io.varve.metadata.image.BrokerImage.Identity;
 import io.varve.metadata.image.ControllerImage;
 import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.MetadataError;
@@ -44,17 +39,13 @@ final class LifecycleScript {
                 .at(1, 5);
     }
 
-    private BrokerRef now() {
-        return new BrokerRef(7, world.image().broker(7).orElseThrow().epoch());
-    }
-
     MetadataImage fenced() {
-        world.apply(new FenceBrokers(List.of(now()), ""));
+        world.fence(7);
         return world.image();
     }
 
     MetadataImage unfenced() {
-        world.apply(new UnfenceBroker(now()));
+        world.unfence(7);
         return world.image();
     }
 
@@ -88,15 +79,7 @@ final class LifecycleScript {
 
     /** Another process registers this node id. */
     void takeOver() {
-        world.apply(new RegisterBroker(
-                7,
-                new Identity(uuid("dir7"), uuid("another process")),
-                List.of(),
-                "",
-                FeatureRange.SUPPORTED,
-                epoch,
-                false,
-                List.of()));
+        world.apply(World.registration(7, "dir7", "another process", FeatureRange.SUPPORTED, epoch, false));
     }
 
     static SendHeartbeat heartbeat(List<BrokerAction> actions) {

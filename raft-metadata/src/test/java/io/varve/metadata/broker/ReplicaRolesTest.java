@@ -8,9 +8,7 @@ import io.varve.metadata.broker.RoleChange.Delete;
 import io.varve.metadata.broker.RoleChange.Hold;
 import io.varve.metadata.broker.RoleChange.Lead;
 import io.varve.metadata.broker.RoleChange.SetAside;
-import io.varve.metadata.command.BrokerRef;
 import io.varve.metadata.command.CommandBody.DeleteTopics;
-import io.varve.metadata.command.CommandBody.FenceBrokers;
 import io.varve.metadata.command.CommandBody.TopicToDelete;
 import io.varve.metadata.image.MetadataDelta;
 import io.varve.metadata.image.MetadataImage;
@@ -45,8 +43,7 @@ class ReplicaRolesTest {
         assertThat(first.stream().filter(Lead.class::isInstance)).hasSize(1);
         assertThat(deltas()).as("not newer").isEmpty();
         // when the other node goes, everything is led here
-        world.apply(new FenceBrokers(
-                List.of(new BrokerRef(2, world.image().broker(2).orElseThrow().epoch())), ""));
+        world.fence(2);
         assertThat(deltas()).hasSize(2).allMatch(Lead.class::isInstance);
         // and when the topic goes, its files go
         world.apply(new DeleteTopics(List.of(new TopicToDelete(T, "t"))));
@@ -123,16 +120,7 @@ class ReplicaRolesTest {
         world.create("t", 1, 2, Map.of());
         roles.onUpdate(MetadataUpdate.reset(world.image()), 1);
         var here = world.image().partition(T, 0).orElseThrow();
-        var away = new PartitionImage(
-                0,
-                new PartitionImage.Assignment(
-                        List.of(2), here.assignment().directories().subList(0, 1)),
-                here.inSync(),
-                here.leadership(),
-                here.partitionEpoch() + 1,
-                here.minIsr(),
-                here.durability(),
-                here.lastUncleanEpoch());
+        var away = onlyOnNodeTwo(here, here.partitionEpoch() + 1);
         var back = here.nextEpoch().nextEpoch();
         var index = world.image().index();
         var left = new MetadataDelta(index + 1, 1, index, List.of(new PartitionRecord(T, away)));
@@ -151,16 +139,7 @@ class ReplicaRolesTest {
         var replica = new ReplicaId(T, 0);
         roles.found(replica);
         var here = world.image().partition(T, 0).orElseThrow();
-        var elsewhere = new PartitionImage(
-                0,
-                new PartitionImage.Assignment(
-                        List.of(2), here.assignment().directories().subList(0, 1)),
-                here.inSync(),
-                here.leadership(),
-                0,
-                here.minIsr(),
-                here.durability(),
-                here.lastUncleanEpoch());
+        var elsewhere = onlyOnNodeTwo(here, 0);
         var index = world.image().index();
         var early = new MetadataDelta(index, 1, index - 1, List.of(new PartitionRecord(T, elsewhere)));
         var late = new MetadataDelta(index + 1, 1, index, List.of(new PartitionRecord(T, here.nextEpoch())));
@@ -184,5 +163,19 @@ class ReplicaRolesTest {
         assertThat(roles.onUpdate(MetadataUpdate.of(delta, now), 1).changes())
                 .extracting(RoleChange::replica)
                 .containsExactly(new ReplicaId(T, 1));
+    }
+
+    private static PartitionImage onlyOnNodeTwo(PartitionImage p, int partitionEpoch) {
+        var assignment = new PartitionImage.Assignment(
+                List.of(2), p.assignment().directories().subList(0, 1));
+        return new PartitionImage(
+                0,
+                assignment,
+                p.inSync(),
+                p.leadership(),
+                partitionEpoch,
+                p.minIsr(),
+                p.durability(),
+                p.lastUncleanEpoch());
     }
 }

@@ -10,7 +10,6 @@ import io.varve.metadata.command.CommandBody.FenceBrokers;
 import io.varve.metadata.command.CommandBody.NoOp;
 import io.varve.metadata.command.CommandBody.UnfenceBroker;
 import io.varve.metadata.command.MetadataCommand;
-import io.varve.metadata.image.BrokerImage;
 import io.varve.metadata.image.CommandResult;
 import io.varve.metadata.machine.World;
 import io.varve.proto.v1.ErrorReason;
@@ -25,7 +24,7 @@ class ControllerCoreTest extends ControllerOverLog {
         term = 5;
         core.onLeaderReady(5, now);
         assertThat(core.activeTerm()).isZero();
-        core.execute(MetadataCommand.unfenced(new NoOp(0, 0)), recorder);
+        propose(new NoOp(0, 0));
         assertThat(((MetadataRejection) answers.get(0)).outcome()).isEqualTo(Outcome.OUTCOME_NOT_APPLIED);
         applyAll();
         assertThat(core.activeTerm()).isEqualTo(5);
@@ -45,7 +44,7 @@ class ControllerCoreTest extends ControllerOverLog {
     @Test
     void shouldFailWhatIsUnderWayWhenItRenounces() {
         lead(1);
-        core.execute(MetadataCommand.unfenced(new NoOp(0, 0)), recorder);
+        propose(new NoOp(0, 0));
         core.onNotLeader();
         assertThat(answers).hasSize(1);
         var rejection = (MetadataRejection) answers.get(0);
@@ -68,8 +67,7 @@ class ControllerCoreTest extends ControllerOverLog {
         applyAll();
         assertThat(applied).hasAtLeastOneElementOfType(UnfenceBroker.class);
         assertThat(core.activeTerm()).isEqualTo(3);
-        assertThat(applied.stream().filter(ActivateController.class::isInstance))
-                .hasSize(2);
+        assertThat(count(ActivateController.class)).isEqualTo(2);
     }
 
     @Test
@@ -79,13 +77,13 @@ class ControllerCoreTest extends ControllerOverLog {
         assertThat(fenced()).isEmpty();
         pass(1_000, 1, 2, 3);
         assertThat(fenced()).containsExactly(4);
-        assertThat(applied.stream().filter(FenceBrokers.class::isInstance)).hasSize(1);
+        assertThat(count(FenceBrokers.class)).isEqualTo(1);
         // heard again and caught up
         heartbeat(4);
         heartbeat(4);
         applyAll();
         assertThat(fenced()).isEmpty();
-        assertThat(applied.stream().filter(UnfenceBroker.class::isInstance)).hasSize(1);
+        assertThat(count(UnfenceBroker.class)).isEqualTo(1);
         pass(1_000, 1, 2, 3);
         assertThat(fenced()).isEmpty();
     }
@@ -137,13 +135,13 @@ class ControllerCoreTest extends ControllerOverLog {
     void shouldCompareImagesOnlyWhenSomethingChanged() {
         lead(1);
         pass(70_000, 1, 2, 3, 4);
-        assertThat(applied.stream().filter(NoOp.class::isInstance)).hasSize(1);
+        assertThat(count(NoOp.class)).isEqualTo(1);
         pass(200_000, 1, 2, 3, 4);
-        assertThat(applied.stream().filter(NoOp.class::isInstance)).hasSize(1);
-        core.execute(MetadataCommand.unfenced(new CommandBody.AllocateProducerIds(ref(1))), recorder);
+        assertThat(count(NoOp.class)).isEqualTo(1);
+        propose(new CommandBody.AllocateProducerIds(ref(1)));
         applyAll();
         pass(200_000, 1, 2, 3, 4);
-        assertThat(applied.stream().filter(NoOp.class::isInstance)).hasSize(2);
+        assertThat(count(NoOp.class)).isEqualTo(2);
         assertThat(answers).containsExactly(new CommandResult.ProducerIds(0, 1000));
     }
 
@@ -160,42 +158,26 @@ class ControllerCoreTest extends ControllerOverLog {
             core.tick(now); // asks for a comparison with the image that the command before changes
             applyAll();
         }
-        long passedOver = applied.stream().filter(NoOp.class::isInstance).count();
+        long passedOver = count(NoOp.class);
         assertThat(passedOver).isPositive();
         pass(4_500, 1, 2, 3, 4);
-        assertThat(applied.stream().filter(NoOp.class::isInstance).count()).isEqualTo(passedOver + 1);
+        assertThat(count(NoOp.class)).isEqualTo(passedOver + 1);
         pass(50_000, 1, 2, 3, 4);
-        assertThat(applied.stream().filter(NoOp.class::isInstance).count()).isEqualTo(passedOver + 1);
+        assertThat(count(NoOp.class)).isEqualTo(passedOver + 1);
     }
 
     @Test
     void shouldRegisterOneProcessOnce() {
         lead(1);
         var before = new World().nodes(1).image().broker(1).orElseThrow();
-        var registration = new CommandBody.RegisterBroker(
-                9,
-                new BrokerImage.Identity(World.uuid("dir9"), World.uuid("first")),
-                List.of(),
-                "",
-                before.features(),
-                0,
-                false,
-                List.of());
-        var successor = new CommandBody.RegisterBroker(
-                9,
-                new BrokerImage.Identity(World.uuid("dir9"), World.uuid("second")),
-                List.of(),
-                "",
-                before.features(),
-                0,
-                false,
-                List.of());
-        core.execute(MetadataCommand.unfenced(registration), recorder);
-        core.execute(MetadataCommand.unfenced(registration), recorder);
+        var registration = World.registration(9, "dir9", "first", before.features(), 0, false);
+        var successor = World.registration(9, "dir9", "second", before.features(), 0, false);
+        propose(registration);
+        propose(registration);
         applyAll();
         assertThat(answers.get(0)).isEqualTo(answers.get(1));
-        core.execute(MetadataCommand.unfenced(successor), recorder);
-        core.execute(MetadataCommand.unfenced(registration), recorder);
+        propose(successor);
+        propose(registration);
         applyAll();
         assertThat(answers.get(3)).isEqualTo(answers.get(0));
         assertThat(image.broker(9).orElseThrow().identity().incarnation()).isEqualTo(World.uuid("second"));

@@ -100,6 +100,21 @@ abstract class ControllerOverLog {
         }
     }
 
+    /** Hands the controller a command, whose answer goes to {@link #answers}. */
+    void propose(CommandBody body) {
+        core.execute(MetadataCommand.unfenced(body), recorder);
+    }
+
+    void execute(CommandBody body) {
+        propose(body);
+        applyAll();
+    }
+
+    /** Returns how many commands of this type were applied. */
+    long count(Class<? extends CommandBody> type) {
+        return applied.stream().filter(type::isInstance).count();
+    }
+
     void lead(long newTerm) {
         term = newTerm;
         core.onLeaderReady(newTerm, now);

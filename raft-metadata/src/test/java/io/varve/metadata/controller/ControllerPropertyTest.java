@@ -15,12 +15,10 @@ import io.varve.metadata.command.CommandBody.ElectionType;
 import io.varve.metadata.command.CommandBody.PartitionToAlter;
 import io.varve.metadata.command.CommandBody.PartitionToElect;
 import io.varve.metadata.command.CommandBody.Placement;
-import io.varve.metadata.command.CommandBody.RegisterBroker;
 import io.varve.metadata.command.CommandBody.ResignLeadership;
 import io.varve.metadata.command.CommandBody.TopicToCreate;
 import io.varve.metadata.command.MetadataCommand;
 import io.varve.metadata.controller.CommandPort.Completion;
-import io.varve.metadata.image.BrokerImage.Identity;
 import io.varve.metadata.image.CommandResult.BrokerRegistered;
 import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.MetadataImage;
@@ -216,15 +214,13 @@ class ControllerPropertyTest {
             }
             node.asked = true;
             int process = node.process;
-            var registration = new RegisterBroker(
+            var registration = World.registration(
                     node.id,
-                    new Identity(World.uuid("dir" + node.id), World.uuid("i" + node.id + "-" + process)),
-                    List.of(),
-                    "",
+                    "dir" + node.id,
+                    "i" + node.id + "-" + process,
                     FeatureRange.SUPPORTED,
                     node.storedEpoch,
-                    node.clean,
-                    List.of());
+                    node.clean);
             execute(registration, new Completion() {
                 @Override
                 public void applied(ApplyReply reply) {

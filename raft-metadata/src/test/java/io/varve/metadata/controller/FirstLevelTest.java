@@ -4,15 +4,11 @@ package io.varve.metadata.controller;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.varve.metadata.MetadataRejection;
-import io.varve.metadata.command.CommandBody.RegisterBroker;
-import io.varve.metadata.command.MetadataCommand;
-import io.varve.metadata.image.BrokerImage.Identity;
 import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.MetadataRecord.TopicRecord;
 import io.varve.metadata.machine.World;
 import io.varve.proto.v1.ErrorReason;
 import io.varve.storage.Durability;
-import java.util.List;
 import java.util.Set;
 import java.util.TreeMap;
 import org.junit.jupiter.api.BeforeEach;
@@ -35,19 +31,8 @@ class FirstLevelTest extends ControllerOverLog {
     }
 
     private void registerBetweenTicks(int id, FeatureRange features) {
-        var identity = new Identity(World.uuid("dir" + id), World.uuid("process" + id + "-" + image.index()));
-        core.execute(
-                MetadataCommand.unfenced(new RegisterBroker(
-                        id,
-                        identity,
-                        List.of(),
-                        "",
-                        features,
-                        image.broker(id).map(broker -> broker.epoch()).orElse(0L),
-                        false,
-                        List.of())),
-                recorder);
-        applyAll();
+        long previous = image.broker(id).map(broker -> broker.epoch()).orElse(0L);
+        execute(World.registration(id, "dir" + id, "process" + id + "-" + image.index(), features, previous, false));
     }
 
     private void createTopic() {

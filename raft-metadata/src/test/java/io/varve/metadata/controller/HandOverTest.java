@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.varve.metadata.BrokerHeartbeat;
 import io.varve.metadata.command.BrokerRef;
 import io.varve.metadata.command.CommandBody;
-import io.varve.metadata.command.MetadataCommand;
 import io.varve.metadata.image.NodeReport;
 import io.varve.metadata.image.ReplicaId;
 import io.varve.metadata.image.ReplicaReport;
@@ -25,21 +24,15 @@ class HandOverTest extends ControllerOverLog {
         image = world.image();
         lead(1);
         int node = 2;
-        var asks = new BrokerHeartbeat(ref(node), image.index(), false, true);
-        assertThat(heartbeat(asks).mayStop()).isFalse();
+        assertThat(mayStop(node)).isFalse();
         applyAll();
         assertThat(image.broker(node).orElseThrow().eligible()).isFalse();
         assertThat(partitions()).noneMatch(p -> p.leader() == node || p.isr().contains(node));
         // nobody has said yet that it has applied that
-        assertThat(heartbeat(new BrokerHeartbeat(ref(node), image.index(), false, true))
-                        .mayStop())
-                .isFalse();
+        assertThat(mayStop(node)).isFalse();
         List.of(1, 3, 4).forEach(this::heartbeat);
-        assertThat(heartbeat(new BrokerHeartbeat(ref(node), image.index(), false, true))
-                        .mayStop())
-                .isTrue();
-        assertThat(applied.stream().filter(CommandBody.BeginShutdown.class::isInstance))
-                .hasSize(1);
+        assertThat(mayStop(node)).isTrue();
+        assertThat(count(CommandBody.BeginShutdown.class)).isEqualTo(1);
     }
 
     @Test
@@ -48,12 +41,10 @@ class HandOverTest extends ControllerOverLog {
         image = world.image();
         lead(1);
         int node = partitions().get(0).leader();
-        heartbeat(new BrokerHeartbeat(ref(node), image.index(), false, true));
+        mayStop(node);
         applyAll();
         List.of(1, 2, 3, 4).forEach(this::heartbeat);
-        assertThat(heartbeat(new BrokerHeartbeat(ref(node), image.index(), false, true))
-                        .mayStop())
-                .isTrue();
+        assertThat(mayStop(node)).isTrue();
         assertThat(partitions().get(0).leader()).isEqualTo(node);
     }
 
@@ -68,6 +59,12 @@ class HandOverTest extends ControllerOverLog {
         assertThat(fenced()).containsExactly(2);
     }
 
+    /** Asks for a shutdown, and returns whether the controller grants it. */
+    private boolean mayStop(int node) {
+        return heartbeat(new BrokerHeartbeat(ref(node), image.index(), false, true))
+                .mayStop();
+    }
+
     /** A partition of nodes 1 to 3 of which nobody is known to hold everything. */
     private void loseEverybody(Map<String, String> configs) {
         var all = new TreeMap<>(configs);
@@ -80,6 +77,15 @@ class HandOverTest extends ControllerOverLog {
         world.restart(2, false);
         image = world.image();
         assertThat(partitions().get(0).lastKnownElr()).containsExactly(2, 3);
+    }
+
+    /** Loses everybody, and lets node 2 return, so that nodes 2 and 3 are asked for their logs. */
+    private void askLastMembers() {
+        loseEverybody(Map.of());
+        lead(1);
+        heartbeat(2);
+        applyAll();
+        pass(500, 1, 2, 3, 4);
     }
 
     private final ReplicaId replica = new ReplicaId(World.uuid("t"), 0);
@@ -113,26 +119,14 @@ class HandOverTest extends ControllerOverLog {
 
     @Test
     void shouldPreferLaterEpochToLongerLog() {
-        loseEverybody(Map.of());
-        lead(1);
-        heartbeat(2);
-        applyAll();
-        pass(500, 1, 2, 3, 4);
+        askLastMembers();
         report(3, 3, 900, 0);
         report(2, 4, 5, 0);
         assertThat(partitions().get(0).leader()).isEqualTo(2);
     }
 
-    private void askLastMembers() {
-        lead(1);
-        heartbeat(2);
-        applyAll();
-        pass(500, 1, 2, 3, 4);
-    }
-
     @Test
     void shouldPreferLogThatWasResetToOneThatEndsBelowIt() {
-        loseEverybody(Map.of());
         askLastMembers();
         report(2, 1, 116, 116);
         report(3, 0, 121, 121);
@@ -141,7 +135,6 @@ class HandOverTest extends ControllerOverLog {
 
     @Test
     void shouldPreferRecordsToLogThatWasResetToTheirEnd() {
-        loseEverybody(Map.of());
         askLastMembers();
         report(2, 0, 121, 121);
         report(3, 1, 121, 116);
@@ -150,7 +143,6 @@ class HandOverTest extends ControllerOverLog {
 
     @Test
     void shouldPreferRecordsSinceAnUncleanElectionToLogThatWasReset() {
-        loseEverybody(Map.of());
         askLastMembers();
         report(2, 1, 100, 100);
         report(3, 1, 90, 90);
@@ -164,11 +156,7 @@ class HandOverTest extends ControllerOverLog {
 
     @Test
     void shouldAskAgainAfterFailoverAndRestart() {
-        loseEverybody(Map.of());
-        lead(1);
-        heartbeat(2);
-        applyAll();
-        pass(500, 1, 2, 3, 4);
+        askLastMembers();
         report(3, 3, 900, 0);
         core.onNotLeader();
         asked.clear();
@@ -190,12 +178,9 @@ class HandOverTest extends ControllerOverLog {
         pass(5_000, 1, 2, 3, 4);
         assertThat(asked).isEmpty();
         var choice = new CommandBody.UncleanChoice(ref(2), partitions().get(0).partitionEpoch());
-        core.execute(
-                MetadataCommand.unfenced(new CommandBody.ElectLeaders(
-                        CommandBody.ElectionType.UNCLEAN,
-                        List.of(new CommandBody.PartitionToElect(World.uuid("t"), 0, Optional.of(choice))))),
-                recorder);
-        applyAll();
+        execute(new CommandBody.ElectLeaders(
+                CommandBody.ElectionType.UNCLEAN,
+                List.of(new CommandBody.PartitionToElect(World.uuid("t"), 0, Optional.of(choice)))));
         assertThat(partitions().get(0).leader()).isEqualTo(2);
     }
 
@@ -207,18 +192,10 @@ class HandOverTest extends ControllerOverLog {
         applyAll();
         pass(5_000, 1, 2, 3, 4);
         assertThat(asked).isEmpty();
-        core.execute(
-                MetadataCommand.unfenced(new CommandBody.AlterConfigs(
-                        World.uuid("t"), new TreeMap<>(Map.of("unclean.recovery", Optional.of("balanced"))))),
-                recorder);
-        applyAll();
+        execute(World.setConfig("t", "unclean.recovery", "balanced"));
         pass(500, 1, 2, 3, 4);
         assertThat(asked).containsExactlyInAnyOrder(ref(2), ref(3));
-        core.execute(
-                MetadataCommand.unfenced(new CommandBody.AlterConfigs(
-                        World.uuid("t"), new TreeMap<>(Map.of("unclean.recovery", Optional.of("manual"))))),
-                recorder);
-        applyAll();
+        execute(World.setConfig("t", "unclean.recovery", "manual"));
         report(2, 4, 5, 0);
         report(3, 3, 900, 0);
         pass(500, 1, 2, 3, 4);
@@ -287,17 +264,12 @@ class HandOverTest extends ControllerOverLog {
 
     @Test
     void shouldNotWaitForMemberThatIsThereAndCannotUseItsCopy() {
-        loseEverybody(Map.of());
-        lead(1);
-        heartbeat(2);
-        applyAll();
-        pass(500, 1, 2, 3, 4);
+        askLastMembers();
         report(2, 3, 100, 120);
         core.onReplicaReport(ref(3), replica, new ReplicaAnswer.Unusable("bad checksum"), now);
         core.onReplicaReport(ref(3), replica, new ReplicaAnswer.Unusable("bad checksum"), now);
         applyAll();
-        assertThat(applied.stream().filter(CommandBody.ReportDamage.class::isInstance))
-                .hasSize(1);
+        assertThat(count(CommandBody.ReportDamage.class)).isEqualTo(1);
         assertThat(image.broker(3).orElseThrow().isDamaged(replica)).isTrue();
         pass(500, 1, 2, 3, 4);
         assertThat(partitions().get(0).leader()).isEqualTo(2);
@@ -330,7 +302,6 @@ class HandOverTest extends ControllerOverLog {
         applyAll();
         pass(500, 1, 2, 3, 4);
         assertThat(partitions()).allMatch(p -> p.hasLeader());
-        assertThat(applied.stream().filter(CommandBody.ElectLeaders.class::isInstance))
-                .hasSize(2);
+        assertThat(count(CommandBody.ElectLeaders.class)).isEqualTo(2);
     }
 }

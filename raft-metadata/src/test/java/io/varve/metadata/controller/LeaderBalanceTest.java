@@ -4,13 +4,10 @@ package io.varve.metadata.controller;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.varve.metadata.BrokerHeartbeat;
-import io.varve.metadata.command.CommandBody.AlterPartition;
 import io.varve.metadata.command.CommandBody.ElectLeaders;
 import io.varve.metadata.command.CommandBody.ElectionType;
-import io.varve.metadata.command.CommandBody.PartitionToAlter;
 import io.varve.metadata.command.CommandBody.PartitionToElect;
 import io.varve.metadata.command.CommandBody.SetBrokerDuty;
-import io.varve.metadata.command.MetadataCommand;
 import io.varve.metadata.image.BrokerImage.Duty;
 import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.machine.World;
@@ -39,12 +36,7 @@ class LeaderBalanceTest extends ControllerOverLog {
         world.fence(1);
         world.restart(1, true);
         world.unfence(1);
-        var p = world.image().topic("t").orElseThrow().partitions().get(0);
-        image = world.image();
-        world.apply(new AlterPartition(
-                ref(p.leader()),
-                List.of(new PartitionToAlter(
-                        World.uuid("t"), 0, p.leaderEpoch(), p.partitionEpoch(), List.of(ref(1), ref(2), ref(3))))));
+        world.apply(World.alterIsr(world.image(), 1, 2, 3));
         image = world.image();
     }
 
@@ -74,8 +66,7 @@ class LeaderBalanceTest extends ControllerOverLog {
     void shouldLeaveALeaderThatSomebodyChose() {
         begin();
         var transfer = List.of(PartitionToElect.transfer(World.uuid("t"), 0, ref(3)));
-        core.execute(MetadataCommand.unfenced(new ElectLeaders(ElectionType.TRANSFER, transfer, true)), recorder);
-        applyAll();
+        execute(new ElectLeaders(ElectionType.TRANSFER, transfer, true));
         pass(2 * WELL_MILLIS, 1, 2, 3, 4);
         assertThat(leader()).isEqualTo(3);
     }
@@ -83,8 +74,7 @@ class LeaderBalanceTest extends ControllerOverLog {
     @Test
     void shouldTakeLeadershipFromANodeThatOnlyFollows() {
         begin();
-        core.execute(MetadataCommand.unfenced(new SetBrokerDuty(1, Duty.FOLLOW)), recorder);
-        applyAll();
+        execute(new SetBrokerDuty(1, Duty.FOLLOW));
         pass(3_000, 1, 2, 3, 4);
         assertThat(leader()).isEqualTo(2);
         assertThat(partitions().get(0).isr()).containsExactly(1, 2, 3);

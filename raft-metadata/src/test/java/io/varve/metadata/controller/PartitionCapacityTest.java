@@ -43,7 +43,7 @@ class PartitionCapacityTest extends ControllerOverLog {
     void shouldRefuseATopicThatDoesNotFitBeforeProposingIt() {
         assertThat(fits(create("a", 60, 1))).isTrue();
 
-        core.execute(MetadataCommand.unfenced(create("b", 41, 1)), recorder);
+        propose(create("b", 41, 1));
         assertThat(log).isEmpty();
         var rejection = (MetadataRejection) answers.get(1);
         assertThat(rejection.reason()).isEqualTo(ErrorReason.ERROR_REASON_POLICY_VIOLATION);
@@ -62,7 +62,7 @@ class PartitionCapacityTest extends ControllerOverLog {
         core.execute(first, recorder);
         assertThat(answers).isEmpty();
 
-        core.execute(MetadataCommand.unfenced(create("b", 60, 1)), recorder);
+        propose(create("b", 60, 1));
         assertThat(answers).singleElement().isInstanceOf(MetadataRejection.class);
 
         applyAll();
@@ -113,8 +113,7 @@ class PartitionCapacityTest extends ControllerOverLog {
     }
 
     private boolean fits(CommandBody body) {
-        core.execute(MetadataCommand.unfenced(body), recorder);
-        applyAll();
+        execute(body);
         if (answers.get(answers.size() - 1) instanceof MetadataRejection rejection) {
             assertThat(rejection.reason()).isEqualTo(ErrorReason.ERROR_REASON_POLICY_VIOLATION);
             return false;

@@ -7,11 +7,9 @@ import io.varve.metadata.BrokerHeartbeat;
 import io.varve.metadata.LatencyReport;
 import io.varve.metadata.LatencyReport.Quantiles;
 import io.varve.metadata.command.CommandBody;
-import io.varve.metadata.command.CommandBody.AlterPartition;
 import io.varve.metadata.command.CommandBody.AlterReassignments;
 import io.varve.metadata.command.CommandBody.ElectLeaders;
 import io.varve.metadata.command.CommandBody.ElectionType;
-import io.varve.metadata.command.CommandBody.PartitionToAlter;
 import io.varve.metadata.command.CommandBody.PartitionToElect;
 import io.varve.metadata.command.CommandBody.PartitionToMove;
 import io.varve.metadata.command.CommandBody.SetSlowness;
@@ -33,7 +31,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.IntToLongFunction;
 import java.util.function.ToLongBiFunction;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -87,21 +84,8 @@ class SlowNodesTest extends ControllerOverLog {
         return partitions().get(0);
     }
 
-    private void execute(CommandBody body) {
-        core.execute(MetadataCommand.unfenced(body), recorder);
-        applyAll();
-    }
-
     private void isr(Integer... nodes) {
-        var p = partition();
-        execute(new AlterPartition(
-                ref(p.leader()),
-                List.of(new PartitionToAlter(
-                        World.uuid("t"),
-                        0,
-                        p.leaderEpoch(),
-                        p.partitionEpoch(),
-                        Stream.of(nodes).map(this::ref).toList()))));
+        execute(World.alterIsr(image, nodes));
     }
 
     @Test

@@ -5,17 +5,13 @@ import static io.varve.metadata.machine.World.uuid;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.varve.metadata.command.BrokerRef;
-import io.varve.metadata.command.CommandBody.AlterConfigs;
-import io.varve.metadata.command.CommandBody.AlterPartition;
 import io.varve.metadata.command.CommandBody.BeginShutdown;
 import io.varve.metadata.command.CommandBody.ElectLeaders;
 import io.varve.metadata.command.CommandBody.ElectionType;
-import io.varve.metadata.command.CommandBody.PartitionToAlter;
 import io.varve.metadata.command.CommandBody.PartitionToElect;
 import io.varve.metadata.command.CommandBody.ReportDamage;
 import io.varve.metadata.command.CommandBody.ReportFreshStart;
 import io.varve.metadata.command.CommandBody.TakeDirectoryOffline;
-import io.varve.metadata.command.CommandBody.UncleanChoice;
 import io.varve.metadata.command.CommandBody.UnfenceBroker;
 import io.varve.metadata.command.MetadataCommand;
 import io.varve.metadata.image.MetadataRecord.UncleanElectionRecord;
@@ -27,29 +23,13 @@ import io.varve.proto.v1.ErrorReason;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
-import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
-class DepartureTest {
-
-    private static final ErrorReason OK = ErrorReason.UNRECOGNIZED;
-    private final World world = new World().nodes(1, 2, 3);
-
-    private void expect(int leader, int leaderEpoch, List<Integer> isr, List<Integer> elr) {
-        var p = world.partition("t");
-        assertThat(p.leader()).isEqualTo(leader);
-        assertThat(p.leaderEpoch()).isEqualTo(leaderEpoch);
-        assertThat(p.isr()).isEqualTo(isr);
-        assertThat(p.elr()).isEqualTo(elr);
-    }
+class DepartureTest extends ThreeNodesFixture {
 
     private ErrorReason alter(int leader, Integer... isr) {
-        var p = world.partition("t");
-        var members = List.of(isr).stream().map(world::ref).toList();
-        return world.reasonOf(new AlterPartition(
-                world.ref(leader),
-                List.of(new PartitionToAlter(uuid("t"), 0, p.leaderEpoch(), p.partitionEpoch(), members))));
+        assertThat(world.partition("t").leader()).isEqualTo(leader);
+        return world.reasonOf(World.alterIsr(world.image(), isr));
     }
 
     @Test
@@ -139,12 +119,6 @@ class DepartureTest {
         return new NodeReport(id, world.epoch(id), new ReplicaReport(lastEpoch, end, highWatermark));
     }
 
-    private ElectLeaders unclean(int candidate, NodeReport... reports) {
-        var choice =
-                new UncleanChoice(world.ref(candidate), world.partition("t").partitionEpoch(), List.of(reports));
-        return new ElectLeaders(ElectionType.UNCLEAN, List.of(new PartitionToElect(uuid("t"), 0, Optional.of(choice))));
-    }
-
     @Test
     void shouldElectUncleanlyOnlyBestOfWholeReports() {
         world.create("t", List.of(1, 2, 3), Map.of("durability", "written"));
@@ -197,7 +171,7 @@ class DepartureTest {
         world.fence(3);
         world.fence(2);
         expect(1, 1, List.of(1), List.of(2));
-        world.apply(new AlterConfigs(uuid("t"), new TreeMap<>(Map.of("min.insync.replicas", Optional.of("1")))));
+        world.apply(World.setConfig("t", "min.insync.replicas", "1"));
         expect(1, 1, List.of(1), List.of());
         assertThat(world.partition("t").lastKnownElr()).containsExactly(2);
     }
@@ -247,7 +221,7 @@ class DepartureTest {
         world.fence(2);
         world.fence(3);
         expect(1, 1, List.of(1), List.of(3));
-        world.apply(new AlterConfigs(uuid("t"), new TreeMap<>(Map.of("min.insync.replicas", Optional.of("3")))));
+        world.apply(World.setConfig("t", "min.insync.replicas", "3"));
         assertThat(damaged(world.ref(1))).isEqualTo(OK);
         expect(PartitionImage.NO_LEADER, 2, List.of(), List.of());
         world.unfence(1);

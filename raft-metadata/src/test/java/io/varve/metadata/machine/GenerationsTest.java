@@ -7,7 +7,6 @@ import io.varve.metadata.command.CommandBody.AllocateProducerIds;
 import io.varve.metadata.command.CommandBody.CreatePartitions;
 import io.varve.metadata.command.CommandBody.Placement;
 import io.varve.metadata.command.CommandBody.RegisterBroker;
-import io.varve.metadata.image.BrokerImage.Identity;
 import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.MetadataError;
 import io.varve.metadata.image.MetadataImage;
@@ -110,13 +109,10 @@ class GenerationsTest {
     }
 
     private static RegisterBroker withNewDisk(int node, String process) {
-        var identity = new Identity(World.uuid("new" + node), World.uuid(process + node));
-        return new RegisterBroker(node, identity, List.of(), "", FeatureRange.SUPPORTED, 0, true, List.of());
+        return World.registration(node, "new" + node, process + node, FeatureRange.SUPPORTED, 0, true);
     }
 
     private static RegisterBroker registration(int node, long previousEpoch) {
-        var identity = new Identity(World.uuid("dir" + node), World.uuid("restarted" + node));
-        return new RegisterBroker(
-                node, identity, List.of(), "", FeatureRange.SUPPORTED, previousEpoch, true, List.of());
+        return World.registration(node, "dir" + node, "restarted" + node, FeatureRange.SUPPORTED, previousEpoch, true);
     }
 }

@@ -117,11 +117,8 @@ class GoldenFormatTest {
         shouldWriteAsEver(commands, "commands-v1-group-configs.txt");
 
         commands.forEach(world.atLevel(6)::apply);
-        byte[] bytes = SnapshotCodec.encode(world.image());
-        var lines = List.of(HexFormat.of().formatHex(bytes).split("(?<=\\G.{120})"));
-        assertThat(lines).isEqualTo(golden("snapshot-v1-group-configs.txt", lines));
-        assertThat(SnapshotCodec.decode(bytes).groupConfig("mailers").isOrdered())
-                .isTrue();
+        shouldWriteSnapshotAsEver("snapshot-v1-group-configs.txt");
+        assertThat(world.image().groupConfig("mailers").isOrdered()).isTrue();
     }
 
     @Test
@@ -136,11 +133,8 @@ class GoldenFormatTest {
         shouldWriteAsEver(commands, "commands-v1-mqtt-routes.txt");
 
         commands.forEach(world.atLevel(7)::apply);
-        byte[] bytes = SnapshotCodec.encode(world.image());
-        var lines = List.of(HexFormat.of().formatHex(bytes).split("(?<=\\G.{120})"));
-        assertThat(lines).isEqualTo(golden("snapshot-v1-mqtt-routes.txt", lines));
+        shouldWriteSnapshotAsEver("snapshot-v1-mqtt-routes.txt");
         assertThat(world.image().mqttRoutes().list()).hasSize(3);
-        assertThat(SnapshotCodec.decode(bytes)).isEqualTo(world.image());
     }
 
     @Test
@@ -169,10 +163,7 @@ class GoldenFormatTest {
         for (var body : commands()) {
             world.applied(MetadataCommand.decidedBy(1, body).once(new RequestId(uuid("r" + body), 1)));
         }
-        byte[] bytes = SnapshotCodec.encode(world.image());
-        var lines = List.of(HexFormat.of().formatHex(bytes).split("(?<=\\G.{120})"));
-        assertThat(lines).isEqualTo(golden("snapshot-v1.txt", lines));
-        assertThat(SnapshotCodec.decode(bytes)).isEqualTo(world.image());
+        shouldWriteSnapshotAsEver("snapshot-v1.txt");
     }
 
     @Test
@@ -180,10 +171,7 @@ class GoldenFormatTest {
         laterCommands().forEach(world::apply);
         assertThat(world.image().broker(1).orElseThrow().liveness())
                 .isEqualTo(new BrokerImage.Liveness(true, true, 2, true, BrokerImage.Duty.ALL));
-        byte[] bytes = SnapshotCodec.encode(world.image());
-        var lines = List.of(HexFormat.of().formatHex(bytes).split("(?<=\\G.{120})"));
-        assertThat(lines).isEqualTo(golden("snapshot-v1-later.txt", lines));
-        assertThat(SnapshotCodec.decode(bytes)).isEqualTo(world.image());
+        shouldWriteSnapshotAsEver("snapshot-v1-later.txt");
     }
 
     @Test
@@ -195,6 +183,13 @@ class GoldenFormatTest {
         var lines = List.of(HexFormat.of().formatHex(encoded.toByteArray()));
         assertThat(lines).isEqualTo(golden("unclean-election-v1.txt", lines));
         assertThat(RecordCodec.decode(encoded)).isEqualTo(record);
+    }
+
+    private void shouldWriteSnapshotAsEver(String file) throws IOException {
+        byte[] bytes = SnapshotCodec.encode(world.image());
+        var lines = List.of(HexFormat.of().formatHex(bytes).split("(?<=\\G.{120})"));
+        assertThat(lines).isEqualTo(golden(file, lines));
+        assertThat(SnapshotCodec.decode(bytes)).isEqualTo(world.image());
     }
 
     private static List<String> golden(String name, List<String> now) throws IOException {

@@ -3,7 +3,6 @@ package io.varve.metadata.machine;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.varve.metadata.command.CommandBody.AlterConfigs;
 import io.varve.metadata.command.CommandBody.AlterGroupConfigs;
 import io.varve.metadata.command.CommandBody.AlterGroupConfigs.Mode;
 import io.varve.metadata.command.MetadataCommand;
@@ -147,7 +146,7 @@ class GroupConfigCommandsTest {
     void shouldTreatATopicConfigOfQueuesAsUnknownBelowItsFeatureLevel(String name) {
         Map<String, String> configs = Map.of(name, "true");
         before.create("t", 1, 1, Map.of());
-        var alter = new AlterConfigs(World.uuid("t"), new TreeMap<>(Map.of(name, Optional.of("true"))));
+        var alter = World.setConfig("t", name, "true");
 
         assertThat(before.create("u", 1, 1, configs).error().orElseThrow().message())
                 .contains("unknown topic config")

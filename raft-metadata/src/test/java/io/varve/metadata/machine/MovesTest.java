@@ -4,11 +4,8 @@ package io.varve.metadata.machine;
 import static io.varve.metadata.machine.World.uuid;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.varve.metadata.command.BrokerRef;
 import io.varve.metadata.command.CommandBody;
-import io.varve.metadata.command.CommandBody.AlterPartition;
 import io.varve.metadata.command.CommandBody.AlterReassignments;
-import io.varve.metadata.command.CommandBody.PartitionToAlter;
 import io.varve.metadata.command.CommandBody.PartitionToMove;
 import io.varve.metadata.command.CommandBody.ReportDamage;
 import io.varve.metadata.command.CommandBody.SetBrokerDuty;
@@ -19,7 +16,6 @@ import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.PartitionImage;
 import io.varve.metadata.image.ReplicaId;
 import io.varve.proto.v1.ErrorReason;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -34,12 +30,8 @@ class MovesTest {
         return world.reasonOf(new AlterReassignments(List.of(new PartitionToMove(uuid("t"), 0, List.of(replicas), 0))));
     }
 
-    private ErrorReason inSync(int... nodes) {
-        var p = world.partition("t");
-        BrokerRef[] isr = Arrays.stream(nodes).mapToObj(world::ref).toArray(BrokerRef[]::new);
-        return world.reasonOf(new AlterPartition(
-                world.ref(p.leader()),
-                List.of(new PartitionToAlter(uuid("t"), 0, p.leaderEpoch(), p.partitionEpoch(), List.of(isr)))));
+    private ErrorReason inSync(Integer... nodes) {
+        return world.reasonOf(World.alterIsr(world.image(), nodes));
     }
 
     private void expect(List<Integer> replicas, int leader, int leaderEpoch, List<Integer> isr) {

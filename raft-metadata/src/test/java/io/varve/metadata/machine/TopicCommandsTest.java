@@ -195,14 +195,12 @@ class TopicCommandsTest {
     @Test
     void shouldChangeConfigsAndKeepDurability() {
         world.create("orders", 1, 1, Map.of("durability", "written"));
-        assertThat(world.apply(
-                        new AlterConfigs(uuid("orders"), new TreeMap<>(Map.of("retention.ms", Optional.of("5000"))))))
+        assertThat(world.apply(World.setConfig("orders", "retention.ms", "5000")))
                 .isInstanceOf(CommandResult.Topics.class);
         assertThat(world.image().topic("orders").orElseThrow().configs())
                 .containsEntry("retention.ms", "5000")
                 .containsEntry("durability", "written");
-        assertThat(world.apply(new AlterConfigs(
-                                uuid("orders"), new TreeMap<>(Map.of("durability", Optional.of("flushed")))))
+        assertThat(world.apply(World.setConfig("orders", "durability", "flushed"))
                         .rejection()
                         .orElseThrow()
                         .message())

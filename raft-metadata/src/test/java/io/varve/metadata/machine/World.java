@@ -4,8 +4,11 @@ package io.varve.metadata.machine;
 import io.varve.metadata.command.BrokerRef;
 import io.varve.metadata.command.CommandBody;
 import io.varve.metadata.command.CommandBody.ActivateController;
+import io.varve.metadata.command.CommandBody.AlterConfigs;
+import io.varve.metadata.command.CommandBody.AlterPartition;
 import io.varve.metadata.command.CommandBody.CreateTopics;
 import io.varve.metadata.command.CommandBody.FenceBrokers;
+import io.varve.metadata.command.CommandBody.PartitionToAlter;
 import io.varve.metadata.command.CommandBody.Placement;
 import io.varve.metadata.command.CommandBody.RegisterBroker;
 import io.varve.metadata.command.CommandBody.TopicToCreate;
@@ -26,8 +29,10 @@ import io.varve.proto.v1.ErrorReason;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.stream.Stream;
 
 /** An image and the commands that make it, for tests. */
 public final class World {
@@ -176,5 +181,25 @@ public final class World {
 
     static PartitionResult only(CommandResult result) {
         return ((CommandResult.Partitions) result).partitions().get(0);
+    }
+
+    /** The registration of a process, without endpoints, a rack or damage. The directory and the process are given by the names of their ids. */
+    public static RegisterBroker registration(
+            int id, String directory, String process, FeatureRange features, long previous, boolean clean) {
+        return new RegisterBroker(
+                id, new Identity(uuid(directory), uuid(process)), List.of(), "", features, previous, clean, List.of());
+    }
+
+    /** Asks for this ISR as the leader of topic t, under the current epochs. */
+    public static AlterPartition alterIsr(MetadataImage image, Integer... isr) {
+        var p = image.partition(uuid("t"), 0).orElseThrow();
+        var members = Stream.of(isr).map(from(image)::ref).toList();
+        return new AlterPartition(
+                from(image).ref(p.leader()),
+                List.of(new PartitionToAlter(uuid("t"), 0, p.leaderEpoch(), p.partitionEpoch(), members)));
+    }
+
+    public static AlterConfigs setConfig(String topic, String name, String value) {
+        return new AlterConfigs(uuid(topic), new TreeMap<>(Map.of(name, Optional.of(value))));
     }
 }

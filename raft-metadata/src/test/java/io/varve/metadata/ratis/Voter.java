@@ -82,15 +82,7 @@ final class Voter implements AutoCloseable {
 
     /** Registers node 1 and unfences it, creates a topic. */
     void populate(String topic) throws Exception {
-        var registration = new CommandBody.RegisterBroker(
-                1,
-                new io.varve.metadata.image.BrokerImage.Identity(World.uuid("dir1"), World.uuid("i")),
-                List.of(),
-                "",
-                FeatureRange.SUPPORTED,
-                0,
-                true,
-                List.of());
+        var registration = World.registration(1, "dir1", "i", FeatureRange.SUPPORTED, 0, true);
         long epoch = apply(registration).index();
         apply(new CommandBody.UnfenceBroker(new io.varve.metadata.command.BrokerRef(1, epoch)));
         create(topic);

@@ -11,10 +11,8 @@ import io.varve.metadata.Controller;
 import io.varve.metadata.MetadataRejection;
 import io.varve.metadata.NewTopicSpec;
 import io.varve.metadata.command.BrokerRef;
-import io.varve.metadata.command.CommandBody.RegisterBroker;
 import io.varve.metadata.command.MetadataCommand;
 import io.varve.metadata.controller.ControllerSettings;
-import io.varve.metadata.image.BrokerImage;
 import io.varve.metadata.image.CommandResult;
 import io.varve.metadata.image.CommandResult.ProducerIds;
 import io.varve.metadata.image.CommandResult.TopicResult;
@@ -95,15 +93,7 @@ class ControllerLoopTest {
     }
 
     private BrokerRef register(long previous) throws Exception {
-        var registration = new RegisterBroker(
-                1,
-                new BrokerImage.Identity(World.uuid("dir1"), World.uuid("i" + previous)),
-                List.of(),
-                "",
-                FeatureRange.SUPPORTED,
-                previous,
-                false,
-                List.of());
+        var registration = World.registration(1, "dir1", "i" + previous, FeatureRange.SUPPORTED, previous, false);
         var reply = get(controller.execute(MetadataCommand.unfenced(registration)));
         return new BrokerRef(1, ((CommandResult.BrokerRegistered) reply.result()).brokerEpoch());
     }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.replication.leader;
 
+import static io.varve.replication.leader.LeaderSettings.DEFAULT;
 import static io.varve.replication.leader.LeaderStage.EPOCH;
 import static io.varve.replication.leader.LeaderStage.MILLIS;
 import static io.varve.replication.leader.LeaderStage.SECOND;
@@ -16,17 +17,9 @@ import io.varve.storage.Chunk;
 import io.varve.storage.Durability;
 import io.varve.storage.EpochEntry;
 import java.util.List;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-class FollowerSessionTest {
-    private LeaderStage stage = new LeaderStage();
-
-    @AfterEach
-    void everyChunkIsReleased() {
-        stage.close();
-        assertThat(Chunk.openCount()).isZero();
-    }
+class FollowerSessionTest extends LeaderFixture {
 
     @Test
     void shouldHoldTheNormalConversation() {
@@ -98,11 +91,9 @@ class FollowerSessionTest {
         stage.log.preload(1, 4, 4);
         stage.lead(EPOCH, List.of(1), 1).links(2);
         stage.log.start = 4;
-        stage.answer(
-                2, new ReplicaMessage.State(LeaderStage.ID, EPOCH, 1, 20, 4, 4, 4, new EpochPage(List.of(), 4, true)));
+        stage.emptyAt(2, 4);
         stage.log.start = 8; // while the producers for it are looked up, which are as of there then
-        stage.log.completions.remove().run();
-        stage.turn();
+        stage.completeRead();
         assertThat(stage.said).contains("2 DATA Reset 1 to 8");
     }
 
@@ -222,8 +213,7 @@ class FollowerSessionTest {
     @Test
     void shouldWantAFollowerOutThatSaysItCannotFollowThoughNothingIsAppended() {
         for (NackCode code : List.of(NackCode.UNKNOWN_REPLICA, NackCode.STORAGE_ERROR)) {
-            stage.close();
-            stage = new LeaderStage();
+            replaceStage(Durability.FLUSHED, DEFAULT);
             stage.lead(List.of(1, 2, 3)).links(2, 3).streams(2, 0).streams(3, 0);
             stage.nack(2, code);
             assertThat(stage.lastProposed()).as("%s", code).containsExactly(1, 3);
@@ -266,8 +256,7 @@ class FollowerSessionTest {
         stage.lead.followed(4);
         stage.lead(List.of(1, 2)).links(2).state(2, 2, 0, new EpochEntry(1, 0));
         assertThat(stage.said).noneMatch(line -> line.contains("Reset"));
-        stage.log.completions.remove().run();
-        stage.turn();
+        stage.completeRead();
         assertThat(stage.said.subList(stage.said.size() - 2, stage.said.size()))
                 .satisfiesExactly(
                         line -> assertThat(line).contains("Producers").contains("part 0"),
@@ -281,8 +270,7 @@ class FollowerSessionTest {
         stage.log.startSnapshotDamaged = true;
         stage.lead.followed(4);
         stage.lead(List.of(1, 2)).links(2).emptyAt(2, 4, new EpochEntry(1, 0));
-        stage.log.completions.remove().run();
-        stage.turn();
+        stage.completeRead();
         assertThat(stage.said).noneMatch(line -> line.contains("Producers"));
         assertThat(stage.said).last().asString().contains("Truncate", "to 4");
     }
@@ -294,8 +282,7 @@ class FollowerSessionTest {
         stage.log.startSnapshotDamaged = true;
         stage.lead.followed(4);
         stage.lead(List.of(1, 2)).links(2).state(2, 2, 0, new EpochEntry(1, 0));
-        stage.log.completions.remove().run();
-        stage.turn();
+        stage.completeRead();
         assertThat(stage.said).anyMatch(line -> line.contains("Producers"));
     }
 
@@ -312,8 +299,7 @@ class FollowerSessionTest {
 
     @Test
     void shouldPushNoMoreThanTheWindowAndGoOnWhenThereIsRoom() {
-        stage.close();
-        stage = new LeaderStage(Durability.FLUSHED, small());
+        limit(1, 1, DEFAULT.uncommittedBytesMax());
         stage.lead(List.of(1, 2)).links(2).streams(2, 0);
         stage.append(1).append(1).append(1);
         assertThat(stage.said).filteredOn(line -> line.contains("Append")).hasSize(1);
@@ -325,19 +311,7 @@ class FollowerSessionTest {
 
     @Test
     void shouldRefuseAppendsWhileTooMuchIsNotCommitted() {
-        stage.close();
-        LeaderSettings normal = LeaderSettings.DEFAULT;
-        stage = new LeaderStage(
-                Durability.FLUSHED,
-                new LeaderSettings(
-                        normal.windowBytes(),
-                        normal.appendBytesMax(),
-                        100,
-                        normal.lagNanosMax(),
-                        normal.flushStallNanos(),
-                        normal.steadiness(),
-                        normal.openTimeoutNanos(),
-                        normal.proposalTimeoutNanos()));
+        limit(DEFAULT.windowBytes(), DEFAULT.appendBytesMax(), 100);
         stage.lead(List.of(1, 2)).links(2).streams(2, 0);
         stage.appendDurably(2).appendDurably(2).appendDurably(2);
         assertThat(stage.answers).isNotEmpty().containsOnly("3 rejected THROTTLING_QUOTA_EXCEEDED");
@@ -363,8 +337,7 @@ class FollowerSessionTest {
         stage.streams(2, 0);
         assertThat(stage.said).contains("2 CATCH_UP Open 2 to 20");
         stage.streams(2, 0);
-        stage.log.completions.remove().run();
-        stage.turn();
+        stage.completeRead();
         assertThat(stage.said).contains("2 CATCH_UP Append 2 [0, 10) after epoch 0 hw 10");
         stage.ack(2, 10);
         assertThat(stage.said).contains("2 DATA Open 3 to 20");
@@ -375,33 +348,20 @@ class FollowerSessionTest {
 
     @Test
     void shouldReadForWhatAMoveAddsNoFasterThanItSays() {
-        LeaderSettings usual = LeaderSettings.DEFAULT;
-        LeaderSettings oneBatch = new LeaderSettings(
-                usual.windowBytes(),
-                1,
-                usual.uncommittedBytesMax(),
-                usual.lagNanosMax(),
-                usual.flushStallNanos(),
-                usual.steadiness(),
-                usual.openTimeoutNanos(),
-                usual.proposalTimeoutNanos());
-        stage.close();
-        stage = new LeaderStage(Durability.FLUSHED, oneBatch);
+        limit(DEFAULT.windowBytes(), 1, DEFAULT.uncommittedBytesMax());
         stage.log.preload(1, 4, 4);
         stage.nodes.ineligible.add(2);
         stage.lead(EPOCH, List.of(1), 1).links(2).adds(2, 10);
         stage.appendDurably(2);
         stage.streams(2, 0).streams(2, 0);
-        stage.log.completions.remove().run();
-        stage.turn().ack(2, 4);
+        stage.completeRead().ack(2, 4);
         assertThat(stage.said).contains("2 CATCH_UP Append 2 [0, 4) after epoch 0 hw 10");
         stage.pass(SECOND);
         assertThat(stage.log.completions).isEmpty();
         // when somebody raises the limit
         stage.adds(2, 1_000_000);
         assertThat(stage.log.completions).hasSize(1);
-        stage.log.completions.remove().run();
-        stage.turn();
+        stage.completeRead();
         assertThat(stage.view(2).catchUp()).isNotNull();
     }
 
@@ -451,16 +411,9 @@ class FollowerSessionTest {
         assertThat(stage.leader.isWaiting()).isFalse();
     }
 
-    private static LeaderSettings small() {
-        LeaderSettings normal = LeaderSettings.DEFAULT;
-        return new LeaderSettings(
-                1,
-                1,
-                normal.uncommittedBytesMax(),
-                normal.lagNanosMax(),
-                normal.flushStallNanos(),
-                normal.steadiness(),
-                normal.openTimeoutNanos(),
-                normal.proposalTimeoutNanos());
+    private void limit(int windowBytes, int appendBytesMax, long uncommittedBytesMax) {
+        replaceStage(
+                Durability.FLUSHED,
+                LeaderStage.limits(windowBytes, appendBytesMax, uncommittedBytesMax, DEFAULT.lagNanosMax()));
     }
 }

@@ -10,19 +10,10 @@ import io.varve.replication.port.ReplicationCounters.Removal;
 import io.varve.replication.protocol.InSyncAnswer;
 import io.varve.replication.protocol.InSyncAnswer.Verdict;
 import io.varve.replication.protocol.NackCode;
-import io.varve.storage.Chunk;
 import java.util.List;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-class IsrChangesTest {
-    private final LeaderStage stage = new LeaderStage();
-
-    @AfterEach
-    void everyChunkIsReleased() {
-        stage.close();
-        assertThat(Chunk.openCount()).isZero();
-    }
+class IsrChangesTest extends LeaderFixture {
 
     /** Nodes 1 and 2 in sync, with two records committed; node 3 knows nothing. */
     private LeaderStage committed() {

@@ -51,16 +51,8 @@ class LeaderAndFollowersRandomTest {
         World(long seed) {
             this.seed = seed;
             this.random = new Random(seed);
-            LeaderSettings normal = LeaderSettings.DEFAULT;
-            LeaderSettings tight = new LeaderSettings(
-                    400,
-                    200,
-                    normal.uncommittedBytesMax(),
-                    LeaderStage.SECOND,
-                    normal.flushStallNanos(),
-                    normal.steadiness(),
-                    normal.openTimeoutNanos(),
-                    normal.proposalTimeoutNanos());
+            LeaderSettings tight =
+                    LeaderStage.limits(400, 200, LeaderSettings.DEFAULT.uncommittedBytesMax(), LeaderStage.SECOND);
             this.stage = new LeaderStage(Durability.FLUSHED, tight);
             this.followers = new ModelFollower[] {new ModelFollower(2, random), new ModelFollower(3, random)};
         }
@@ -101,8 +93,7 @@ class LeaderAndFollowersRandomTest {
                 case 8 -> stage.log.tailStart = Math.max(stage.log.tailStart, stage.log.written - random.nextInt(6));
                 case 9 -> {
                     if (!stage.log.completions.isEmpty()) {
-                        stage.log.completions.remove().run();
-                        stage.turn();
+                        stage.completeRead();
                     }
                 }
                 case 10 -> {

@@ -8,6 +8,7 @@ import io.varve.replication.MemoryLog;
 import io.varve.replication.RejectReason;
 import io.varve.replication.ReplicaSettings;
 import io.varve.replication.TestBatches;
+import io.varve.replication.TestPort;
 import io.varve.replication.protocol.EpochPage;
 import io.varve.replication.protocol.FollowerPosition;
 import io.varve.replication.protocol.InSyncAnswer;
@@ -155,6 +156,12 @@ final class LeaderStage extends SolePort implements AutoCloseable {
     LeaderStage turn() {
         leader.endOfTurn(now);
         return this;
+    }
+
+    /** Completes the oldest asynchronous call of the log. */
+    LeaderStage completeRead() {
+        log.completions.remove().run();
+        return turn();
     }
 
     LeaderStage pass(long nanos) {
@@ -339,9 +346,7 @@ final class LeaderStage extends SolePort implements AutoCloseable {
     public void send(int node, PeerStream stream, ReplicaMessage.ToFollower message) {
         sent.add(new Sent(node, message));
         said.add(node + " " + stream + " " + text(message));
-        if (message instanceof ReplicaMessage.Append append) {
-            append.release();
-        }
+        TestPort.drop(message);
     }
 
     /** Hands over what was sent since; the chunks are released, their places are still to be seen. */
@@ -393,5 +398,19 @@ final class LeaderStage extends SolePort implements AutoCloseable {
     @Override
     public long nextSession() {
         return ++sessions;
+    }
+
+    /** Returns the default settings with these limits. */
+    static LeaderSettings limits(int windowBytes, int appendBytesMax, long uncommittedBytesMax, long lagNanosMax) {
+        LeaderSettings usual = LeaderSettings.DEFAULT;
+        return new LeaderSettings(
+                windowBytes,
+                appendBytesMax,
+                uncommittedBytesMax,
+                lagNanosMax,
+                usual.flushStallNanos(),
+                usual.steadiness(),
+                usual.openTimeoutNanos(),
+                usual.proposalTimeoutNanos());
     }
 }

@@ -35,11 +35,6 @@ class PushCreditTest {
         stage.streams(2, 4).streams(3, 0).streams(3, 0); // The second session is on the catch-up stream.
     }
 
-    private void completeRead() {
-        stage.log.completions.remove().run();
-        stage.turn();
-    }
-
     @Test
     void nothingIsReadUntilThereIsCreditWhileTheIsrIsServed() {
         var others = catchUp.open(3, () -> {});
@@ -51,7 +46,7 @@ class PushCreditTest {
 
         others.hold(0, false);
         stage.turn();
-        completeRead();
+        stage.completeRead();
 
         assertThat(stage.said).anyMatch(line -> line.startsWith("3 CATCH_UP Append"));
     }
@@ -60,7 +55,7 @@ class PushCreditTest {
     void creditIsHeldFromTheReadUntilTheAcknowledgement() {
         beginCatchUp();
         assertThat(catchUp.usedBytes()).isEqualTo(LeaderSettings.DEFAULT.appendBytesMax());
-        completeRead();
+        stage.completeRead();
         assertThat(catchUp.usedBytes()).isPositive().isEqualTo(stage.view(3).inFlightBytes());
         stage.ack(3, 4);
         assertThat(catchUp.usedBytes()).isZero();
@@ -77,7 +72,7 @@ class PushCreditTest {
     @Test
     void aLinkThatBreaksReturnsItsCredit() {
         beginCatchUp();
-        completeRead();
+        stage.completeRead();
         stage.unplug(3);
         assertThat(catchUp.usedBytes()).isZero();
     }
@@ -88,7 +83,7 @@ class PushCreditTest {
         long session = stage.session(3);
         stage.appendDurably(1).appendDurably(1);
         stage.log.readChunksMax = 1;
-        completeRead();
+        stage.completeRead();
 
         assertThat(stage.said).anyMatch(line -> line.startsWith("3 CATCH_UP Append " + session + " [4, 6)"));
         stage.ack(3, 6);
@@ -100,7 +95,7 @@ class PushCreditTest {
         lead();
         stage.streams(2, 0);
         long session = stage.session(2);
-        completeRead();
+        stage.completeRead();
 
         assertThat(stage.said).anyMatch(line -> line.startsWith("2 DATA Append " + session + " [0, 4)"));
         assertThat(stage.push().counters().missedBytes(Reader.ISR_FOLLOWER)).isPositive();

@@ -8,16 +8,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.varve.storage.Durability;
 import java.util.List;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-class SlowFollowersTest {
-    private LeaderStage stage = new LeaderStage();
-
-    @AfterEach
-    void close() {
-        stage.close();
-    }
+class SlowFollowersTest extends LeaderFixture {
 
     private void begin(List<Integer> isr, int minIsr, Integer... slow) {
         stage.nodes.slow.addAll(List.of(slow));
@@ -62,8 +55,7 @@ class SlowFollowersTest {
 
     @Test
     void shouldRemoveASlowFollowerOfAWrittenPartitionOnlyWhenItAnswersLate() {
-        stage.close();
-        stage = new LeaderStage(Durability.WRITTEN, LeaderSettings.DEFAULT);
+        replaceStage(Durability.WRITTEN, LeaderSettings.DEFAULT);
         begin(List.of(1, 2, 3), 2, 3);
         stage.appendDurably(1).ack(2, 1).pass(MILLIS).ack(3, 1, 0);
         assertThat(stage.proposals).isEmpty();

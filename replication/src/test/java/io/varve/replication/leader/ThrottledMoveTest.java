@@ -8,19 +8,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.varve.replication.TestBatches;
 import io.varve.storage.Chunk;
 import java.util.List;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 /** P43: the limit of a reassignment, for records that are still in the leader's memory. */
-class ThrottledMoveTest {
+class ThrottledMoveTest extends LeaderFixture {
     private static final int BATCHES = 20;
-
-    private final LeaderStage stage = new LeaderStage();
-
-    @AfterEach
-    void close() {
-        stage.close();
-    }
 
     @Test
     void shouldSendRecordsFromMemoryNoFasterThanTheLimit() {

@@ -4,21 +4,12 @@ package io.varve.replication.leader;
 import static io.varve.replication.leader.LeaderStage.EPOCH;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.varve.storage.Chunk;
 import io.varve.storage.EpochEntry;
 import java.util.List;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 /** Followers of a compacted log that may have missed tombstones (P8). */
-class TombstoneHorizonTest {
-    private final LeaderStage stage = new LeaderStage();
-
-    @AfterEach
-    void everyChunkIsReleased() {
-        stage.close();
-        assertThat(Chunk.openCount()).isZero();
-    }
+class TombstoneHorizonTest extends LeaderFixture {
 
     @Test
     void shouldBeginAFollowerAnewThatMayHaveMissedWhatTombstonesDeleted() {
@@ -61,8 +52,7 @@ class TombstoneHorizonTest {
         stage.appendDurably(2);
         stage.streams(2, 4).streams(2, 4);
         stage.log.tombstoneHorizon = 8;
-        stage.log.completions.remove().run();
-        stage.turn();
+        stage.completeRead();
         assertThat(stage.said).noneMatch(line -> line.contains("Append"));
         stage.state(2, 4, 4, new EpochEntry(1, 0));
         assertThat(stage.said).contains("2 CATCH_UP Reset 3 to 0");

@@ -16,8 +16,8 @@ import static io.varve.replication.link.LinkMessages.partition;
 import static io.varve.replication.link.LinkMessages.state;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.varve.replication.TestRegistry;
 import io.varve.replication.protocol.NackCode;
-import io.varve.replication.protocol.NodeRegistry;
 import io.varve.replication.protocol.PeerReplies;
 import io.varve.replication.protocol.PeerStream;
 import io.varve.replication.protocol.ReplicaMessage;
@@ -27,7 +27,6 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.OptionalLong;
 import java.util.UUID;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -69,7 +68,7 @@ class PeerInboxTest implements InboxPort {
         cases.put(hello(CLUSTER, ONE_EPOCH, current, new PeerFrame.Target(3, 12)), HelloVerdict.OTHER_NODE);
         cases.put(hello(CLUSTER, ONE_EPOCH, new ProtocolRange(2, 3), here), HelloVerdict.OTHER_VERSION);
         cases.put(hello(CLUSTER, ONE_EPOCH, current, new PeerFrame.Target(2, 11)), HelloVerdict.OTHER_INCARNATION);
-        inbox.membersChanged(members(ONE_EPOCH));
+        inbox.membersChanged(new TestRegistry(10, node -> ONE_EPOCH));
         cases.put(hello(CLUSTER, ONE_EPOCH - 1, current, here), HelloVerdict.STALE_CALLER);
 
         long id = 1;
@@ -330,25 +329,6 @@ class PeerInboxTest implements InboxPort {
             UUID cluster, long brokerEpoch, ProtocolRange versions, PeerFrame.Target target) {
         return new PeerFrame.Hello(
                 cluster, 1, brokerEpoch, new UUID(7, brokerEpoch), versions, 1, PeerStream.DATA, target);
-    }
-
-    private static NodeRegistry members(long brokerEpoch) {
-        return new NodeRegistry() {
-            @Override
-            public long metadataIndex() {
-                return 10;
-            }
-
-            @Override
-            public OptionalLong brokerEpoch(int nodeId) {
-                return OptionalLong.of(brokerEpoch);
-            }
-
-            @Override
-            public boolean isEligible(int nodeId) {
-                return true;
-            }
-        };
     }
 
     private List<ReplicaMessage> answers(long id) {

@@ -357,10 +357,6 @@ class PeerLinkTest {
                 kind, id, new PeerFrame.HelloAnswer(HelloVerdict.ACCEPTED, "", brokerEpoch, TWO.incarnation(), 1), now);
     }
 
-    private void answer(PeerStream kind, ReplicaMessage.ToLeader message) {
-        link.onFrame(kind, port.id(kind), new PeerFrame.Messages(List.of(message)), now);
-    }
-
     private int answeredPulses;
 
     private void answerPulse() {

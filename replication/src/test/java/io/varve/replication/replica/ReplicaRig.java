@@ -11,12 +11,10 @@ import io.varve.replication.DamageException;
 import io.varve.replication.InvariantException;
 import io.varve.replication.MemoryLog;
 import io.varve.replication.ReplicaSettings;
-import io.varve.replication.Role;
 import io.varve.replication.TestBatches;
+import io.varve.replication.TestPort;
+import io.varve.replication.TestRegistry;
 import io.varve.replication.leader.Leader;
-import io.varve.replication.port.NodePush;
-import io.varve.replication.port.ReplicaPort;
-import io.varve.replication.port.ReplicaStatus;
 import io.varve.replication.port.Resignation;
 import io.varve.replication.protocol.InSyncProposal;
 import io.varve.replication.protocol.LeaderPosition;
@@ -29,12 +27,10 @@ import io.varve.storage.Durability;
 import io.varve.storage.LogId;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.OptionalLong;
 import java.util.UUID;
 
 /** One replica on a log in memory, with everything that it says written down. Node n is registered under broker epoch 100 + n. */
-final class ReplicaRig implements ReplicaPort, AutoCloseable {
-    private final NodePush push = new NodePush();
+final class ReplicaRig extends TestPort implements AutoCloseable {
     static final LogId ID = new LogId(new UUID(7, 7), 0);
     static final List<Integer> NODES = List.of(1, 2, 3);
 
@@ -42,18 +38,17 @@ final class ReplicaRig implements ReplicaPort, AutoCloseable {
     final List<ReplicaMessage.ToLeader> replies = new ArrayList<>();
     final List<String> said = new ArrayList<>();
     final List<Resignation> resignations = new ArrayList<>();
-    final List<Role> roles = new ArrayList<>();
     final Replica replica;
     final int node;
-    long index = 1;
     long now = 1;
-    private long sessions;
 
     ReplicaRig(int node) {
         this(node, Durability.FLUSHED, new MemoryLog(), 0);
     }
 
     ReplicaRig(int node, Durability durability, MemoryLog log, long checkpoint) {
+        super(100 + node);
+        this.applied = 1;
         this.node = node;
         this.log = log;
         ReplicaSettings settings = new ReplicaSettings(node, durability, false, 1 << 20, 1 << 20);
@@ -71,28 +66,13 @@ final class ReplicaRig implements ReplicaPort, AutoCloseable {
     }
 
     void metadata(PartitionState state) {
-        index++;
-        replica.onMetadata(state, members(index), now);
+        applied++;
+        replica.onMetadata(state, members(applied), now);
         replica.endOfTurn(now);
     }
 
     static NodeRegistry members(long index) {
-        return new NodeRegistry() {
-            @Override
-            public long metadataIndex() {
-                return index;
-            }
-
-            @Override
-            public OptionalLong brokerEpoch(int nodeId) {
-                return OptionalLong.of(100 + nodeId);
-            }
-
-            @Override
-            public boolean isEligible(int nodeId) {
-                return true;
-            }
-        };
+        return new TestRegistry(index, id -> 100 + id);
     }
 
     void message(int from, ReplicaMessage.ToFollower message) {
@@ -101,7 +81,9 @@ final class ReplicaRig implements ReplicaPort, AutoCloseable {
     }
 
     void open(int from, int epoch, long session) {
-        message(from, new ReplicaMessage.Open(ID, epoch, session, index, 100 + node, 100 + from, 0, Integer.MAX_VALUE));
+        message(
+                from,
+                new ReplicaMessage.Open(ID, epoch, session, applied, 100 + node, 100 + from, 0, Integer.MAX_VALUE));
     }
 
     void truncate(int from, int epoch, long session, long to) {
@@ -192,30 +174,8 @@ final class ReplicaRig implements ReplicaPort, AutoCloseable {
     // ---- port
 
     @Override
-    public long brokerEpoch() {
-        return 100 + node;
-    }
-
-    @Override
-    public long metadataIndex() {
-        return index;
-    }
-
-    @Override
-    public NodePush push() {
-        return push;
-    }
-
-    @Override
-    public long nextSession() {
-        return ++sessions;
-    }
-
-    @Override
     public void send(int to, PeerStream stream, ReplicaMessage.ToFollower message) {
-        if (message instanceof ReplicaMessage.Append append) {
-            append.release();
-        }
+        drop(message);
     }
 
     @Override
@@ -239,10 +199,5 @@ final class ReplicaRig implements ReplicaPort, AutoCloseable {
     @Override
     public void failed(InvariantException cause) {
         said.add((cause instanceof DamageException ? "damaged: " : "failed: ") + cause.getMessage());
-    }
-
-    @Override
-    public void roleChanged(ReplicaStatus status) {
-        roles.add(status.role());
     }
 }

@@ -4,9 +4,7 @@ package io.varve.replication.replica;
 import io.varve.replication.InvariantException;
 import io.varve.replication.MemoryLog;
 import io.varve.replication.ReplicaSettings;
-import io.varve.replication.port.NodePush;
-import io.varve.replication.port.ReplicaPort;
-import io.varve.replication.port.ReplicaStatus;
+import io.varve.replication.TestPort;
 import io.varve.replication.port.Resignation;
 import io.varve.replication.protocol.InSyncAnswer;
 import io.varve.replication.protocol.InSyncProposal;
@@ -52,18 +50,16 @@ final class ReplicaWorld {
         return Objects.requireNonNull(nodes.get(id));
     }
 
-    final class Node implements ReplicaPort {
-        private final NodePush push = new NodePush();
+    final class Node extends TestPort {
         final int id;
         final MemoryLog log = new MemoryLog();
         final Replica replica;
         final List<String> failures = new ArrayList<>();
         final TreeMap<Integer, Integer> up = new TreeMap<>(); // peer to generation of the link to it
-        long applied;
         private int links;
-        private long sessions;
 
         Node(int id, Durability durability) {
+            super(100 + id);
             this.id = id;
             this.replica =
                     new Replica("t-0", ID, new ReplicaSettings(id, durability, false, 1 << 20, 1 << 20), 0, log, this);
@@ -118,9 +114,7 @@ final class ReplicaWorld {
             Integer link = up.get(peer);
             stream(id + ">" + peer + " " + stream).add(() -> {
                 if (link == null || !link.equals(up.get(peer))) {
-                    if (message instanceof ReplicaMessage.Append append) {
-                        append.release();
-                    }
+                    drop(message);
                     return;
                 }
                 wire.accept(id + ">" + peer + " " + ReplicaText.of(message));
@@ -166,38 +160,9 @@ final class ReplicaWorld {
         }
 
         @Override
-        public long brokerEpoch() {
-            return 100 + id;
-        }
-
-        @Override
-        public long metadataIndex() {
-            return applied;
-        }
-
-        @Override
-        public NodePush push() {
-            return push;
-        }
-
-        @Override
-        public long nextSession() {
-            return ++sessions;
-        }
-
-        @Override
-        public void metadataWanted(int leaderEpoch) {}
-
-        @Override
-        public void highWatermarkMoved(long highWatermark) {}
-
-        @Override
         public void failed(InvariantException cause) {
             failures.add(String.valueOf(cause.getMessage()));
         }
-
-        @Override
-        public void roleChanged(ReplicaStatus status) {}
     }
 
     private Deque<Runnable> stream(String name) {

@@ -14,7 +14,6 @@ import io.varve.metadata.image.PartitionImage.Leadership;
 import io.varve.replication.AckLevel;
 import io.varve.storage.Durability;
 import io.varve.storage.LogId;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -247,9 +246,5 @@ final class FakeCluster implements ClusterView {
     @Override
     public void bounds(BoundVisitor visitor) {
         visitor.bound(1, "bytes staged", boundValue, 100);
-    }
-
-    static List<BatchSeen> mutable(List<BatchSeen> some) {
-        return new ArrayList<>(some);
     }
 }

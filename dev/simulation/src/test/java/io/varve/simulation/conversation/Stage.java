@@ -1,16 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.simulation.conversation;
 
-import io.netty.buffer.Unpooled;
-import io.varve.record.BatchBuilder;
-import io.varve.record.BatchCodec;
-import io.varve.record.BatchHeader;
 import io.varve.replication.AckLevel;
+import io.varve.replication.TestBatches;
 import io.varve.replication.protocol.InSyncAnswer;
 import io.varve.replication.protocol.InSyncProposal;
-import io.varve.storage.Chunk;
-import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -64,7 +58,7 @@ final class Stage {
         return this;
     }
 
-    // ---- what the script does
+    // ---- what the script does; produce, fence, listen, reconnect and restart return when nothing is in flight
 
     /** What happens next, for the reader. */
     void say(String comment) {
@@ -81,22 +75,8 @@ final class Stage {
                 "",
                 "Append   " + records + (records == 1 ? " record" : " records") + ", acks="
                         + acks.name().toLowerCase(Locale.ROOT));
-        node(node).process().append(batch(records), acks);
-    }
-
-    private static Chunk batch(int records) {
-        BatchBuilder builder = new BatchBuilder(BatchCodec.NONE, 1 << 20);
-        byte[] value = "0123456789".getBytes(StandardCharsets.US_ASCII);
-        for (int i = 0; i < records; i++) {
-            if (!builder.tryAppend(1_700_000_000_000L, (byte[]) null, value, List.of())) {
-                throw new IllegalStateException("the batch is full");
-            }
-        }
-        ByteBuffer bytes =
-                builder.build(BatchHeader.NO_PRODUCER_ID, BatchHeader.NO_PRODUCER_EPOCH, BatchHeader.NO_SEQUENCE);
-        byte[] copy = new byte[bytes.remaining()];
-        bytes.get(copy);
-        return Chunk.of(Unpooled.wrappedBuffer(copy));
+        node(node).process().append(TestBatches.of(records), acks);
+        settle();
     }
 
     /** Both directions. */
@@ -133,6 +113,7 @@ final class Stage {
     void fence(int id) {
         controller.fence(id);
         publish();
+        settle();
     }
 
     /** An isolated node hears the controller again, and is unfenced. */
@@ -140,6 +121,7 @@ final class Stage {
         deaf.remove(id);
         controller.unfence(id);
         publish();
+        settle();
     }
 
     /** The node reaches all that are up. */
@@ -149,6 +131,7 @@ final class Stage {
                 connect(id, other.id);
             }
         }
+        settle();
     }
 
     /** The power of the nodes is lost, at once. */
@@ -172,7 +155,6 @@ final class Stage {
         controller.unfence(id);
         publish();
         reconnect(id);
-        settle();
     }
 
     // ---- time

@@ -6,9 +6,7 @@ import io.varve.replication.Append;
 import io.varve.replication.InvariantException;
 import io.varve.replication.MemoryLog;
 import io.varve.replication.ReplicaSettings;
-import io.varve.replication.port.NodePush;
-import io.varve.replication.port.ReplicaPort;
-import io.varve.replication.port.ReplicaStatus;
+import io.varve.replication.TestPort;
 import io.varve.replication.port.Resignation;
 import io.varve.replication.protocol.InSyncProposal;
 import io.varve.replication.protocol.PeerReplies;
@@ -58,17 +56,13 @@ final class StageNode {
     }
 
     /** One run of the node: everything that is forgotten with it. */
-    final class Process implements ReplicaPort {
-        private final NodePush push = new NodePush();
+    final class Process extends TestPort {
         final Replica replica;
-        private final long brokerEpoch;
         private boolean holding; // the disk does nothing more
         private boolean writing;
-        private long applied;
-        private long sessions;
 
         Process(long brokerEpoch) {
-            this.brokerEpoch = brokerEpoch;
+            super(brokerEpoch);
             log.executor = task -> later(() -> turn(task));
             log.onStaged = this::staged;
             replica = new Replica(
@@ -158,8 +152,8 @@ final class StageNode {
                     Process follower = stage.node(to).process();
                     PeerReplies replies = answer -> answer(to, stream, link, answer);
                     follower.turn(() -> follower.replica.onMessage(id, message, replies, stage.now(), stage.now()));
-                } else if (message instanceof ReplicaMessage.Append append) {
-                    append.release();
+                } else {
+                    drop(message);
                 }
             });
         }
@@ -189,34 +183,8 @@ final class StageNode {
         }
 
         @Override
-        public long brokerEpoch() {
-            return brokerEpoch;
-        }
-
-        @Override
-        public long metadataIndex() {
-            return applied;
-        }
-
-        @Override
-        public NodePush push() {
-            return push;
-        }
-
-        @Override
-        public long nextSession() {
-            return ++sessions;
-        }
-
-        @Override
         public void metadataWanted(int leaderEpoch) {
             stage.later(this::learn);
         }
-
-        @Override
-        public void highWatermarkMoved(long highWatermark) {}
-
-        @Override
-        public void roleChanged(ReplicaStatus now) {}
     }
 }

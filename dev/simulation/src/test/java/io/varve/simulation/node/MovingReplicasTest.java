@@ -4,30 +4,10 @@ package io.varve.simulation.node;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.varve.replication.protocol.ReplicaMessage.Append;
-import io.varve.storage.Chunk;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 /** P43 by hand: replicas that move, where that hardly ever goes wrong by chance. See {@link ScriptedSchedulesTest}. */
-class MovingReplicasTest {
-    /** Other tests of this process may have left chunks open. */
-    private final long openBefore = Chunk.openCount();
-
-    private final Script script = new Script();
-
-    @AfterEach
-    void nothingIsBrokenAndEveryBufferIsGivenBack() {
-        String broken = script.broken();
-        script.close();
-        assertThat(broken).withFailMessage(() -> String.valueOf(broken)).isNull();
-        assertThat(Chunk.openCount()).isEqualTo(openBefore);
-    }
-
-    private void append(int leader, int records) {
-        for (int i = 0; i < records; i++) {
-            script.node(leader).append();
-        }
-    }
+class MovingReplicasTest extends ScriptFixture {
 
     /** Everybody hears the news, and what follows from it happens. */
     private void settle(int... nodes) {

@@ -344,7 +344,7 @@ final class Script implements AutoCloseable {
     @Override
     public void close() {
         nodes.values().forEach(ScriptNode::stop);
-        wire.forEach(ScriptNode::drop);
+        wire.forEach(parcel -> ScriptNode.drop(parcel.message()));
         nodes.values().forEach(node -> node.log.close());
     }
 }

@@ -1,19 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.simulation.node;
 
-import io.netty.buffer.PooledByteBufAllocator;
-import io.varve.record.BatchBuilder;
-import io.varve.record.BatchCodec;
-import io.varve.record.BatchHeader;
 import io.varve.replication.AckLevel;
 import io.varve.replication.Append;
 import io.varve.replication.AppendResult;
 import io.varve.replication.InvariantException;
 import io.varve.replication.MemoryLog;
 import io.varve.replication.ReplicaSettings;
-import io.varve.replication.port.NodePush;
-import io.varve.replication.port.ReplicaPort;
-import io.varve.replication.port.ReplicaStatus;
+import io.varve.replication.TestBatches;
+import io.varve.replication.TestPort;
 import io.varve.replication.port.Resignation;
 import io.varve.replication.protocol.InSyncProposal;
 import io.varve.replication.protocol.PeerStream;
@@ -22,28 +17,23 @@ import io.varve.replication.replica.Replica;
 import io.varve.storage.Chunk;
 import io.varve.storage.Durability;
 import io.varve.storage.LogException;
-import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 
 /** One process of a scripted node: the real replica, and what it says. */
-final class ScriptNode implements ReplicaPort {
-    private final NodePush push = new NodePush();
+final class ScriptNode extends TestPort {
     final int id;
-    final long brokerEpoch;
     final MemoryLog log;
     final Replica replica;
     final List<AppendResult> results = new ArrayList<>();
-    long applied;
     private final Script script;
-    private long sessions;
     private boolean gone;
 
     ScriptNode(Script script, int id, long brokerEpoch, MemoryLog log) {
+        super(brokerEpoch);
         this.script = script;
         this.id = id;
-        this.brokerEpoch = brokerEpoch;
         this.log = log;
         ReplicaSettings settings = new ReplicaSettings(id, Durability.WRITTEN, false, 1 << 20, 1 << 20);
         this.replica = new Replica("t-0", Script.ID, settings, 0, log, this);
@@ -78,13 +68,7 @@ final class ScriptNode implements ReplicaPort {
 
     /** One record, to be acknowledged by all in sync. */
     void append() {
-        BatchBuilder builder = new BatchBuilder(BatchCodec.NONE, 1 << 16);
-        builder.tryAppend(1, (byte[]) null, new byte[] {1}, List.of());
-        ByteBuffer batch =
-                builder.build(BatchHeader.NO_PRODUCER_ID, BatchHeader.NO_PRODUCER_EPOCH, BatchHeader.NO_SEQUENCE);
-        Chunk chunk = Chunk.of(PooledByteBufAllocator.DEFAULT
-                .directBuffer(batch.remaining(), batch.remaining())
-                .writeBytes(batch));
+        Chunk chunk = TestBatches.of(1);
         event(each -> each.append(
                 new Append(chunk, AckLevel.ALL, Append.ANY_EPOCH, Long.MAX_VALUE / 2, results::add), script.now, 1));
     }
@@ -104,9 +88,7 @@ final class ScriptNode implements ReplicaPort {
 
     /** It never arrives. */
     static void drop(Script.Parcel parcel) {
-        if (parcel.message() instanceof ReplicaMessage.Append append) {
-            append.release();
-        }
+        drop(parcel.message());
     }
 
     // ---- port
@@ -133,39 +115,10 @@ final class ScriptNode implements ReplicaPort {
     }
 
     @Override
-    public long brokerEpoch() {
-        return brokerEpoch;
-    }
-
-    @Override
-    public long metadataIndex() {
-        return applied;
-    }
-
-    @Override
-    public NodePush push() {
-        return push;
-    }
-
-    @Override
-    public long nextSession() {
-        return ++sessions;
-    }
-
-    @Override
     public void failed(InvariantException cause) {
         script.breaks("node " + id + " stopped: " + cause.getMessage());
     }
 
     @Override
     public void resign(Resignation resignation) {}
-
-    @Override
-    public void metadataWanted(int leaderEpoch) {}
-
-    @Override
-    public void highWatermarkMoved(long highWatermark) {}
-
-    @Override
-    public void roleChanged(ReplicaStatus now) {}
 }

@@ -14,34 +14,14 @@ import io.varve.replication.protocol.ReplicaMessage.Nack;
 import io.varve.replication.protocol.ReplicaMessage.Open;
 import io.varve.replication.protocol.ReplicaMessage.State;
 import io.varve.replication.protocol.ReplicaMessage.Truncate;
-import io.varve.storage.Chunk;
 import java.util.List;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 /**
  * What chance hardly ever finds, by hand: schedules that break no invariant, but would without one rule, which {@code dev/planted-bugs} takes away. Where
  * nodes have other defences besides the rule, the schedule says which.
  */
-class ScriptedSchedulesTest {
-    /** Other tests of this process may have left chunks open. */
-    private final long openBefore = Chunk.openCount();
-
-    private final Script script = new Script();
-
-    @AfterEach
-    void nothingIsBrokenAndEveryBufferIsGivenBack() {
-        String broken = script.broken();
-        script.close();
-        assertThat(broken).withFailMessage(() -> String.valueOf(broken)).isNull();
-        assertThat(Chunk.openCount()).isEqualTo(openBefore);
-    }
-
-    private void append(int leader, int records) {
-        for (int i = 0; i < records; i++) {
-            script.node(leader).append();
-        }
-    }
+class ScriptedSchedulesTest extends ScriptFixture {
 
     // ---- stale incarnations (P7)
 
