@@ -195,8 +195,8 @@ class PartitionTest extends PartitionFixture {
         }
         assertThat(get(partition.beginning())).isEqualTo(new OffsetAnswer.Found(0, -1, 4));
         assertThat(get(partition.end())).isEqualTo(new OffsetAnswer.Found(20, -1, 4));
-        assertThat(get(partition.at(5_001))).isEqualTo(new OffsetAnswer.Found(11, 5_001, 4));
-        assertThat(get(partition.at(99_000))).isEqualTo(new OffsetAnswer.Found(20, -1, 4));
+        assertThat(get(partition.at(5_001, ReadIsolation.UNCOMMITTED))).isEqualTo(new OffsetAnswer.Found(11, 5_001, 4));
+        assertThat(get(partition.at(99_000, ReadIsolation.UNCOMMITTED))).isEqualTo(new OffsetAnswer.Found(20, -1, 4));
     }
 
     @Test

@@ -55,15 +55,11 @@ class MemberSessionsTest {
         Stream first = new Stream();
         GroupCoordinator.Session session = open(join("a", "pod-1"), first);
         settle();
-        Stream twin = new Stream();
-        open(join("b", "pod-1"), twin);
-        settle();
+        Stream twin = open(join("b", "pod-1"));
         assertThat(twin.end).as("the first one lives").containsExactly("UNRELEASED_INSTANCE_ID");
 
         session.close(); // its connection broke
-        Stream successor = new Stream();
-        open(join("c", "pod-1"), successor);
-        settle();
+        Stream successor = open(join("c", "pod-1"));
         assertThat(successor.end).isEmpty();
         assertThat(successor.heard.get(0).getAssignment().getTopics(0).getPartitionsList())
                 .containsExactly(0, 1, 2, 3);
@@ -72,28 +68,21 @@ class MemberSessionsTest {
     /** Another node may look after the group by now, and what this one knows may be old. */
     @Test
     void shouldAnswerNobodyWhileItIsCutOff() {
-        Stream member = new Stream();
-        open(join("a", ""), member);
-        settle();
+        Stream member = open(join("a", ""));
         groups.runtime().onIsolated(true);
         settle();
         assertThat(member.end).containsExactly("COORDINATOR_NOT_AVAILABLE");
-        Stream again = new Stream();
-        open(join("b", ""), again);
-        settle();
+        Stream again = open(join("b", ""));
         assertThat(again.end).containsExactly("COORDINATOR_NOT_AVAILABLE");
 
         groups.runtime().onIsolated(false);
-        Stream back = new Stream();
-        open(join("c", ""), back);
-        settle();
+        Stream back = open(join("c", ""));
         assertThat(back.heard).isNotEmpty();
     }
 
     @Test
     void shouldNotCountAnIsolationTowardsASessionTimeout() {
-        open(join("a", ""), new Stream());
-        settle();
+        open(join("a", ""));
         groups.runtime().onIsolated(true);
         settle();
         loop.advance(60_000);
@@ -106,9 +95,7 @@ class MemberSessionsTest {
     }
 
     private int partitionsOfNewMember(String id) {
-        Stream member = new Stream();
-        open(join(id, ""), member);
-        settle();
+        Stream member = open(join(id, ""));
         return member.heard.get(0).getAssignment().getTopicsList().stream()
                 .mapToInt(topic -> topic.getPartitionsCount())
                 .sum();
@@ -116,12 +103,9 @@ class MemberSessionsTest {
 
     @Test
     void shouldTellAMemberOfANewAssignmentWithoutWaitingForItsHeartbeat() {
-        Stream first = new Stream();
-        open(join("a", ""), first);
-        settle();
+        Stream first = open(join("a", ""));
 
-        open(join("b", ""), new Stream());
-        settle();
+        open(join("b", ""));
 
         assertThat(first.heard)
                 .extracting(response -> response.getAssignment().getTopics(0).getPartitionsCount())
@@ -131,9 +115,7 @@ class MemberSessionsTest {
     /** Kafka's state machine would fail at every heartbeat of the group from then on. */
     @Test
     void shouldRefuseAnAssignorThatIsNone() {
-        Stream member = new Stream();
-        open(join("a", "").toBuilder().setAssignor("fair").build(), member);
-        settle();
+        Stream member = open(join("a", "").toBuilder().setAssignor("fair").build());
         assertThat(member.end).containsExactly("UNSUPPORTED_ASSIGNOR");
     }
 
@@ -146,6 +128,13 @@ class MemberSessionsTest {
                 .setSubscription(GroupSubscription.newBuilder().addTopics(ORDERS.name()))
                 .setOwned(io.varve.proto.v1.GroupPartitions.getDefaultInstance())
                 .build();
+    }
+
+    private Stream open(HeartbeatRequest first) {
+        Stream stream = new Stream();
+        open(first, stream);
+        settle();
+        return stream;
     }
 
     private GroupCoordinator.Session open(HeartbeatRequest first, Stream stream) {

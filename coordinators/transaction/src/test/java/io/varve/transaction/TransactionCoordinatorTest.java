@@ -39,8 +39,7 @@ class TransactionCoordinatorTest {
 
     @Test
     void shouldSendNoMarkerAndNoAnswerBeforeTheDecisionIsCommitted() { // T2
-        ProducerIdAndEpoch producer = node.init();
-        node.get(node.write(producer, FIRST));
+        ProducerIdAndEpoch producer = begin();
         node.get(node.write(producer, SECOND));
         node.commitsWrites = false;
 
@@ -87,8 +86,7 @@ class TransactionCoordinatorTest {
 
     @Test
     void shouldGiveUpWaitingForMarkersAfterFiveSeconds() { // T7
-        ProducerIdAndEpoch producer = node.init();
-        node.get(node.write(producer, FIRST));
+        ProducerIdAndEpoch producer = begin();
         node.leaders.put(FIRST, new MarkerPort.Leader(0, 6));
         var next = node.write(node.get(node.commit(producer)), SECOND);
 
@@ -101,8 +99,7 @@ class TransactionCoordinatorTest {
 
     @Test
     void shouldAbortTheOpenTransactionAndFenceItsProducerWhenAnotherInstanceStarts() { // T5
-        ProducerIdAndEpoch zombie = node.init();
-        node.get(node.write(zombie, FIRST));
+        ProducerIdAndEpoch zombie = begin();
         node.commitsMarkers = false;
         var init = node.run(coordinator.init(ID, TIMEOUT_MILLIS, null));
         assertThat(init).isNotDone();
@@ -158,8 +155,7 @@ class TransactionCoordinatorTest {
 
     @Test
     void shouldNotEndTheNextTransactionWithADelayedEnd() { // T6, KAFKA-17754
-        ProducerIdAndEpoch first = node.init();
-        node.get(node.write(first, FIRST));
+        ProducerIdAndEpoch first = begin();
         ProducerIdAndEpoch second = node.get(node.commit(first));
         node.get(node.write(second, FIRST));
 
@@ -171,8 +167,7 @@ class TransactionCoordinatorTest {
 
     @Test
     void shouldNotCallARetriedCommitUnappliedAfterItsDecisionIsForgotten() { // I32
-        ProducerIdAndEpoch first = node.init();
-        node.get(node.write(first, FIRST));
+        ProducerIdAndEpoch first = begin();
         ProducerIdAndEpoch stale = node.get(node.commit(first));
         ProducerIdAndEpoch second = node.init();
         assertThat(node.get(node.commit(first)))
@@ -201,8 +196,7 @@ class TransactionCoordinatorTest {
 
     @Test
     void shouldLetACommitThatOvertookItsWritesBeRetried() { // T6
-        ProducerIdAndEpoch first = node.init();
-        node.get(node.write(first, FIRST));
+        ProducerIdAndEpoch first = begin();
         ProducerIdAndEpoch second = node.get(node.commit(first));
 
         assertThat(node.refusal(node.commit(second)).getReason())
@@ -224,8 +218,7 @@ class TransactionCoordinatorTest {
 
     @Test
     void shouldAbortAtTheTimeoutAcrossAFailoverAndLetTheProducerContinue() { // T9
-        ProducerIdAndEpoch producer = node.init();
-        node.get(node.write(producer, FIRST));
+        ProducerIdAndEpoch producer = begin();
         node.advance(TIMEOUT_MILLIS - 1);
         node.failOver();
         assertThat(coordinator.openTransactions()).isEqualTo(1);
@@ -241,8 +234,7 @@ class TransactionCoordinatorTest {
 
     @Test
     void shouldKeepTheTimeoutOfATransactionWhoseCommitWasRejected() {
-        ProducerIdAndEpoch producer = node.init();
-        node.get(node.write(producer, FIRST));
+        ProducerIdAndEpoch producer = begin();
         node.commitsWrites = false;
         var commit = node.commit(producer);
         node.log.pending.remove().appending().onRefused("too few replicas");
@@ -263,15 +255,11 @@ class TransactionCoordinatorTest {
 
     @Test
     void shouldLetAnOperatorAbortOnlyBeforeACommitIsDecided() {
-        ProducerIdAndEpoch producer = node.init();
-        node.get(node.write(producer, FIRST));
+        ProducerIdAndEpoch producer = begin();
         node.get(coordinator.abort(ID));
         assertThat(node.refusal(node.commit(producer)).getMessage()).endsWith("aborted by an operator");
 
-        producer = node.init();
-        node.get(node.write(producer, FIRST));
-        node.commitsMarkers = false;
-        node.get(node.commit(producer));
+        commitWithoutMarkers();
         assertThat(node.refusal(coordinator.abort(ID)).getMessage()).contains("already committed");
     }
 
@@ -342,10 +330,7 @@ class TransactionCoordinatorTest {
 
     @Test
     void shouldResendMarkersInItsOwnEpochAfterAFailover() { // T13
-        ProducerIdAndEpoch producer = node.init();
-        node.get(node.write(producer, FIRST));
-        node.commitsMarkers = false;
-        node.get(node.commit(producer));
+        commitWithoutMarkers();
 
         node.failOver();
 
@@ -355,10 +340,7 @@ class TransactionCoordinatorTest {
 
     @Test
     void shouldRetryAMarkerAtTheNewLeaderAndIgnoreTheOldOnesAnswer() { // T12, T13
-        ProducerIdAndEpoch producer = node.init();
-        node.get(node.write(producer, FIRST));
-        node.commitsMarkers = false;
-        node.get(node.commit(producer));
+        commitWithoutMarkers();
         node.leaders.put(FIRST, new MarkerPort.Leader(2, 6));
         node.advance(1000);
         node.advance(1000);
@@ -376,8 +358,7 @@ class TransactionCoordinatorTest {
 
     @Test
     void shouldCompleteATransactionWhoseTopicWasDeleted() { // T13
-        ProducerIdAndEpoch producer = node.init();
-        node.get(node.write(producer, FIRST));
+        ProducerIdAndEpoch producer = begin();
         node.leaders.clear();
 
         node.get(node.commit(producer));
@@ -387,10 +368,7 @@ class TransactionCoordinatorTest {
 
     @Test
     void shouldExpireAnIdleIdButNotOneWithMarkersOutstanding() { // T9
-        ProducerIdAndEpoch producer = node.init();
-        node.get(node.write(producer, FIRST));
-        node.commitsMarkers = false;
-        node.get(node.commit(producer));
+        commitWithoutMarkers();
         node.advance(Duration.ofDays(8).toMillis());
         assertThat(node.describe().getState()).isEqualTo(TransactionState.TRANSACTION_STATE_PREPARE_COMMIT);
 
@@ -449,5 +427,19 @@ class TransactionCoordinatorTest {
         return node.get(node.coordinator.list(TestCoordinator.SHARD, request, 2)).stream()
                 .map(TransactionDescription::getTransactionalId)
                 .toList();
+    }
+
+    /** Returns a new instance whose transaction has written to the first partition. */
+    private ProducerIdAndEpoch begin() {
+        ProducerIdAndEpoch producer = node.init();
+        node.get(node.write(producer, FIRST));
+        return producer;
+    }
+
+    /** Commits a transaction whose marker stays unanswered. */
+    private void commitWithoutMarkers() {
+        ProducerIdAndEpoch producer = begin();
+        node.commitsMarkers = false;
+        node.get(node.commit(producer));
     }
 }

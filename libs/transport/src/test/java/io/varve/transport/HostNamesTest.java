@@ -13,6 +13,7 @@ import io.varve.proto.v1.ProduceServiceGrpc;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -21,12 +22,15 @@ class HostNamesTest {
     private static final MethodDescriptor<InitProducerRequest, InitProducerResponse> METHOD =
             ProduceServiceGrpc.getInitProducerMethod();
 
-    private Status statusOfACallTo(String host, int port, EventLoops loops, HostNames.Lookup names) {
+    @AutoClose
+    private final EventLoops loops = EventLoops.open("names", 1);
+
+    private Status statusOfACallTo(String host, int port, CallOptions options, HostNames.Lookup names) {
         ManagedChannel channel = new ChannelFactory(
                         loops, ChannelSettings.forMessagesUpTo(Loopback.LIMIT, "test"), null, names)
                 .create(host, port);
         try {
-            var call = channel.newCall(METHOD, CallOptions.DEFAULT);
+            var call = channel.newCall(METHOD, options);
             Loopback.Answers<InitProducerResponse> answers = new Loopback.Answers<>();
             call.start(answers, new io.grpc.Metadata());
             call.sendMessage(InitProducerRequest.getDefaultInstance());
@@ -40,9 +44,8 @@ class HostNamesTest {
     @ParameterizedTest
     @ValueSource(strings = {"shop_varve-1_1", "_", "log-1.example", "127.0.0.1", "::1", "höhle", "a b@c/d?e#f%"})
     void shouldReachANodeByWhateverNameTheSystemKnows(String host) throws Exception {
-        try (Loopback server = new Loopback(false);
-                EventLoops loops = EventLoops.open("names", 1)) {
-            Status status = statusOfACallTo(host, server.port, loops, asked -> {
+        try (Loopback server = new Loopback(false)) {
+            Status status = statusOfACallTo(host, server.port, CallOptions.DEFAULT, asked -> {
                 assertThat(asked).isEqualTo(host);
                 return new InetAddress[] {InetAddress.getLoopbackAddress()};
             });
@@ -53,44 +56,32 @@ class HostNamesTest {
 
     @Test
     void shouldFailTheCallAndNotItsCallerWhenAHostIsNotToBeFound() throws Exception {
-        try (EventLoops loops = EventLoops.open("names", 1)) {
-            Status unknown = statusOfACallTo("no_such_host", 7171, loops, host -> {
-                throw new UnknownHostException(host);
-            });
-            Status badPort = statusOfACallTo(
-                    "log-1", 70_000, loops, host -> new InetAddress[] {InetAddress.getLoopbackAddress()});
+        Status unknown = statusOfACallTo("no_such_host", 7171, CallOptions.DEFAULT, host -> {
+            throw new UnknownHostException(host);
+        });
+        Status badPort = statusOfACallTo(
+                "log-1", 70_000, CallOptions.DEFAULT, host -> new InetAddress[] {InetAddress.getLoopbackAddress()});
 
-            assertThat(unknown.getCode()).isEqualTo(Status.Code.UNAVAILABLE);
-            assertThat(unknown.getDescription()).contains("no_such_host:7171");
-            assertThat(unknown.getCause()).isInstanceOf(UnknownHostException.class);
-            assertThat(badPort.getCode()).isEqualTo(Status.Code.UNAVAILABLE);
-        }
+        assertThat(unknown.getCode()).isEqualTo(Status.Code.UNAVAILABLE);
+        assertThat(unknown.getDescription()).contains("no_such_host:7171");
+        assertThat(unknown.getCause()).isInstanceOf(UnknownHostException.class);
+        assertThat(badPort.getCode()).isEqualTo(Status.Code.UNAVAILABLE);
     }
 
     @Test
     void shouldAskForANameAgainWhenAConnectionFails() throws Exception {
         AtomicInteger lookups = new AtomicInteger();
-        try (Loopback server = new Loopback(false);
-                EventLoops loops = EventLoops.open("names", 1)) {
-            ManagedChannel channel = new ChannelFactory(
-                            loops,
-                            ChannelSettings.forMessagesUpTo(Loopback.LIMIT, "test"),
-                            null,
-                            host -> new InetAddress[] {
-                                // where nobody listens, until the name stands for another address
-                                lookups.incrementAndGet() == 1
-                                        ? InetAddress.getByName("127.0.0.9")
-                                        : InetAddress.getLoopbackAddress()
-                            })
-                    .create("moved", server.port);
-            var call = channel.newCall(METHOD, CallOptions.DEFAULT.withWaitForReady());
-            Loopback.Answers<InitProducerResponse> answers = new Loopback.Answers<>();
-            call.start(answers, new io.grpc.Metadata());
-            call.sendMessage(InitProducerRequest.getDefaultInstance());
-            call.halfClose();
-            assertThat(Status.fromThrowable(answers.end()).getCode()).isEqualTo(Status.Code.UNIMPLEMENTED);
+        try (Loopback server = new Loopback(false)) {
+            // Nothing listens at the first address.
+            Status status = statusOfACallTo(
+                    "moved", server.port, CallOptions.DEFAULT.withWaitForReady(), host -> new InetAddress[] {
+                        lookups.incrementAndGet() == 1
+                                ? InetAddress.getByName("127.0.0.9")
+                                : InetAddress.getLoopbackAddress()
+                    });
+
+            assertThat(status.getCode()).isEqualTo(Status.Code.UNIMPLEMENTED);
             assertThat(lookups.get()).isGreaterThan(1);
-            channel.shutdownNow();
         }
     }
 }

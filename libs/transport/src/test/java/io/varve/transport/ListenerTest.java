@@ -35,6 +35,8 @@ import org.slf4j.LoggerFactory;
 
 /** What a listener does with connections that are not a well-behaved client's. */
 class ListenerTest {
+    private static final ServerSettings DEFAULTS = ServerSettings.forBatchesUpTo(1 << 20);
+
     private final ListAppender<ILoggingEvent> log = new ListAppender<>();
     private final List<LogRecord> grpcLog = new ArrayList<>();
     private final java.util.logging.Logger grpcLogger = java.util.logging.Logger.getLogger("io.grpc");
@@ -106,16 +108,7 @@ class ListenerTest {
 
     @Test
     void shouldCloseAClientThatSaysNothing() throws Exception {
-        ServerSettings defaults = ServerSettings.forBatchesUpTo(1 << 20);
-        ServerSettings hasty = new ServerSettings(
-                defaults.maxInboundMessageBytes(),
-                defaults.flowControlWindowBytes(),
-                defaults.maxCallsPerConnection(),
-                defaults.maxInboundMetadataBytes(),
-                Duration.ofMillis(200),
-                defaults.permitKeepAlive(),
-                defaults.keepAlive(),
-                defaults.maxResetsPerMinute());
+        ServerSettings hasty = settings(Duration.ofMillis(200), DEFAULTS.maxResetsPerMinute());
         try (Loopback loopback = new Loopback(hasty);
                 Socket socket = new Socket(InetAddress.getLoopbackAddress(), loopback.port)) {
             assertCloses(socket);
@@ -140,16 +133,7 @@ class ListenerTest {
 
     @Test
     void shouldCloseAConnectionThatResetsTooManyStreams() throws Exception {
-        ServerSettings defaults = ServerSettings.forBatchesUpTo(1 << 20);
-        ServerSettings strict = new ServerSettings(
-                defaults.maxInboundMessageBytes(),
-                defaults.flowControlWindowBytes(),
-                defaults.maxCallsPerConnection(),
-                defaults.maxInboundMetadataBytes(),
-                defaults.handshakeTimeout(),
-                defaults.permitKeepAlive(),
-                defaults.keepAlive(),
-                20);
+        ServerSettings strict = settings(DEFAULTS.handshakeTimeout(), 20);
         try (Loopback loopback = new Loopback(strict, topics())) {
             list(loopback.channel);
             await().atMost(Duration.ofSeconds(10)).until(() -> {
@@ -161,6 +145,18 @@ class ListenerTest {
                 return loopback.channel.getState(false) != io.grpc.ConnectivityState.READY;
             });
         }
+    }
+
+    private static ServerSettings settings(Duration handshakeTimeout, int maxResetsPerMinute) {
+        return new ServerSettings(
+                DEFAULTS.maxInboundMessageBytes(),
+                DEFAULTS.flowControlWindowBytes(),
+                DEFAULTS.maxCallsPerConnection(),
+                DEFAULTS.maxInboundMetadataBytes(),
+                handshakeTimeout,
+                DEFAULTS.permitKeepAlive(),
+                DEFAULTS.keepAlive(),
+                maxResetsPerMinute);
     }
 
     private void closes(byte[] bytes) throws IOException {

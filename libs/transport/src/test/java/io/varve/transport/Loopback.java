@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.transport;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.grpc.ClientCall;
@@ -12,6 +13,9 @@ import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
+import io.varve.proto.v1.ListTopicsRequest;
+import io.varve.proto.v1.ListTopicsResponse;
+import io.varve.proto.v1.TopicServiceGrpc;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -22,13 +26,12 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /** A real server and a real channel to it, over the loopback interface. */
 final class Loopback implements AutoCloseable {
     static final int LIMIT = 1 << 20;
 
-    final CountingAllocator serverBuffers = new CountingAllocator(true);
-    final CountingAllocator clientBuffers = new CountingAllocator(false);
     final ManagedChannel channel;
     final int port;
     private final EventLoops loops;
@@ -130,6 +133,23 @@ final class Loopback implements AutoCloseable {
             this.call = call;
             call.sendHeaders(new Metadata());
             call.request(1_000);
+        }
+    }
+
+    /** Returns a channel for messages up to {@link #LIMIT}, with TLS if there is a trust. */
+    static ManagedChannel channel(EventLoops loops, String host, int port, @Nullable ClientTrust trust) {
+        return new ChannelFactory(loops, ChannelSettings.forMessagesUpTo(LIMIT, "test"), trust).create(host, port);
+    }
+
+    /** Lists the topics, of which there must be none, and closes the channel. */
+    static void listTopicsAndClose(ManagedChannel channel) throws InterruptedException {
+        try {
+            assertThat(TopicServiceGrpc.newBlockingStub(channel)
+                            .withDeadlineAfter(10, TimeUnit.SECONDS)
+                            .listTopics(ListTopicsRequest.getDefaultInstance()))
+                    .isEqualTo(ListTopicsResponse.getDefaultInstance());
+        } finally {
+            channel.shutdownNow().awaitTermination(10, TimeUnit.SECONDS);
         }
     }
 }

@@ -85,23 +85,20 @@ class PeerTlsTest {
         loops.close();
     }
 
+    private ManagedChannel channel(@Nullable ClientTrust trust) {
+        return Loopback.channel(
+                loops, "127.0.0.1", Objects.requireNonNull(server).getPort(), trust);
+    }
+
     /** What became of a call: OK, or why not. */
     private String call(@Nullable ClientTrust trust) throws InterruptedException {
-        ManagedChannel channel = new ChannelFactory(
-                        loops, ChannelSettings.forMessagesUpTo(Loopback.LIMIT, "test"), trust)
-                .create("127.0.0.1", Objects.requireNonNull(server).getPort());
         try {
-            assertThat(TopicServiceGrpc.newBlockingStub(channel)
-                            .withDeadlineAfter(10, TimeUnit.SECONDS)
-                            .listTopics(ListTopicsRequest.getDefaultInstance()))
-                    .isEqualTo(ListTopicsResponse.getDefaultInstance());
+            Loopback.listTopicsAndClose(channel(trust));
             return "OK";
         } catch (StatusRuntimeException e) {
             return e.getStatus().getCode() == Status.Code.PERMISSION_DENIED
                     ? String.valueOf(e.getStatus().getDescription())
                     : CallFailure.text(e);
-        } finally {
-            channel.shutdownNow().awaitTermination(10, TimeUnit.SECONDS);
         }
     }
 
@@ -160,11 +157,7 @@ class PeerTlsTest {
         PeerTls dialer = PeerTls.open(Mode.STRICT, node(2, AUTHORITY), 2, HOSTS);
         CompletableFuture<Boolean> arrived = new CompletableFuture<>();
         listen(listener, (request, neverAnswered) -> arrived.complete(true));
-        ManagedChannel channel = new ChannelFactory(
-                        loops,
-                        ChannelSettings.forMessagesUpTo(Loopback.LIMIT, "test"),
-                        dialer.forChannels().orElseThrow())
-                .create("127.0.0.1", Objects.requireNonNull(server).getPort());
+        ManagedChannel channel = channel(dialer.forChannels().orElseThrow());
         try {
             var call = TopicServiceGrpc.newFutureStub(channel)
                     .withWaitForReady()

@@ -4,7 +4,6 @@ package io.varve.transport;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.grpc.ManagedChannel;
 import io.grpc.Server;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
@@ -104,17 +103,8 @@ class TlsTest {
     }
 
     private void ask(String host, @Nullable ClientTrust trust) throws InterruptedException {
-        ManagedChannel channel = new ChannelFactory(
-                        loops, ChannelSettings.forMessagesUpTo(Loopback.LIMIT, "test"), trust)
-                .create(host, Objects.requireNonNull(server).getPort());
-        try {
-            assertThat(TopicServiceGrpc.newBlockingStub(channel)
-                            .withDeadlineAfter(10, TimeUnit.SECONDS)
-                            .listTopics(ListTopicsRequest.getDefaultInstance()))
-                    .isEqualTo(ListTopicsResponse.getDefaultInstance());
-        } finally {
-            channel.shutdownNow().awaitTermination(10, TimeUnit.SECONDS);
-        }
+        Loopback.listTopicsAndClose(
+                Loopback.channel(loops, host, Objects.requireNonNull(server).getPort(), trust));
     }
 
     private String refusal(String host, @Nullable ClientTrust trust) {

@@ -10,6 +10,7 @@ import io.varve.metadata.broker.RoleChange.Lead;
 import io.varve.metadata.broker.RoleChange.SetAside;
 import io.varve.metadata.command.CommandBody.DeleteTopics;
 import io.varve.metadata.command.CommandBody.TopicToDelete;
+import io.varve.metadata.command.MetadataCommand;
 import io.varve.metadata.image.MetadataDelta;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.MetadataRecord.BrokerRecord;
@@ -20,7 +21,6 @@ import io.varve.metadata.machine.World;
 import io.varve.metadata.stream.MetadataUpdate;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
@@ -30,8 +30,9 @@ class ReplicaRolesTest {
     private final World world = new World().nodes(1, 2);
     private final ReplicaRoles roles = new ReplicaRoles(1);
 
+    /** Applies a delta that repeats every record of the newest image. */
     private List<RoleChange> deltas() {
-        return roles.onDeltas(world.image(), Set.of(T), Set.of());
+        return roles.onUpdate(update(MetadataImage.EMPTY), 1).changes();
     }
 
     @Test
@@ -46,8 +47,9 @@ class ReplicaRolesTest {
         world.fence(2);
         assertThat(deltas()).hasSize(2).allMatch(Lead.class::isInstance);
         // and when the topic goes, its files go
-        world.apply(new DeleteTopics(List.of(new TopicToDelete(T, "t"))));
-        assertThat(roles.onDeltas(world.image(), Set.of(), Set.of(T)))
+        var deletion = world.applied(MetadataCommand.unfenced(new DeleteTopics(List.of(new TopicToDelete(T, "t")))));
+        assertThat(roles.onUpdate(MetadataUpdate.of(deletion.delta(), world.image()), 1)
+                        .changes())
                 .containsExactly(new Delete(new ReplicaId(T, 0)), new Delete(new ReplicaId(T, 1)));
     }
 
@@ -58,7 +60,7 @@ class ReplicaRolesTest {
         var here = new ReplicaRoles(leader);
         world.nodes(leader);
         // lost and regained in between: one change, with the newest epoch
-        var changes = here.onDeltas(world.image(), Set.of(T), Set.of());
+        var changes = here.onUpdate(update(MetadataImage.EMPTY), 1).changes();
         assertThat(changes).hasSize(1);
         assertThat(((Lead) changes.get(0)).state().leaderEpoch()).isEqualTo(3);
     }

@@ -62,7 +62,7 @@ public final class World {
         return image;
     }
 
-    Applied applied(MetadataCommand command) {
+    public Applied applied(MetadataCommand command) {
         var applied = machine.apply(image, new ApplyContext(++index, term), command);
         image = applied.image();
         return applied;

@@ -21,63 +21,70 @@ import io.varve.metadata.image.PartitionImage;
 import io.varve.metadata.machine.ApplyContext;
 import io.varve.metadata.machine.MetadataMachine;
 import io.varve.node.partition.ReplicaMetadata;
+import io.varve.node.push.InSyncRequests;
 import io.varve.replication.protocol.InSyncAnswer;
 import io.varve.replication.protocol.InSyncProposal;
 import io.varve.replication.protocol.NodeRegistry;
 import io.varve.replication.protocol.PartitionState;
 import io.varve.storage.LogId;
 import java.util.List;
+import java.util.Map;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.function.Consumer;
 
 /** The real metadata machine; what is submitted to it, the script says. One topic of one partition. */
-final class Controller {
-    static final LogId PARTITION = new LogId(new UUID(7, 7), 0);
+public final class Controller {
+    public static final LogId PARTITION = new LogId(new UUID(7, 7), 0);
     private static final long TERM = 1;
 
     private final MetadataMachine machine = new MetadataMachine();
     private MetadataImage image = MetadataImage.EMPTY;
+    private final Consumer<CommandResult> onApplied;
     private long index;
     private int incarnations;
 
-    Controller() {
+    /** @param onApplied hears the result of every command */
+    public Controller(Consumer<CommandResult> onApplied) {
+        this.onApplied = onApplied;
+    }
+
+    void activate() {
         apply(MetadataCommand.decidedBy(TERM, new ActivateController(1, new UUID(1, 1))));
     }
 
-    MetadataImage image() {
+    public MetadataImage image() {
         return image;
     }
 
-    PartitionImage partition() {
+    public PartitionImage partition() {
         return image.partition(PARTITION.topicId(), PARTITION.partition()).orElseThrow();
     }
 
     private CommandResult apply(MetadataCommand command) {
         var applied = machine.apply(image, new ApplyContext(++index, TERM), command);
         image = applied.image();
-        applied.result().rejection().ifPresent(error -> {
-            throw new IllegalStateException(error.toString());
-        });
+        onApplied.accept(applied.result());
         return applied.result();
     }
 
-    private CommandResult apply(CommandBody body) {
+    public CommandResult apply(CommandBody body) {
         return apply(MetadataCommand.unfenced(body));
     }
 
-    void create(List<Integer> replicas) {
+    public void create(List<Integer> replicas, Map<String, String> configs) {
         apply(new CreateTopics(List.of(new TopicToCreate(
                 "orders",
                 PARTITION.topicId(),
                 1,
                 replicas.size(),
-                new TreeMap<>(),
+                new TreeMap<>(configs),
                 new Placement(0, List.of(replicas)),
                 false))));
     }
 
     /** Returns the broker epoch. */
-    long register(int node) {
+    public long register(int node) {
         long previous = image.broker(node).map(BrokerImage::epoch).orElse(0L);
         apply(new RegisterBroker(
                 node,
@@ -91,19 +98,19 @@ final class Controller {
         return image.broker(node).orElseThrow().epoch();
     }
 
-    void unfence(int node) {
+    public void unfence(int node) {
         apply(new UnfenceBroker(ref(node)));
     }
 
-    void fence(int node) {
+    public void fence(int node) {
         apply(new FenceBrokers(List.of(ref(node)), "silent"));
     }
 
-    private BrokerRef ref(int node) {
+    public BrokerRef ref(int node) {
         return new BrokerRef(node, image.broker(node).orElseThrow().epoch());
     }
 
-    InSyncAnswer.Verdict alter(int leader, InSyncProposal proposal) {
+    public InSyncAnswer alter(int leader, InSyncProposal proposal) {
         CommandResult result = apply(new AlterPartition(
                 new BrokerRef(leader, proposal.leaderBrokerEpoch()),
                 List.of(new PartitionToAlter(
@@ -114,9 +121,11 @@ final class Controller {
                         proposal.newIsr().stream()
                                 .map(member -> new BrokerRef(member.nodeId(), member.brokerEpoch()))
                                 .toList()))));
-        boolean refused =
-                ((CommandResult.Partitions) result).partitions().get(0).error().isPresent();
-        return refused ? InSyncAnswer.Verdict.OUTDATED : InSyncAnswer.Verdict.ACCEPTED;
+        var error = result instanceof CommandResult.Partitions done
+                ? done.partitions().get(0).error()
+                : result.rejection();
+        return new InSyncAnswer(
+                proposal.leaderEpoch(), proposal.partitionEpoch(), InSyncRequests.verdict(error.orElse(null)));
     }
 
     PartitionState state() {

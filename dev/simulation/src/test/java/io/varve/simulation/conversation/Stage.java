@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.simulation.conversation;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.varve.replication.AckLevel;
 import io.varve.replication.TestBatches;
 import io.varve.replication.protocol.InSyncAnswer;
@@ -9,6 +11,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -22,7 +25,8 @@ final class Stage {
     private static final long TICK_MILLIS = 100;
     private static final int MANY_STEPS = 100_000;
 
-    private final Controller controller = new Controller();
+    private final Controller controller =
+            new Controller(result -> assertThat(result.rejection()).isEmpty());
     private final TreeMap<Integer, StageNode> nodes = new TreeMap<>();
     private final ArrayDeque<Runnable> queue = new ArrayDeque<>();
     private final List<String> lines = new ArrayList<>();
@@ -34,6 +38,7 @@ final class Stage {
 
     /** @param tailBatches how many of the newest batches each node keeps in memory */
     Stage(int tailBatches) {
+        controller.activate();
         for (int id = 1; id <= 3; id++) {
             nodes.put(id, new StageNode(id, this, tailBatches));
         }
@@ -45,7 +50,7 @@ final class Stage {
             node(id).start(controller.register(id));
             controller.unfence(id);
         }
-        controller.create(List.of(1, 2, 3));
+        controller.create(List.of(1, 2, 3), Map.of());
         for (int from : nodes.keySet()) {
             for (int to : nodes.keySet()) {
                 if (from < to) {
@@ -233,9 +238,8 @@ final class Stage {
             return;
         }
         heard(id + " -> controller", "", LineText.of(proposal));
-        InSyncAnswer.Verdict verdict = controller.alter(id, proposal);
+        InSyncAnswer answer = controller.alter(id, proposal);
         publish();
-        InSyncAnswer answer = new InSyncAnswer(proposal.leaderEpoch(), proposal.partitionEpoch(), verdict);
         later(() -> leader.turn(() -> leader.replica.onProposalAnswered(answer, now)));
     }
 

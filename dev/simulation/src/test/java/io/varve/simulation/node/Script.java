@@ -1,44 +1,28 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.simulation.node;
 
-import io.varve.metadata.command.BrokerRef;
-import io.varve.metadata.command.CommandBody;
-import io.varve.metadata.command.CommandBody.AlterPartition;
 import io.varve.metadata.command.CommandBody.AlterReassignments;
-import io.varve.metadata.command.CommandBody.CreateTopics;
 import io.varve.metadata.command.CommandBody.ElectLeaders;
 import io.varve.metadata.command.CommandBody.ElectionType;
-import io.varve.metadata.command.CommandBody.FenceBrokers;
-import io.varve.metadata.command.CommandBody.PartitionToAlter;
 import io.varve.metadata.command.CommandBody.PartitionToElect;
 import io.varve.metadata.command.CommandBody.PartitionToMove;
-import io.varve.metadata.command.CommandBody.Placement;
 import io.varve.metadata.command.CommandBody.RaiseFeatureLevel;
-import io.varve.metadata.command.CommandBody.RegisterBroker;
 import io.varve.metadata.command.CommandBody.ReportDamage;
-import io.varve.metadata.command.CommandBody.TopicToCreate;
-import io.varve.metadata.command.CommandBody.UnfenceBroker;
-import io.varve.metadata.command.MetadataCommand;
-import io.varve.metadata.image.BrokerImage;
-import io.varve.metadata.image.CommandResult;
 import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.PartitionImage;
 import io.varve.metadata.image.ReplicaId;
-import io.varve.metadata.machine.ApplyContext;
-import io.varve.metadata.machine.MetadataMachine;
 import io.varve.node.partition.ReplicaMetadata;
-import io.varve.node.push.InSyncRequests;
 import io.varve.replication.MemoryLog;
 import io.varve.replication.protocol.InSyncAnswer;
 import io.varve.replication.protocol.InSyncProposal;
 import io.varve.replication.protocol.ReplicaMessage;
+import io.varve.simulation.conversation.Controller;
 import io.varve.storage.LogId;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.UUID;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -50,7 +34,7 @@ import org.jspecify.annotations.Nullable;
  * but the rules of replicas and machine protects anybody. Whoever breaks an invariant is remembered: {@link #broken}.
  */
 final class Script implements AutoCloseable {
-    static final LogId ID = new LogId(new UUID(7, 7), 0);
+    static final LogId ID = Controller.PARTITION;
     private static final long MILLI = 1_000_000L;
 
     final List<Parcel> wire = new ArrayList<>(); // oldest first
@@ -58,9 +42,7 @@ final class Script implements AutoCloseable {
     long now = MILLI;
     private final Map<Integer, ScriptNode> nodes = new TreeMap<>();
     private final Map<Long, Integer> committed = new TreeMap<>(); // epoch by offset
-    private final MetadataMachine machine = new MetadataMachine();
-    private MetadataImage image = MetadataImage.EMPTY;
-    private long index;
+    private final Controller controller = new Controller(result -> check());
     private @Nullable String broken;
 
     /** A message under way. */
@@ -71,17 +53,10 @@ final class Script implements AutoCloseable {
 
     Script() {
         for (int id = 1; id <= 3; id++) {
-            register(id);
+            controller.register(id);
             unfence(id);
         }
-        apply(new CreateTopics(List.of(new TopicToCreate(
-                "t",
-                ID.topicId(),
-                1,
-                3,
-                new TreeMap<>(Map.of("durability", "written", "min.insync.replicas", "2")),
-                new Placement(0, List.of(List.of(1, 2, 3))),
-                false))));
+        controller.create(List.of(1, 2, 3), Map.of("durability", "written", "min.insync.replicas", "2"));
         for (int id = 1; id <= 3; id++) {
             nodes.put(id, new ScriptNode(this, id, epoch(id), new MemoryLog()));
         }
@@ -173,70 +148,47 @@ final class Script implements AutoCloseable {
 
     // ---- controller
 
-    CommandResult apply(CommandBody body) {
-        var applied = machine.apply(image, new ApplyContext(++index, 1), MetadataCommand.unfenced(body));
-        image = applied.image();
-        check();
-        return applied.result();
-    }
-
-    private void register(int id) {
-        long previous = image.broker(id).map(BrokerImage::epoch).orElse(0L);
-        apply(new RegisterBroker(
-                id,
-                new BrokerImage.Identity(new UUID(1, id), new UUID(index + 1, id)),
-                List.of(),
-                "",
-                FeatureRange.SUPPORTED,
-                previous,
-                false,
-                List.of()));
-    }
-
     void unfence(int id) {
-        apply(new UnfenceBroker(ref(id)));
+        controller.unfence(id);
     }
 
     void fence(int id) {
-        apply(new FenceBrokers(List.of(ref(id)), "silent"));
+        controller.fence(id);
     }
 
     void transfer(int to) {
-        apply(new ElectLeaders(ElectionType.TRANSFER, List.of(PartitionToElect.transfer(ID.topicId(), 0, ref(to)))));
+        controller.apply(new ElectLeaders(
+                ElectionType.TRANSFER, List.of(PartitionToElect.transfer(ID.topicId(), 0, controller.ref(to)))));
     }
 
     /** The partition gets these replicas; without any, its move is given up. */
     void move(Integer... replicas) {
-        if (image.featureLevel() < FeatureRange.MOVES) {
-            apply(new RaiseFeatureLevel(FeatureRange.MOVES));
+        if (image().featureLevel() < FeatureRange.MOVES) {
+            controller.apply(new RaiseFeatureLevel(FeatureRange.MOVES));
         }
-        apply(new AlterReassignments(List.of(new PartitionToMove(ID.topicId(), 0, List.of(replicas), 0))));
+        controller.apply(new AlterReassignments(List.of(new PartitionToMove(ID.topicId(), 0, List.of(replicas), 0))));
     }
 
     void damage(int id) {
-        apply(new ReportDamage(ref(id), List.of(new ReplicaId(ID.topicId(), 0)), "a bit"));
-    }
-
-    private BrokerRef ref(int id) {
-        return new BrokerRef(id, epoch(id));
+        controller.apply(new ReportDamage(controller.ref(id), List.of(new ReplicaId(ID.topicId(), 0)), "a bit"));
     }
 
     private long epoch(int id) {
-        return image.broker(id).orElseThrow().epoch();
+        return image().broker(id).orElseThrow().epoch();
     }
 
     PartitionImage partition() {
-        return image.partition(ID.topicId(), 0).orElseThrow();
+        return controller.partition();
     }
 
     MetadataImage image() {
-        return image;
+        return controller.image();
     }
 
     /** These nodes hear of the newest metadata. */
     void learn(int... ids) {
         for (int id : ids) {
-            learn(id, image);
+            learn(id, image());
         }
     }
 
@@ -254,22 +206,8 @@ final class Script implements AutoCloseable {
     }
 
     void decide(Asked one) {
-        InSyncProposal p = one.proposal;
-        List<BrokerRef> isr = p.newIsr().stream()
-                .map(member -> new BrokerRef(member.nodeId(), member.brokerEpoch()))
-                .toList();
-        CommandResult result = apply(new AlterPartition(
-                new BrokerRef(one.from.id, p.leaderBrokerEpoch()),
-                List.of(new PartitionToAlter(ID.topicId(), 0, p.leaderEpoch(), p.partitionEpoch(), isr))));
-        one.from.event(replica -> replica.onProposalAnswered(
-                new InSyncAnswer(p.leaderEpoch(), p.partitionEpoch(), verdict(result)), now));
-    }
-
-    private static InSyncAnswer.Verdict verdict(CommandResult result) {
-        return InSyncRequests.verdict(
-                result instanceof CommandResult.Partitions done
-                        ? done.partitions().get(0).error().orElse(null)
-                        : result.rejection().orElse(null));
+        InSyncAnswer answer = controller.alter(one.from.id, one.proposal);
+        one.from.event(replica -> replica.onProposalAnswered(answer, now));
     }
 
     // ---- processes
@@ -279,8 +217,8 @@ final class Script implements AutoCloseable {
         ScriptNode old = node(id);
         old.stop();
         old.log.restart(kept);
-        nodes.put(id, new ScriptNode(this, id, index + 1, old.log));
-        register(id);
+        nodes.put(id, new ScriptNode(this, id, image().index() + 1, old.log));
+        controller.register(id);
         unfence(id);
     }
 
@@ -311,7 +249,7 @@ final class Script implements AutoCloseable {
     /** I2, I3: what leaders commit stays, with everybody who may lead. */
     void check() {
         nodes.values().forEach(this::commit);
-        if (image.topics().all().isEmpty()) {
+        if (image().topics().all().isEmpty()) {
             return;
         }
         List<Integer> members = new ArrayList<>(partition().isr());

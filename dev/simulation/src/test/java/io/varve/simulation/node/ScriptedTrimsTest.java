@@ -11,28 +11,17 @@ import io.varve.replication.protocol.ReplicaMessage.Commit;
 import io.varve.storage.LogException;
 import java.util.ArrayList;
 import java.util.List;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** A trim is acknowledged only when no clean election can undo it (P45, I45). */
-class ScriptedTrimsTest {
-    private final Script script = new Script();
+class ScriptedTrimsTest extends ScriptFixture {
     private final List<String> answers = new ArrayList<>();
 
     @BeforeEach
     void commitThreeRecords() {
-        for (int i = 0; i < 3; i++) {
-            script.node(1).append();
-        }
+        append(1, 3);
         script.deliverAll();
-    }
-
-    @AfterEach
-    void nothingIsBroken() {
-        String broken = script.broken();
-        script.close();
-        assertThat(broken).isNull();
     }
 
     private void trim(int leader, long offset) {
