@@ -20,8 +20,4 @@ public record HeartbeatReply(
     public HeartbeatReply(long controllerEpoch, boolean fenced, boolean mayStop) {
         this(controllerEpoch, fenced, mayStop, 0);
     }
-
-    public HeartbeatReply(long controllerEpoch, boolean fenced) {
-        this(controllerEpoch, fenced, false, 0);
-    }
 }

@@ -83,10 +83,6 @@ public final class LoopGroup implements AutoCloseable {
                 .toArray(CompletableFuture<?>[]::new));
     }
 
-    public int size() {
-        return loops.size();
-    }
-
     /** Runs the queued events and stops the threads. Close the partitions first. */
     @Override
     public void close() {

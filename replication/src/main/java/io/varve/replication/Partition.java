@@ -88,10 +88,6 @@ public final class Partition {
         return settings.maxBatchBytes();
     }
 
-    public ReplicaSettings settings() {
-        return settings;
-    }
-
     /** Applies changed topic settings. The durability and the node id must not change. */
     public void configure(ReplicaSettings changed) {
         settings = changed;
@@ -216,15 +212,7 @@ public final class Partition {
         return ask(() -> shell.readers().latestOffset(isolation));
     }
 
-    /**
-     * Looks up the first committed record with this timestamp or a later one. If there is none, the result is the end offset without a
-     * timestamp.
-     */
-    public CompletableFuture<OffsetAnswer> at(long timestampMillis) {
-        return at(timestampMillis, ReadIsolation.UNCOMMITTED);
-    }
-
-    /** As {@link #at(long)}, among the records below {@link #end(ReadIsolation)}. */
+    /** Looks up the first record with this timestamp or a later one below {@link #end(ReadIsolation)}. If there is none, the result is that end, without a timestamp. */
     public CompletableFuture<OffsetAnswer> at(long timestampMillis, ReadIsolation isolation) {
         return end(isolation)
                 .thenApplyAsync(
@@ -232,12 +220,7 @@ public final class Partition {
                         runtime.coldReads());
     }
 
-    /** Looks up the first committed record with the highest timestamp. If there is none, the result is the end offset without a timestamp. */
-    public CompletableFuture<OffsetAnswer> atNewestTime() {
-        return atNewestTime(ReadIsolation.UNCOMMITTED);
-    }
-
-    /** As {@link #atNewestTime()}, among the records below {@link #end(ReadIsolation)}. */
+    /** Looks up the first record with the highest timestamp below {@link #end(ReadIsolation)}. If there is none, the result is that end, without a timestamp. */
     public CompletableFuture<OffsetAnswer> atNewestTime(ReadIsolation isolation) {
         return end(isolation)
                 .thenApplyAsync(

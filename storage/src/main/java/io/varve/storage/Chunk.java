@@ -37,7 +37,6 @@ public final class Chunk {
     private final long producerId;
     private final short producerEpoch;
     private final int baseSequence;
-    private final boolean control;
     private final boolean transactional;
     private long baseOffset;
     private int leaderEpoch;
@@ -54,7 +53,6 @@ public final class Chunk {
         producerId = BatchHeader.producerId(bytes, 0);
         producerEpoch = BatchHeader.producerEpoch(bytes, 0);
         baseSequence = BatchHeader.baseSequence(bytes, 0);
-        control = BatchHeader.isControl(bytes, 0);
         transactional = BatchHeader.isTransactional(bytes, 0);
         baseOffset = BatchHeader.baseOffset(bytes, 0);
         leaderEpoch = BatchHeader.partitionLeaderEpoch(bytes, 0);
@@ -219,11 +217,6 @@ public final class Chunk {
     /** Returns whether the batch belongs to a transaction. A marker does. */
     public boolean isTransactional() {
         return transactional;
-    }
-
-    /** Returns whether the batch is a transaction marker. */
-    public boolean isControl() {
-        return control;
     }
 
     /**

@@ -34,10 +34,6 @@ public final class FrameServer implements AutoCloseable {
         return server.port();
     }
 
-    public int connections() {
-        return server.connections().size();
-    }
-
     /** Takes no new connections. */
     public void drain() {
         server.drain();

@@ -2,7 +2,6 @@
 package io.varve.transport;
 
 import io.netty.buffer.ByteBuf;
-import io.netty.buffer.Unpooled;
 import io.varve.proto.v1.WorkResponse;
 
 /**
@@ -17,11 +16,6 @@ public record WorkBatches(WorkResponse header, ByteBuf batches) {
         if (!header.getBatches().isEmpty()) {
             throw new IllegalArgumentException("the header of a WorkResponse must not contain batches");
         }
-    }
-
-    /** Returns a message without a payload. */
-    public static WorkBatches of(WorkResponse header) {
-        return new WorkBatches(header, Unpooled.EMPTY_BUFFER);
     }
 
     /** Releases the reference that came with the message. */

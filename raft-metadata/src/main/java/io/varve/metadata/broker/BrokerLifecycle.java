@@ -94,11 +94,6 @@ public final class BrokerLifecycle {
         return state;
     }
 
-    /** Under which this node is registered; 0 for not yet. */
-    public long brokerEpoch() {
-        return brokerEpoch;
-    }
-
     /** Whom it takes for the active controller: proposals and other requests go there, too. */
     public int controller() {
         return contact.target();

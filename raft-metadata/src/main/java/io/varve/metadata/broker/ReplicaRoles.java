@@ -15,7 +15,6 @@ import io.varve.metadata.image.ReplicaId;
 import io.varve.metadata.image.TopicImage;
 import io.varve.metadata.stream.MetadataUpdate;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -54,30 +53,6 @@ public final class ReplicaRoles {
     /** A replica was found on disk at start: it is set aside if the image does not know it. */
     public void found(ReplicaId replica) {
         held.putIfAbsent(replica, -1);
-    }
-
-    /**
-     * What deltas ask for.
-     *
-     * @param changed topics of which anything changed since the last call
-     * @param removed topics that are gone
-     */
-    public List<RoleChange> onDeltas(MetadataImage image, Collection<UUID> changed, Collection<UUID> removed) {
-        var changes = new ArrayList<RoleChange>();
-        for (var id : removed) {
-            replicasOf(id).forEach(r -> changes.add(forget(r, new Delete(r))));
-        }
-        for (var id : changed) {
-            image.topic(id).ifPresent(topic -> {
-                onTopic(topic, changes);
-                for (var r : replicasOf(id)) {
-                    if (!isHere(image, r)) {
-                        changes.add(forget(r, new Delete(r)));
-                    }
-                }
-            });
-        }
-        return changes;
     }
 
     /**

@@ -63,18 +63,8 @@ public final class FeedFollower {
         this.image = start;
     }
 
-    /** The newest image published. */
-    public MetadataImage image() {
-        return image;
-    }
-
     public long index() {
         return image.index();
-    }
-
-    /** The voter followed, or tried next. */
-    public int voter() {
-        return round.voter();
     }
 
     /** Whether a voter that is in touch with its quorum says that there is nothing newer, and was heard lately. */

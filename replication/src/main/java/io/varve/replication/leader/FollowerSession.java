@@ -386,10 +386,6 @@ final class FollowerSession {
         return stage == Stage.STREAM && epoch.acks.countedEndOffset(node) >= epoch.log.stagedEndOffset();
     }
 
-    Stage stage() {
-        return stage;
-    }
-
     boolean isStreaming() {
         return stage == Stage.STREAM;
     }

@@ -83,10 +83,6 @@ final class InboundStream implements PeerReplies {
         }
     }
 
-    boolean isOpen() {
-        return open;
-    }
-
     /** Returns whether a response was dropped. The stream must then be closed, or its leader could wait forever. */
     boolean overflowed() {
         return overflowed;

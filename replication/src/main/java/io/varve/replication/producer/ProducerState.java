@@ -141,10 +141,6 @@ final class ProducerState {
         return lastSeenMillis;
     }
 
-    int count() {
-        return count;
-    }
-
     long lastBaseOffset() {
         return Math.max(count == 0 ? -1 : baseOffset(count - 1), lastMarkerOffset());
     }

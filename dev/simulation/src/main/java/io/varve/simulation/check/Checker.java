@@ -59,11 +59,6 @@ public final class Checker implements WorldEvents, ClientEvents {
         return evidence.violations().isEmpty();
     }
 
-    /** Number and name of every invariant, in the order in which they look. */
-    public List<String> titles() {
-        return invariants.stream().map(Invariant::title).toList();
-    }
-
     /** Whether acknowledged records of a {@code written} partition were given up, as they may be. */
     public boolean forgave() {
         return evidence.partitions().stream().anyMatch(PartitionTruth::wasForgiven);

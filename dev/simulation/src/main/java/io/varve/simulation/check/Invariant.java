@@ -23,11 +23,6 @@ abstract class Invariant {
         this.evidence = evidence;
     }
 
-    /** Its number and its name, for tables. */
-    final String title() {
-        return id + " " + getClass().getSimpleName();
-    }
-
     final void fail(@Nullable LogId partition, String text) {
         evidence.report(id, partition, text);
     }

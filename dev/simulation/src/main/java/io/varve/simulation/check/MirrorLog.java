@@ -2,7 +2,6 @@
 package io.varve.simulation.check;
 
 import java.util.Arrays;
-import java.util.List;
 
 /**
  * What a log holds, batch by batch, with a digest of every prefix: two logs hold the same first n batches if the digests
@@ -19,12 +18,6 @@ final class MirrorLog {
     private int[] epoch = new int[FIRST_BATCHES];
     private int size;
     private long endOffset;
-
-    static MirrorLog of(List<BatchSeen> batches) {
-        MirrorLog log = new MirrorLog();
-        batches.forEach(log::append);
-        return log;
-    }
 
     void append(BatchSeen batch) {
         if (size == base.length) {

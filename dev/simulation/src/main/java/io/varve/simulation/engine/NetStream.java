@@ -84,11 +84,6 @@ public final class NetStream {
         }
     }
 
-    /** Bytes sent and not yet delivered. */
-    public long queuedBytes() {
-        return out().queuedBytes();
-    }
-
     /** Whether there is room for more. If not, {@link StreamHandler#onReady} comes later. Sending is possible anyway. */
     public boolean ready() {
         if (out().queuedBytes() < network.windowBytes()) {

@@ -29,7 +29,6 @@ public final class Network {
     private final List<NetStream> open = new ArrayList<>(); // by age, so that a choice among them is repeatable
     private final Map<Long, LateHold> lateHolds = new TreeMap<>(); // by link
     private final Set<Pipe> busy = new LinkedHashSet<>(); // in the order in which something was sent into them
-    private long delivered;
     private long lost;
 
     public Network(Scheduler scheduler, SimRandom random, Transfer transfer, Latency latency) {
@@ -336,16 +335,10 @@ public final class Network {
         return WINDOW_BYTES;
     }
 
-    void countDelivered() {
-        delivered++;
-    }
+    void countDelivered() {}
 
     void countLost() {
         lost++;
-    }
-
-    public long delivered() {
-        return delivered;
     }
 
     /** Messages that were sent and never arrive. */

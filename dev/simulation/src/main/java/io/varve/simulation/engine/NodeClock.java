@@ -44,10 +44,6 @@ public final class NodeClock {
         ratePerMille = rate;
     }
 
-    public int ratePerMille() {
-        return ratePerMille;
-    }
-
     /** Sets the wall clock forward, or back. */
     public void jumpWall(long millis) {
         wallOffsetMillis += millis;

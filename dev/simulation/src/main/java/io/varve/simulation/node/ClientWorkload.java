@@ -198,11 +198,6 @@ final class ClientWorkload implements World.Administration {
         return devices.missing();
     }
 
-    void stop() {
-        stopProducing();
-        consumers.forEach(SimConsumer::stop);
-    }
-
     // ---- the administrator
 
     @Override

@@ -32,10 +32,6 @@ final class NodeLoop {
         return process.clock().nowNanos();
     }
 
-    long nowMillis() {
-        return process.clock().wallMillis();
-    }
-
     /** Nothing of it runs any more. */
     void stop() {
         stopped = true;
@@ -63,15 +59,6 @@ final class NodeLoop {
     void afterVirtual(long nanos, String label, @Nullable Object detail, Runnable action) {
         if (isAlive()) {
             process.afterVirtual(nanos, label, detail, () -> turn(action));
-        }
-    }
-
-    /** Within a turn: after the event that runs now. Outside of one: an event of its own. */
-    void defer(Runnable action) {
-        if (inTurn) {
-            deferred.add(action);
-        } else {
-            post("deferred", action);
         }
     }
 

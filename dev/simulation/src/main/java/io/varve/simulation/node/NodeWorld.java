@@ -26,10 +26,6 @@ public record NodeWorld(
         return cluster.id();
     }
 
-    public List<Integer> nodes() {
-        return cluster.nodes();
-    }
-
     public List<Integer> voters() {
         return cluster.voters();
     }
