@@ -182,12 +182,13 @@ final class Dispatcher {
         long records = 0;
         long bytes = 0;
         boolean isSuspect = false;
+        boolean isAbandoned = false;
         boolean holdsAbandoned = holdsAbandoned(worker);
         for (long first = nextCached(0); first >= 0 && records < limit; ) {
             Run run = Objects.requireNonNull(table.from(table.ready, first));
             QueueBatch batch = Objects.requireNonNull(cache.from(first));
             boolean mayBeAlone = records == 0 && demand.isAlone() && !(run.wasAbandoned && holdsAbandoned);
-            if (isSuspect && run.failures != SUSPECT_FAILURES) {
+            if (isSuspect && (run.failures != SUSPECT_FAILURES || run.wasAbandoned != isAbandoned)) {
                 break;
             } else if (!isSuspect && run.failures >= SUSPECT_FAILURES && !mayBeAlone) { // Q7
                 first = nextCached(run.last + 1);
@@ -203,6 +204,7 @@ final class Dispatcher {
             }
             if (run.failures >= SUSPECT_FAILURES) {
                 isSuspect = true;
+                isAbandoned = run.wasAbandoned;
                 limit = Math.min(wanted, suspectsPerGrant(run, demand));
             }
             long last = Math.min(Math.min(run.last, batch.lastOffset()), first + limit - records - 1);

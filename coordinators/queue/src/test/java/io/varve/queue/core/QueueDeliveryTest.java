@@ -137,6 +137,22 @@ class QueueDeliveryTest extends CoreFixture {
     }
 
     @Test
+    void shouldNotGroupAbandonedSuspectsWithReleasedOnes() {
+        var worker = start();
+        worker.finishesBatch = true;
+        queue.append(4);
+        for (int i = 0; i < 2; i++) {
+            worker.take(4);
+            queue.send(worker, Ack.of(0, 1, Ack.Action.RELEASE, null));
+            queue.advance(CoreHarness.LOCK_MILLIS);
+        }
+
+        worker.take(4);
+
+        assertThat(worker.grants).extracting(Grant::recordCount).containsExactly(4, 4, 2, 2);
+    }
+
+    @Test
     void shouldNotLetOneSlowRecordStopTheWindow() {
         maxLocks = 3;
         var worker = start();
