@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli;
 
-import java.util.concurrent.Callable;
 import picocli.AutoComplete;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
@@ -9,11 +8,8 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "completion",
         description = "Print a shell completion script for bash or zsh.",
-        footerHeading = "%nExamples:%n",
         footer = {"  # Enable completion in the current shell.", "  source <(varve completion bash)"})
-final class CompletionCommand implements Callable<Integer> {
-    private final Console console;
-
+final class CompletionCommand extends Subcommand {
     @Parameters(paramLabel = "bash|zsh", description = "The shell: ${COMPLETION-CANDIDATES}.")
     private Shell shell = Shell.BASH;
 
@@ -27,14 +23,10 @@ final class CompletionCommand implements Callable<Integer> {
         }
     }
 
-    CompletionCommand(Console console) {
-        this.console = console;
-    }
-
     @Override
     public Integer call() {
         // One script serves both: in zsh it loads bashcompinit by itself.
-        console.print(AutoComplete.bash("varve", VarveCommand.commandLine(console)));
+        console().print(AutoComplete.bash("varve", VarveCommand.commandLine(console())));
         return ExitStatus.OK.code();
     }
 }

@@ -7,8 +7,6 @@ import io.varve.cli.profile.Profile;
 import io.varve.cli.profile.Profiles;
 import io.varve.client.Tls;
 import io.varve.client.VarveClient;
-import io.varve.client.internal.messages.AccessMessages;
-import io.varve.client.internal.messages.AdminMessages;
 import io.varve.client.internal.messages.TlsProblem;
 import io.varve.proto.UserPath;
 import java.nio.file.Path;
@@ -88,7 +86,7 @@ public final class ConnectionOptions implements ConnectionMixin {
             found = Reachability.localBootstrap(DEFAULT_PORTS);
             String first = "localhost:" + DEFAULT_PORTS.get(0);
             if (!found.equals(first)) {
-                console.err().println("note: nothing listens at " + first + ", so this command uses " + found);
+                console.note("nothing listens at " + first + ", so this command uses " + found);
             }
         }
         return found;
@@ -219,16 +217,6 @@ public final class ConnectionOptions implements ConnectionMixin {
                     certificate.isPresent()
                             ? "create the files for --cert, --cert-key and --ca with varve cert client NAME"
                             : "set --ca or VARVE_CA to the cluster's ca.crt, which comes from varve cert ca or from your own CA");
-        }
-    }
-
-    /** One call about users, rules, quotas or certificates, by a client of its own. */
-    public <T> T askSecurity(Console console, Function<AccessMessages, CompletableFuture<T>> call) {
-        try (VarveClient client = client(console)) {
-            return ask(
-                    console,
-                    () -> call.apply(AdminMessages.of(client).securityMessages())
-                            .join());
         }
     }
 

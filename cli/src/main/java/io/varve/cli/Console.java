@@ -50,6 +50,11 @@ public record Console(
         }
     }
 
+    /** Writes a line to standard error about something that the user may not expect. */
+    public void note(String text) {
+        err.println("note: " + text);
+    }
+
     /** Whether a person sits there who can be asked. */
     public boolean canAsk() {
         return terminals.contains("0") && terminals.contains("2");

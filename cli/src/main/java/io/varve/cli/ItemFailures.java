@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli;
 
+import com.google.protobuf.MessageOrBuilder;
 import io.varve.client.VarveException;
 import io.varve.proto.v1.Error;
 import java.util.ArrayList;
@@ -26,6 +27,27 @@ public final class ItemFailures {
             failures.add(Failures.of(error));
         }
         return !failed;
+    }
+
+    /** Returns the outcome of a list that was printed without the parts that these errors stand for. */
+    public static ItemFailures ofPartialList(List<Error> errors) {
+        ItemFailures failures = new ItemFailures();
+        failures.note(Optional.empty());
+        errors.forEach(error -> failures.note(true, error));
+        return failures;
+    }
+
+    /**
+     * Prints the results and ends the command. The text is printed if any item succeeded. The JSON is printed unless the
+     * only item failed.
+     */
+    public int finish(MessageOrBuilder answer, CharSequence text, boolean json, Console console) {
+        if (json && (failures.isEmpty() || items > 1)) {
+            console.println(ProtoJson.of(answer));
+        } else if (!json && failures.size() < items) {
+            console.print(text.toString());
+        }
+        return finish(json, console);
     }
 
     public boolean isEmpty() {

@@ -39,6 +39,11 @@ public final class Table {
         return text.isEmpty() ? "-" : text;
     }
 
+    /** The text of a number that is negative if it is unknown. */
+    public static String orDash(long number) {
+        return number < 0 ? "-" : String.valueOf(number);
+    }
+
     /** Returns a text that others have chosen, with escapes for the characters that a terminal would act on. */
     public static String printable(String text) {
         StringBuilder plain = new StringBuilder();

@@ -31,6 +31,11 @@ public final class Units {
         return String.format(Locale.ROOT, "%,d", number);
     }
 
+    /** Writes {@code 1 partition}, {@code 1,200 partitions}. */
+    public static String counted(long count, String noun) {
+        return grouped(count) + " " + noun + (count == 1 ? "" : "s");
+    }
+
     /** Writes {@code 0.42s}. */
     public static String seconds(double seconds) {
         return String.format(Locale.ROOT, seconds < 10 ? "%.2fs" : "%.1fs", seconds);

@@ -45,7 +45,6 @@ import picocli.CommandLine.ScopeType;
         name = "varve",
         versionProvider = VersionCommand.Text.class,
         description = "Run, use and administer Varve, a replicated commit log.",
-        footerHeading = "%nExamples:%n",
         footer = {
             "  # Watch a three-node cluster survive the loss of a leader.",
             "  varve demo",
@@ -197,7 +196,7 @@ public final class VarveCommand implements Runnable {
     }
 
     private static CommandLine commandLine(Console console, List<Class<?>> subcommands) {
-        CommandLine command = new CommandLine(VarveCommand.class, new ConsoleFactory(console));
+        CommandLine command = new CommandLine(new VarveCommand(console));
         subcommands.forEach(command::addSubcommand);
         // What users write is data, also where it begins with an @.
         command.setExpandAtFiles(false);
@@ -247,6 +246,10 @@ public final class VarveCommand implements Runnable {
                 || (at >= 0 && at + 1 < words.size() && words.get(at + 1).equals("json"));
     }
 
+    Console console() {
+        return console;
+    }
+
     /** The address given before the command. */
     Optional<String> bootstrap() {
         return Optional.ofNullable(bootstrap);
@@ -258,20 +261,6 @@ public final class VarveCommand implements Runnable {
         if (spec != null) {
             console.print(usage(spec.commandLine()));
         }
-    }
-
-    /** For a noun without its verb. */
-    public static CommandFailure missingVerb(CommandLine command) {
-        String name = command.getCommandSpec().qualifiedName();
-        return CommandFailure.usage(
-                name + " needs a command: "
-                        + String.join(
-                                ", ",
-                                command.getCommandSpec().subcommands().values().stream()
-                                        .map(CommandLine::getCommandName)
-                                        .distinct()
-                                        .toList()),
-                "see " + name + " --help");
     }
 
     static String usage(CommandLine command) {

@@ -2,7 +2,6 @@
 package io.varve.cli;
 
 import io.varve.proto.Release;
-import java.util.concurrent.Callable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -10,21 +9,14 @@ import picocli.CommandLine.Mixin;
 @Command(
         name = "version",
         description = "Show the version of the command line and of Java.",
-        footerHeading = "%nExamples:%n",
         footer = {"  varve version", "  varve version -o json"})
-final class VersionCommand implements Callable<Integer> {
-    private final Console console;
-
+final class VersionCommand extends Subcommand {
     @Mixin
     private OutputOptions output = new OutputOptions();
 
-    VersionCommand(Console console) {
-        this.console = console;
-    }
-
     @Override
     public Integer call() {
-        console.println(
+        println(
                 output.json()
                         ? "{\"version\": \"%s\", \"commit\": \"%s\", \"java\": \"%s\"}"
                                 .formatted(Release.VERSION, Release.COMMIT, java())

@@ -59,7 +59,7 @@ public final class WatchOptions {
                 if (pause == null || Failures.of(failure).status() != ExitStatus.UNAVAILABLE) {
                     throw failure;
                 }
-                console.err().println("note: " + Failures.of(failure).message() + "; trying again");
+                console.note(Failures.of(failure).message() + "; trying again");
             }
             LockSupport.parkNanos(pause.toNanos());
         }

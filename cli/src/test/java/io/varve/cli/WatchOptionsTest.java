@@ -4,22 +4,13 @@ package io.varve.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import java.io.InputStream;
-import java.io.OutputStream;
-import java.io.PrintStream;
 import java.util.Iterator;
 import java.util.List;
-import java.util.Map;
 import org.junit.jupiter.api.Test;
 import picocli.CommandLine;
 
 class WatchOptionsTest {
-    private final Console console = new Console(
-            InputStream.nullInputStream(),
-            OutputStream.nullOutputStream(),
-            new PrintStream(OutputStream.nullOutputStream()),
-            "",
-            Map.of());
+    private final Console console = Consoles.silent();
 
     @Test
     void shouldKeepWatchingWhileTheClusterIsUnavailableButNotAfterAnotherFailure() {

@@ -1,32 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.access;
 
+import io.varve.cli.AdminCalls;
+import io.varve.cli.ClientCommand;
 import io.varve.cli.CommandFailure;
-import io.varve.cli.ConnectionOptions;
-import io.varve.cli.Console;
 import io.varve.cli.ExitStatus;
-import io.varve.client.VarveClient;
-import io.varve.client.internal.messages.AccessMessages;
-import io.varve.client.internal.messages.AdminMessages;
 import io.varve.proto.AclWords;
 import io.varve.proto.v1.AccessRule;
 import io.varve.proto.v1.ChangeRulesRequest;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** Adds rules. */
-abstract class AclChange implements Callable<Integer> {
-    private final Console console;
+abstract class AclChange extends ClientCommand {
     private final boolean allows;
-
-    @Mixin
-    private ConnectionOptions connection = new ConnectionOptions();
 
     @Parameters(
             index = "0",
@@ -86,8 +77,7 @@ abstract class AclChange implements Callable<Integer> {
     @Option(names = "--literal", description = "Treat a final * as part of the resource name instead of as a wildcard.")
     private boolean isLiteral;
 
-    AclChange(Console console, boolean allows) {
-        this.console = console;
+    AclChange(boolean allows) {
         this.allows = allows;
     }
 
@@ -97,7 +87,6 @@ abstract class AclChange implements Callable<Integer> {
                 "Add ACLs that allow an operation.",
                 "ACLs take effect when the cluster enforces them; see varve acl mode."
             },
-            footerHeading = "%nExamples:%n",
             footer = {
                 "  varve acl allow billing --produce orders",
                 "  varve acl allow billing --consume orders --group billing",
@@ -109,8 +98,8 @@ abstract class AclChange implements Callable<Integer> {
                 "  varve acl allow '*' write 'mqtt:dev/%%u/#'"
             })
     static final class Allow extends AclChange {
-        Allow(Console console) {
-            super(console, true);
+        Allow() {
+            super(true);
         }
     }
 
@@ -120,16 +109,15 @@ abstract class AclChange implements Callable<Integer> {
                 "Add ACLs that deny an operation.",
                 "A deny ACL overrides every allow ACL. ACLs do not apply to super users."
             },
-            footerHeading = "%nExamples:%n",
             footer = {"  varve acl deny billing write topic:payments", "  varve acl deny '*' delete 'topic:*'"})
     static final class Deny extends AclChange {
-        Deny(Console console) {
-            super(console, false);
+        Deny() {
+            super(false);
         }
     }
 
     @Override
-    public Integer call() {
+    protected int run() {
         if (operation != null && thing == null) {
             throw CommandFailure.usage(
                     "no resource is given for the operation " + operation + " of " + who,
@@ -146,16 +134,14 @@ abstract class AclChange implements Callable<Integer> {
                     "for example: varve acl allow " + who + " --consume TOPIC --group GROUP");
         }
         acls(new AclInput(List.of()), AclWords.ANY); // Only the principal needs the cluster to be checked.
-        try (VarveClient client = connection.client(console)) {
-            AccessMessages calls = AdminMessages.of(client).securityMessages();
-            AclInput input = AclInput.of(console, connection, calls);
-            List<AccessRule> acls = acls(input, who);
-            var request = ChangeRulesRequest.newBuilder().addAllAdded(acls).build();
-            connection.ask(console, () -> calls.changeRules(request).join());
-            acls.forEach(acl -> console.println(AclSyntax.of(acl)));
-            input.printNotes(console);
-            AclMode.noteUnlessEnforced(console, connection, calls);
-        }
+        AdminCalls calls = connect();
+        AclInput input = AclInput.of(calls);
+        List<AccessRule> acls = acls(input, who);
+        var request = ChangeRulesRequest.newBuilder().addAllAdded(acls).build();
+        calls.security(admin -> admin.changeRules(request));
+        acls.forEach(acl -> println(AclSyntax.of(acl)));
+        input.printNotes(console());
+        AclMode.noteUnlessEnforced(console(), calls);
         return ExitStatus.OK.code();
     }
 

@@ -2,10 +2,9 @@
 package io.varve.cli.access;
 
 import io.netty.util.NetUtil;
+import io.varve.cli.AdminCalls;
 import io.varve.cli.CommandFailure;
-import io.varve.cli.ConnectionOptions;
 import io.varve.cli.Console;
-import io.varve.client.internal.messages.AccessMessages;
 import io.varve.proto.AclProblems;
 import io.varve.proto.AclWords;
 import io.varve.proto.MqttFilters;
@@ -32,15 +31,10 @@ final class AclInput {
         this.users = users;
     }
 
-    static AclInput of(Console console, ConnectionOptions connection, AccessMessages calls) {
-        return new AclInput(connection
-                .ask(
-                        console,
-                        () -> calls.users()
-                                .handle((all, failure) -> failure == null ? all.getUsersList() : null)
-                                .thenApply(Optional::ofNullable)
-                                .join())
-                .orElse(null));
+    static AclInput of(AdminCalls calls) {
+        Optional<List<UserListing>> users = calls.security(admin -> admin.users()
+                .handle((all, failure) -> failure == null ? Optional.of(all.getUsersList()) : Optional.empty()));
+        return new AclInput(users.orElse(null));
     }
 
     /** What the operator may not expect of the input that was accepted. */
@@ -49,7 +43,7 @@ final class AclInput {
     }
 
     void printNotes(Console console) {
-        notes.forEach(note -> console.err().println("note: " + note));
+        notes.forEach(console::note);
     }
 
     /** Returns why a stored ACL can never match; empty if it can. */

@@ -1,20 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.access;
 
+import io.varve.cli.AdminCalls;
+import io.varve.cli.ClientCommand;
 import io.varve.cli.CommandFailure;
-import io.varve.cli.ConnectionOptions;
-import io.varve.cli.Console;
 import io.varve.cli.ExitStatus;
-import io.varve.client.VarveClient;
 import io.varve.client.internal.messages.AccessMessages;
-import io.varve.client.internal.messages.AdminMessages;
 import io.varve.proto.v1.AccessRule;
 import io.varve.proto.v1.ChangeRulesRequest;
 import java.util.List;
 import java.util.Locale;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -22,17 +18,11 @@ import picocli.CommandLine.Parameters;
         name = "remove",
         aliases = "rm",
         description = {"Remove an ACL.", "Write the ACL as varve acl list prints it."},
-        footerHeading = "%nExamples:%n",
         footer = {
             "  varve acl remove allow billing read topic:orders",
             "  varve acl remove deny billing write 'topic:payments-*' --from 10.0.0.7"
         })
-final class AclRemove implements Callable<Integer> {
-    private final Console console;
-
-    @Mixin
-    private ConnectionOptions connection = new ConnectionOptions();
-
+final class AclRemove extends ClientCommand {
     @Parameters(index = "0", paramLabel = "allow|deny", description = "The permission type of the ACL.")
     private String kind = "";
 
@@ -57,33 +47,26 @@ final class AclRemove implements Callable<Integer> {
     @Option(names = "--literal", description = "Treat a final * as part of the resource name instead of as a wildcard.")
     private boolean isLiteral;
 
-    AclRemove(Console console) {
-        this.console = console;
-    }
-
     @Override
-    public Integer call() {
+    protected int run() {
         String word = kind.toLowerCase(Locale.ROOT);
         if (!word.matches("allow|deny")) {
             throw CommandFailure.usage(
                     "\"" + kind + "\" is neither allow nor deny", "write the ACL as varve acl list prints it");
         }
         AccessRule exact = AclSyntax.of(word.equals("allow"), who, operation, thing, host, isLiteral);
-        try (VarveClient client = connection.client(console)) {
-            AccessMessages calls = AdminMessages.of(client).securityMessages();
-            List<AccessRule> stored =
-                    connection.ask(console, () -> calls.rules().join()).getRulesList();
-            AccessRule acl = AclInput.of(console, connection, calls)
-                    .find(stored, exact)
-                    .orElseThrow(() -> new CommandFailure(
-                            ExitStatus.NOT_FOUND,
-                            "RESOURCE_NOT_FOUND",
-                            "there is no ACL \"" + AclSyntax.of(exact) + "\"",
-                            "list the ACLs with varve acl list"));
-            var request = ChangeRulesRequest.newBuilder().addRemoved(acl).build();
-            connection.ask(console, () -> calls.changeRules(request).join());
-            console.println("removed: " + AclSyntax.of(acl));
-        }
+        AdminCalls calls = connect();
+        List<AccessRule> stored = calls.security(AccessMessages::rules).getRulesList();
+        AccessRule acl = AclInput.of(calls)
+                .find(stored, exact)
+                .orElseThrow(() -> new CommandFailure(
+                        ExitStatus.NOT_FOUND,
+                        "RESOURCE_NOT_FOUND",
+                        "there is no ACL \"" + AclSyntax.of(exact) + "\"",
+                        "list the ACLs with varve acl list"));
+        var request = ChangeRulesRequest.newBuilder().addRemoved(acl).build();
+        calls.security(admin -> admin.changeRules(request));
+        println("removed: " + AclSyntax.of(acl));
         return ExitStatus.OK.code();
     }
 }

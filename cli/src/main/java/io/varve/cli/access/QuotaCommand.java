@@ -1,26 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.access;
 
-import io.varve.cli.VarveCommand;
-import java.util.Objects;
-import java.util.concurrent.Callable;
-import org.jspecify.annotations.Nullable;
+import io.varve.cli.ParentCommand;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Spec;
 
 @Command(
         name = "quota",
         aliases = "quotas",
         description = "Manage produce and consume quotas.",
         subcommands = {QuotaSet.class, QuotaList.class})
-public final class QuotaCommand implements Callable<Integer> {
-
-    @Spec
-    private @Nullable CommandSpec spec;
-
-    @Override
-    public Integer call() {
-        throw VarveCommand.missingVerb(Objects.requireNonNull(spec).commandLine());
-    }
-}
+public final class QuotaCommand extends ParentCommand {}

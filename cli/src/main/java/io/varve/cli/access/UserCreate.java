@@ -1,14 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.access;
 
-import io.varve.cli.ConnectionOptions;
-import io.varve.cli.Console;
+import io.varve.cli.ClientCommand;
 import io.varve.cli.ExitStatus;
-import io.varve.client.VarveClient;
-import io.varve.client.internal.messages.AdminMessages;
 import io.varve.proto.PrincipalNames;
 import io.varve.proto.v1.SetUserRequest;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -20,15 +16,9 @@ import picocli.CommandLine.Parameters;
             "Create a user.",
             "When ACLs are enforced, a new user has no permissions until you grant some with varve acl allow."
         },
-        footerHeading = "%nExamples:%n",
         footer = {"  varve user create billing", "  varve user create admin --super --new-password-file admin.password"
         })
-final class UserCreate implements Callable<Integer> {
-    private final Console console;
-
-    @Mixin
-    private ConnectionOptions connection = new ConnectionOptions();
-
+final class UserCreate extends ClientCommand {
     @Mixin
     private NewPassword password = new NewPassword();
 
@@ -40,30 +30,19 @@ final class UserCreate implements Callable<Integer> {
             description = "Create a super user, to which ACLs do not apply. Requires a super user or --owner.")
     private boolean isSuper;
 
-    UserCreate(Console console) {
-        this.console = console;
-    }
-
     @Override
-    public Integer call() {
+    protected int run() {
         // A super user with the name of a certificate makes that certificate's client a super user.
         String user = isSuper && PrincipalNames.isPrintedSubject(name) ? AclInput.normalized(name) : name;
         SetUserRequest.Builder request = SetUserRequest.newBuilder()
                 .setName(user)
                 .setMustBeNew(true)
-                .addAllVerifiers(password.verifiers(console, user));
+                .addAllVerifiers(password.verifiers(console(), user));
         if (isSuper) {
             request.setSuperUser(true);
         }
-        try (VarveClient client = connection.client(console)) {
-            connection.ask(
-                    console,
-                    () -> AdminMessages.of(client)
-                            .securityMessages()
-                            .setUser(request.build())
-                            .join());
-        }
-        console.println("created " + user + (isSuper ? ", a super user" : ""));
+        connect().security(admin -> admin.setUser(request.build()));
+        println("created " + user + (isSuper ? ", a super user" : ""));
         return ExitStatus.OK.code();
     }
 }

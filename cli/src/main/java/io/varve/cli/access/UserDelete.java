@@ -1,12 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.access;
 
+import io.varve.cli.ClientCommand;
 import io.varve.cli.Confirmation;
-import io.varve.cli.ConnectionOptions;
-import io.varve.cli.Console;
 import io.varve.cli.ExitStatus;
 import java.io.IOException;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -16,14 +14,8 @@ import picocli.CommandLine.Parameters;
         name = "delete",
         aliases = "rm",
         description = "Delete a user and the user's ACLs.",
-        footerHeading = "%nExamples:%n",
         footer = {"  varve user delete billing", "  varve user delete billing --keep-rules -y"})
-final class UserDelete implements Callable<Integer> {
-    private final Console console;
-
-    @Mixin
-    private ConnectionOptions connection = new ConnectionOptions();
-
+final class UserDelete extends ClientCommand {
     @Mixin
     private Confirmation confirmation = new Confirmation();
 
@@ -33,19 +25,14 @@ final class UserDelete implements Callable<Integer> {
     @Option(names = "--keep-rules", description = "Keep the user's ACLs. They apply to the next user with this name.")
     private boolean keepRules;
 
-    UserDelete(Console console) {
-        this.console = console;
-    }
-
     @Override
-    public Integer call() throws IOException {
+    protected int run() throws IOException {
         String plan = "This deletes the user " + name + (keepRules ? "." : " and the user's ACLs.");
-        if (!confirmation.given(console, plan)) {
-            console.println("nothing was done");
-            return ExitStatus.OK.code();
+        if (!confirmation.given(console(), plan)) {
+            return declined();
         }
-        connection.askSecurity(console, calls -> calls.deleteUser(name, keepRules));
-        console.println("deleted " + name);
+        connect().security(admin -> admin.deleteUser(name, keepRules));
+        println("deleted " + name);
         return ExitStatus.OK.code();
     }
 }

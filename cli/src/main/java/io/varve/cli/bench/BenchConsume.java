@@ -1,14 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.bench;
 
+import io.varve.cli.AdminCalls;
 import io.varve.cli.CommandFailure;
-import io.varve.cli.ConnectionOptions;
-import io.varve.cli.Console;
 import io.varve.cli.ExitStatus;
-import io.varve.cli.Failures;
 import io.varve.cli.Interruption;
-import io.varve.cli.OutputOptions;
 import io.varve.cli.Progress;
+import io.varve.cli.ReportCommand;
 import io.varve.cli.Throughput;
 import io.varve.cli.Units;
 import io.varve.client.Consumer;
@@ -22,7 +20,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicBoolean;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -31,21 +28,13 @@ import picocli.CommandLine.Option;
 @Command(
         name = "consume",
         description = "Read a topic from the beginning, and report throughput and CPU time.",
-        footerHeading = "%nExamples:%n",
         footer = {"  varve bench consume", "  varve bench consume --topic orders --records 100k -o json"})
-final class BenchConsume implements Callable<Integer> {
+final class BenchConsume extends ReportCommand {
     private static final Duration POLL = Duration.ofMillis(500);
     private static final Duration FAREWELL = Duration.ofSeconds(5);
     private static final int RECORDS_PER_POLL = 5_000;
 
-    private final Console console;
     private final Map<TopicPartition, Long> ends = new LinkedHashMap<>();
-
-    @Mixin
-    private ConnectionOptions connection = new ConnectionOptions();
-
-    @Mixin
-    private OutputOptions output = new OutputOptions();
 
     @Mixin
     private CpuMeter.NodeOptions nodes = new CpuMeter.NodeOptions();
@@ -80,43 +69,33 @@ final class BenchConsume implements Callable<Integer> {
             description = "How much data a node may send ahead of the consumer (default: ${DEFAULT-VALUE}).")
     private long prefetch = 8 << 20;
 
-    BenchConsume(Console console) {
-        this.console = console;
-    }
-
     @Override
-    public Integer call() {
-        try (VarveClient client = connection.client(console)) {
-            TopicDescription described = connection.ask(
-                    console,
-                    () -> client.admin().describeTopics(List.of(topic)).join().get(0));
-            described.error().ifPresent(error -> {
-                throw Failures.of(error);
-            });
-            long there = described.partitions().stream()
-                    .mapToLong(partition -> partition.offsets().highWatermark()
-                            - partition.offsets().logStartOffset())
-                    .sum();
-            if (there == 0) {
-                throw new CommandFailure(
-                        ExitStatus.CONFLICT,
-                        "TOPIC_EMPTY",
-                        "topic " + topic + " has no records",
-                        "fill it with varve bench produce --topic " + topic);
-            }
-            described
-                    .partitions()
-                    .forEach(partition -> ends.put(
-                            new TopicPartition(topic, partition.partition()),
-                            partition.offsets().highWatermark()));
-            List<TopicPartition> partitions = List.copyOf(ends.keySet());
-            AtomicBoolean stopped = new AtomicBoolean();
-            try (Interruption interruption = Interruption.stopsBy(() -> stopped.set(true), FAREWELL)) {
-                BenchReport report = read(client, partitions, Math.min(records, there), stopped);
-                console.print(output.json() ? report.asJson() + "\n" : report.asText());
-            }
-            return ExitStatus.OK.code();
+    protected int run() {
+        AdminCalls calls = connect();
+        TopicDescription described = calls.admin(admin -> admin.describeTopic(topic));
+        long there = described.partitions().stream()
+                .mapToLong(partition -> partition.offsets().highWatermark()
+                        - partition.offsets().logStartOffset())
+                .sum();
+        if (there == 0) {
+            throw new CommandFailure(
+                    ExitStatus.CONFLICT,
+                    "TOPIC_EMPTY",
+                    "topic " + topic + " has no records",
+                    "fill it with varve bench produce --topic " + topic);
         }
+        described
+                .partitions()
+                .forEach(partition -> ends.put(
+                        new TopicPartition(topic, partition.partition()),
+                        partition.offsets().highWatermark()));
+        List<TopicPartition> partitions = List.copyOf(ends.keySet());
+        AtomicBoolean stopped = new AtomicBoolean();
+        try (Interruption interruption = Interruption.stopsBy(() -> stopped.set(true), FAREWELL)) {
+            BenchReport report = read(calls.client(), partitions, Math.min(records, there), stopped);
+            console().print(output.json() ? report.asJson() + "\n" : report.asText());
+        }
+        return ExitStatus.OK.code();
     }
 
     private BenchReport read(VarveClient client, List<TopicPartition> partitions, long wanted, AtomicBoolean stopped) {
@@ -124,12 +103,12 @@ final class BenchConsume implements Callable<Integer> {
                         .prefetch(prefetch)
                         .maxPollRecords(RECORDS_PER_POLL)
                         .build();
-                Progress progress = Progress.of(console, topic, wanted)) {
+                Progress progress = Progress.of(console(), topic, wanted)) {
             consumer.assign(partitions);
             if (warmup > 0) {
                 read(consumer, partitions, Math.min(warmup, wanted), stopped, progress);
             }
-            CpuMeter cpu = CpuMeter.start(nodes.pids(connection.bootstrap(console)), console);
+            CpuMeter cpu = CpuMeter.start(nodes.pids(connection.bootstrap(console())), console());
             Throughput throughput = read(consumer, partitions, wanted, stopped, progress);
             return new BenchReport(
                     throughput,
@@ -166,12 +145,12 @@ final class BenchConsume implements Callable<Integer> {
                 break;
             }
             lastNanos = polled.isEmpty() ? lastNanos : System.nanoTime();
-            if (System.nanoTime() - lastNanos > connection.timeout(console).toNanos()) {
+            if (System.nanoTime() - lastNanos > connection.timeout(console()).toNanos()) {
                 throw new CommandFailure(
                         ExitStatus.UNAVAILABLE,
                         "REQUEST_TIMED_OUT",
                         "received no record from " + topic + " for "
-                                + Units.seconds(connection.timeout(console).toMillis() / 1e3) + ", after " + read
+                                + Units.seconds(connection.timeout(console()).toMillis() / 1e3) + ", after " + read
                                 + " of "
                                 + wanted,
                         "check the nodes with varve cluster health");

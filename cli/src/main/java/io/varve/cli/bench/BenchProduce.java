@@ -3,11 +3,9 @@ package io.varve.cli.bench;
 
 import io.varve.cli.AcksOption;
 import io.varve.cli.CommandFailure;
-import io.varve.cli.ConnectionOptions;
-import io.varve.cli.Console;
 import io.varve.cli.ExitStatus;
 import io.varve.cli.Interruption;
-import io.varve.cli.OutputOptions;
+import io.varve.cli.ReportCommand;
 import io.varve.cli.Units;
 import io.varve.client.Acks;
 import io.varve.client.BufferFull;
@@ -20,7 +18,6 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -34,25 +31,16 @@ import picocli.CommandLine.Option;
                     + " time spent in the producer's buffer. CPU time is reported in seconds per GB, for the client and for the nodes.",
             "Sends that fail while the cluster is unavailable are counted, and the run continues. Ctrl-C ends it with a report.",
         },
-        footerHeading = "%nExamples:%n",
         footer = {
             "  varve bench produce --records 100k --size 1KiB",
             "  # Measure latency at a fixed rate.",
             "  varve bench produce --records 30k --rate 1k --size 100"
         })
-final class BenchProduce implements Callable<Integer> {
+final class BenchProduce extends ReportCommand {
     private static final int MAX_KEYS = 1_000_000;
 
     /** After Ctrl-C, the records in flight can take the producer's whole delivery timeout. */
     private static final Duration FAREWELL = Duration.ofSeconds(35);
-
-    private final Console console;
-
-    @Mixin
-    private ConnectionOptions connection = new ConnectionOptions();
-
-    @Mixin
-    private OutputOptions output = new OutputOptions();
 
     @Mixin
     private CpuMeter.NodeOptions nodes = new CpuMeter.NodeOptions();
@@ -197,12 +185,8 @@ final class BenchProduce implements Callable<Integer> {
         }
     }
 
-    BenchProduce(Console console) {
-        this.console = console;
-    }
-
     @Override
-    public Integer call() throws InterruptedException {
+    protected int run() throws InterruptedException {
         if (producers < 1 || load.records() < producers || load.size < 1) {
             throw CommandFailure.usage(
                     "the benchmark needs at least one producer, one record per producer, and one byte per record",
@@ -221,17 +205,17 @@ final class BenchProduce implements Callable<Integer> {
         List<VarveClient> clients = new ArrayList<>();
         try {
             for (int i = 0; i < producers; i++) {
-                clients.add(connection.client(console));
+                clients.add(connection.client(console()));
             }
             TopicDescription described = connection.ask(
-                    console,
+                    console(),
                     () -> BenchTopic.describeOrCreate(clients.get(0), topic, partitions, replicas, durability));
             List<Producer<byte[], byte[]>> all =
                     clients.stream().map(this::producer).toList();
-            ProduceLoad run = new ProduceLoad(console, all, topic, load);
+            ProduceLoad run = new ProduceLoad(console(), all, topic, load);
             try (Interruption interruption = Interruption.stopsBy(run::stop, FAREWELL)) {
-                BenchReport report = run.run(nodes.pids(connection.bootstrap(console)), setting(described));
-                console.print(output.json() ? report.asJson() + "\n" : report.asText());
+                BenchReport report = run.run(nodes.pids(connection.bootstrap(console())), setting(described));
+                console().print(output.json() ? report.asJson() + "\n" : report.asText());
             }
             run.firstFailure().ifPresent(failure -> {
                 throw failure;

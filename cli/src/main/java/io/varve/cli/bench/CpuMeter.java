@@ -59,7 +59,7 @@ final class CpuMeter {
     static CpuMeter start(List<Long> nodePids, Console console) {
         nodePids.stream()
                 .filter(pid -> ProcessStat.of(pid).isEmpty())
-                .forEach(pid -> console.err().println("note: there is no process " + pid + " to measure"));
+                .forEach(pid -> console.note("there is no process " + pid + " to measure"));
         return new CpuMeter(nodePids);
     }
 

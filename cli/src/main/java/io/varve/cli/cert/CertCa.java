@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.cert;
 
-import io.varve.cli.Console;
 import io.varve.cli.ExitStatus;
+import io.varve.cli.Subcommand;
 import java.nio.file.Path;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -15,11 +14,8 @@ import picocli.CommandLine.Option;
             "The command writes ca.crt, which every node and client needs, and ca.key, which signs"
                     + " certificates. The CA is valid for ten years."
         },
-        footerHeading = "%nExamples:%n",
         footer = {"  varve cert ca", "  varve cert ca --dir production-ca"})
-final class CertCa implements Callable<Integer> {
-    private final Console console;
-
+final class CertCa extends Subcommand {
     @Option(
             names = "--dir",
             paramLabel = "DIR",
@@ -27,17 +23,13 @@ final class CertCa implements Callable<Integer> {
             description = "The directory to write ca.crt and ca.key to (default: ${DEFAULT-VALUE}).")
     private Path directory = Path.of(CertificateAuthority.DIRECTORY);
 
-    CertCa(Console console) {
-        this.console = console;
-    }
-
     @Override
     public Integer call() {
         CertificateAuthority.create(directory);
-        console.println(directory.resolve(CertificateAuthority.CERTIFICATE) + "  for every node and client");
-        console.println(directory.resolve(CertificateAuthority.KEY)
+        println(directory.resolve(CertificateAuthority.CERTIFICATE) + "  for every node and client");
+        println(directory.resolve(CertificateAuthority.KEY)
                 + "  signs certificates: keep it secret, and do not copy it to nodes or clients");
-        console.println("next: varve cert node 1 --names HOST,...");
+        println("next: varve cert node 1 --names HOST,...");
         return ExitStatus.OK.code();
     }
 }

@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.cert;
 
-import io.varve.cli.Console;
 import io.varve.cli.ExitStatus;
+import io.varve.cli.Subcommand;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -14,11 +13,8 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "node",
         description = {"Create a key and a certificate for a node.", "The certificate is valid for one year."},
-        footerHeading = "%nExamples:%n",
         footer = {"  varve cert node 1 --names log-1.example,10.0.0.1"})
-final class CertNode implements Callable<Integer> {
-    private final Console console;
-
+final class CertNode extends Subcommand {
     @Parameters(paramLabel = "ID", description = "The node id.")
     private int id;
 
@@ -35,16 +31,12 @@ final class CertNode implements Callable<Integer> {
     @Mixin
     private CaDirectoryOption authority = new CaDirectoryOption();
 
-    CertNode(Console console) {
-        this.console = console;
-    }
-
     @Override
     public Integer call() {
         Subject subject = Subject.node(id, names);
         Path made = authority.place(subject);
-        authority.open(console).issue(subject, made);
-        console.println(made + " has tls.crt, tls.key and ca.crt: copy them into the node's tls.directory");
+        authority.open(console()).issue(subject, made);
+        println(made + " has tls.crt, tls.key and ca.crt: copy them into the node's tls.directory");
         return ExitStatus.OK.code();
     }
 }

@@ -2,12 +2,11 @@
 package io.varve.cli.cert;
 
 import io.varve.cli.CommandFailure;
-import io.varve.cli.Console;
 import io.varve.cli.ExitStatus;
+import io.varve.cli.Subcommand;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -19,12 +18,8 @@ import picocli.CommandLine.Parameters;
             "Run this on the machine that will use the key, so that the key is never copied. Then"
                     + " sign the request with varve cert sign."
         },
-        footerHeading = "%nExamples:%n",
         footer = {"  varve cert request 3 --names log-3.example,10.0.0.3", "  varve cert request billing"})
-final class CertRequest implements Callable<Integer> {
-
-    private final Console console;
-
+final class CertRequest extends Subcommand {
     @Parameters(paramLabel = "ID|NAME", description = "A node id, or the name of a client.")
     private String who = "";
 
@@ -43,10 +38,6 @@ final class CertRequest implements Callable<Integer> {
             description = "The directory to write tls.key and tls.csr to (default: ${DEFAULT-VALUE}).")
     private Path directory = Path.of("tls");
 
-    CertRequest(Console console) {
-        this.console = console;
-    }
-
     @Override
     public Integer call() {
         boolean isNode = who.matches("\\d{1,9}");
@@ -59,7 +50,7 @@ final class CertRequest implements Callable<Integer> {
         }
         Path request = CertificateAuthority.request(
                 isNode ? Subject.node(Integer.parseInt(who), names) : Subject.client(who), directory);
-        console.println("copy " + request
+        println("copy " + request
                 + " to the machine that has ca.key, and sign it with varve cert sign; keep tls.key here");
         return ExitStatus.OK.code();
     }

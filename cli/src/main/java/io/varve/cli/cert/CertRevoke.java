@@ -1,17 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.cert;
 
+import io.varve.cli.AdminCalls;
+import io.varve.cli.ClientCommand;
 import io.varve.cli.CommandFailure;
 import io.varve.cli.Confirmation;
-import io.varve.cli.ConnectionOptions;
-import io.varve.cli.Console;
 import io.varve.cli.ExitStatus;
-import io.varve.client.VarveClient;
 import io.varve.client.internal.messages.AccessMessages;
-import io.varve.client.internal.messages.AdminMessages;
 import java.io.IOException;
 import java.math.BigInteger;
-import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -23,15 +20,8 @@ import picocli.CommandLine.Parameters;
             "Revoke a certificate permanently.",
             "All nodes reject the certificate from then on, and close the streams that were opened with it."
         },
-        footerHeading = "%nExamples:%n",
         footer = {"  varve cert revoke 5f3a9c0e7b1d4286a0c4e8f2b6d91735"})
-final class CertRevoke implements Callable<Integer> {
-
-    private final Console console;
-
-    @Mixin
-    private ConnectionOptions connection = new ConnectionOptions();
-
+final class CertRevoke extends ClientCommand {
     @Mixin
     private Confirmation confirmation = new Confirmation();
 
@@ -41,27 +31,21 @@ final class CertRevoke implements Callable<Integer> {
                     + " -serial prints it.")
     private String given = "";
 
-    CertRevoke(Console console) {
-        this.console = console;
-    }
-
     @Override
-    public Integer call() throws IOException {
+    protected int run() throws IOException {
         String serial = serial(given);
-        try (VarveClient client = connection.client(console)) {
-            AccessMessages calls = AdminMessages.of(client).securityMessages();
-            String whose = connection.ask(console, () -> calls.certificates().join()).getNodesList().stream()
-                    .filter(node -> node.getSerial().equals(serial))
-                    .map(node -> " Node " + node.getNodeId()
-                            + " uses this certificate, and will be rejected until it has a new one.")
-                    .collect(Collectors.joining());
-            if (confirmation.given(console, "This permanently revokes the certificate " + serial + "." + whose)) {
-                connection.ask(console, () -> calls.revoke(serial).join());
-                console.println("revoked " + serial);
-            } else {
-                console.println("nothing was done");
-            }
+        AdminCalls calls = connect();
+
+        String whose = calls.security(AccessMessages::certificates).getNodesList().stream()
+                .filter(node -> node.getSerial().equals(serial))
+                .map(node -> " Node " + node.getNodeId()
+                        + " uses this certificate, and will be rejected until it has a new one.")
+                .collect(Collectors.joining());
+        if (!confirmation.given(console(), "This permanently revokes the certificate " + serial + "." + whose)) {
+            return declined();
         }
+        calls.security(admin -> admin.revoke(serial));
+        println("revoked " + serial);
         return ExitStatus.OK.code();
     }
 

@@ -3,13 +3,12 @@ package io.varve.cli.cert;
 
 import io.varve.cli.CommandFailure;
 import io.varve.cli.Confirmation;
-import io.varve.cli.Console;
 import io.varve.cli.ExitStatus;
+import io.varve.cli.Subcommand;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.security.PublicKey;
-import java.util.concurrent.Callable;
 import org.bouncycastle.openssl.jcajce.JcaPEMKeyConverter;
 import org.bouncycastle.operator.OperatorCreationException;
 import org.bouncycastle.operator.jcajce.JcaContentVerifierProviderBuilder;
@@ -26,12 +25,8 @@ import picocli.CommandLine.Parameters;
             "The command shows the node or client that the request names, and asks for confirmation."
                     + " The certificate is valid for one year."
         },
-        footerHeading = "%nExamples:%n",
         footer = {"  varve cert sign tls.csr"})
-final class CertSign implements Callable<Integer> {
-
-    private final Console console;
-
+final class CertSign extends Subcommand {
     @Mixin
     private CaDirectoryOption authority = new CaDirectoryOption();
 
@@ -40,10 +35,6 @@ final class CertSign implements Callable<Integer> {
 
     @Parameters(paramLabel = "FILE", description = "The request in PEM format, from varve cert request or openssl req.")
     private Path file = Path.of("");
-
-    CertSign(Console console) {
-        this.console = console;
-    }
 
     @Override
     public Integer call() throws IOException {
@@ -67,17 +58,16 @@ final class CertSign implements Callable<Integer> {
         } catch (NoSuchFileException e) {
             throw unusable("there is no file " + file);
         } catch (IOException | OperatorCreationException | PKCSException | IllegalStateException e) {
-
             throw unusable(file + " is not a certificate signing request, or is damaged");
         }
-        CertificateAuthority signer = authority.open(console);
+        CertificateAuthority signer = authority.open(console());
         if (confirmation.given(
-                console, "The holder of the key for " + file + " will be authenticated as " + subject + ".")) {
+                console(), "The holder of the key for " + file + " will be authenticated as " + subject + ".")) {
             String serial = signer.sign(subject, key, authority.place(subject));
-            console.println(authority.place(subject) + " has tls.crt and ca.crt for " + subject + ", serial number "
-                    + serial + ": copy them to the directory that has its tls.key");
+            println(authority.place(subject) + " has tls.crt and ca.crt for " + subject + ", serial number " + serial
+                    + ": copy them to the directory that has its tls.key");
         } else {
-            console.println("nothing was done");
+            println("nothing was done");
         }
         return ExitStatus.OK.code();
     }

@@ -1,11 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.cert;
 
-import io.varve.cli.ConnectionOptions;
-import io.varve.cli.Console;
 import io.varve.cli.ExitStatus;
-import io.varve.cli.OutputOptions;
 import io.varve.cli.ProtoJson;
+import io.varve.cli.ReportCommand;
 import io.varve.cli.Table;
 import io.varve.client.internal.messages.AccessMessages;
 import io.varve.proto.v1.DescribeCertificatesResponse;
@@ -17,10 +15,8 @@ import java.time.ZoneOffset;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 
 @Command(
         name = "status",
@@ -28,48 +24,34 @@ import picocli.CommandLine.Mixin;
             "Show each node's certificate and trusted CAs.",
             "The last line names the next safe step for enabling TLS between nodes or for replacing the CA."
         },
-        footerHeading = "%nExamples:%n",
         footer = {"  varve cert status"})
-final class CertStatus implements Callable<Integer> {
-
+final class CertStatus extends ReportCommand {
     private static final int DAYS_WITH_TIME = 7;
 
-    private final Console console;
-
-    @Mixin
-    private ConnectionOptions connection = new ConnectionOptions();
-
-    @Mixin
-    private OutputOptions output = new OutputOptions();
-
-    CertStatus(Console console) {
-        this.console = console;
-    }
-
     @Override
-    public Integer call() {
-        DescribeCertificatesResponse all = connection.askSecurity(console, AccessMessages::certificates);
+    protected int run() {
+        DescribeCertificatesResponse all = connect().security(AccessMessages::certificates);
         if (output.json()) {
-            console.println(ProtoJson.of(all));
+            println(ProtoJson.of(all));
             return ExitStatus.OK.code();
         }
         Table table = new Table(">NODE", "PEER.TLS", "SERIAL", "UNTIL", "FOR", "ISSUED BY", "TRUSTS");
         for (NodeCertificate node : all.getNodesList()) {
             table.row(
                     node.getNodeId(),
-                    cell(node.getPeerTls()),
-                    cell(node.getSerial()),
+                    Table.orDash(node.getPeerTls()),
+                    Table.orDash(node.getSerial()),
                     node.getSerial().isEmpty() ? "-" : until(Instant.ofEpochMilli(node.getNotAfterMs()), Instant.now()),
-                    cell(node.getHosts()),
-                    cell(node.getIssuer()),
-                    cell(String.join(", ", node.getTrustedList())));
+                    Table.orDash(node.getHosts()),
+                    Table.orDash(node.getIssuer()),
+                    Table.orDash(String.join(", ", node.getTrustedList())));
         }
-        console.print(table.render());
-        all.getRevokedList().forEach(serial -> console.println("revoked: " + serial));
+        console().print(table.render());
+        all.getRevokedList().forEach(serial -> println("revoked: " + serial));
         all.getNodesList().stream()
                 .filter(node -> !node.getProblem().isEmpty())
-                .forEach(node -> console.println("node " + node.getNodeId() + ": " + node.getProblem()));
-        console.println(nextStep(all.getNodesList()));
+                .forEach(node -> println("node " + node.getNodeId() + ": " + node.getProblem()));
+        println(nextStep(all.getNodesList()));
         return ExitStatus.OK.code();
     }
 
@@ -78,10 +60,6 @@ final class CertStatus implements Callable<Integer> {
         return Duration.between(now, end).abs().toDays() < DAYS_WITH_TIME
                 ? end.toString()
                 : LocalDate.ofInstant(end, ZoneOffset.UTC).toString();
-    }
-
-    private static String cell(String text) {
-        return text.isEmpty() ? "-" : text;
     }
 
     static String nextStep(List<NodeCertificate> nodes) {

@@ -1,53 +1,29 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.cluster;
 
-import io.varve.cli.ConnectionOptions;
-import io.varve.cli.Console;
 import io.varve.cli.ExitStatus;
-import io.varve.cli.OutputOptions;
-import io.varve.cli.ProtoJson;
+import io.varve.cli.ReportCommand;
 import io.varve.cli.StaleMetadataWarning;
 import io.varve.cli.Table;
 import io.varve.cli.Units;
-import io.varve.client.VarveClient;
-import io.varve.client.internal.messages.AdminMessages;
+import io.varve.client.internal.messages.ClusterMessages;
 import io.varve.proto.v1.ListNodesResponse;
 import io.varve.proto.v1.NodeDisk;
 import io.varve.proto.v1.NodeListing;
 import java.util.Locale;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 
 @Command(
         name = "list",
         aliases = "ls",
         description = {"List the nodes with their status, replicas and disk space.", StaleMetadataWarning.HELP},
-        footerHeading = "%nExamples:%n",
         footer = {"  varve broker list"})
-final class BrokerList implements Callable<Integer> {
-    private final Console console;
-
-    @Mixin
-    private ConnectionOptions connection = new ConnectionOptions();
-
-    @Mixin
-    private OutputOptions output = new OutputOptions();
-
-    BrokerList(Console console) {
-        this.console = console;
-    }
-
+final class BrokerList extends ReportCommand {
     @Override
-    public Integer call() {
-        ListNodesResponse nodes;
-        try (VarveClient client = connection.client(console)) {
-            nodes = connection.ask(
-                    console,
-                    () -> AdminMessages.of(client).clusterMessages().listNodes().join());
-        }
-        console.print(output.json() ? ProtoJson.of(nodes) + "\n" : render(nodes));
-        return StaleMetadataWarning.finish(nodes.getStaleMetadata(), ExitStatus.OK.code(), console);
+    protected int run() {
+        ListNodesResponse nodes = connect().cluster(ClusterMessages::listNodes);
+        print(nodes, () -> render(nodes));
+        return StaleMetadataWarning.finish(nodes.getStaleMetadata(), ExitStatus.OK.code(), console());
     }
 
     static String render(ListNodesResponse nodes) {

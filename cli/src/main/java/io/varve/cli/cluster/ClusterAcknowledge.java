@@ -1,17 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.cluster;
 
+import io.varve.cli.AdminCalls;
 import io.varve.cli.CommandFailure;
-import io.varve.cli.ConnectionOptions;
-import io.varve.cli.Console;
 import io.varve.cli.ExitStatus;
-import io.varve.cli.OutputOptions;
 import io.varve.cli.PartitionName;
 import io.varve.cli.ProtoJson;
+import io.varve.cli.ReportCommand;
 import io.varve.cli.Table;
 import io.varve.cli.Units;
-import io.varve.client.VarveClient;
-import io.varve.client.internal.messages.AdminMessages;
 import io.varve.client.internal.messages.ClusterMessages;
 import io.varve.proto.v1.AcknowledgeDataLossRequest;
 import io.varve.proto.v1.AcknowledgeDataLossResponse;
@@ -21,9 +18,7 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.Comparator;
 import java.util.List;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -34,21 +29,12 @@ import picocli.CommandLine.Parameters;
             "List or clear the data-loss notices of unclean leader elections.",
             "Without arguments, the command lists the notices."
         },
-        footerHeading = "%nExamples:%n",
         footer = {
             "  varve cluster acknowledge",
             "  varve cluster acknowledge orders/0",
             "  varve cluster acknowledge --all"
         })
-final class ClusterAcknowledge implements Callable<Integer> {
-    private final Console console;
-
-    @Mixin
-    private ConnectionOptions connection = new ConnectionOptions();
-
-    @Mixin
-    private OutputOptions output = new OutputOptions();
-
+final class ClusterAcknowledge extends ReportCommand {
     @Parameters(
             paramLabel = "TOPIC[/PARTITION]",
             arity = "0..*",
@@ -59,57 +45,41 @@ final class ClusterAcknowledge implements Callable<Integer> {
     @Option(names = "--all", description = "Clear every data-loss notice.")
     private boolean all;
 
-    ClusterAcknowledge(Console console) {
-        this.console = console;
-    }
-
     @Override
-    public Integer call() {
+    protected int run() {
         if (all && !names.isEmpty()) {
             throw CommandFailure.usage(
                     "--all cannot be combined with " + names.get(0), "give either partitions or --all");
         }
-        try (VarveClient client = connection.client(console)) {
-            ClusterMessages admin = AdminMessages.of(client).clusterMessages();
-            console.println(all || !names.isEmpty() ? acknowledge(admin) : list(admin));
-        }
+        AdminCalls calls = connect();
+        println(all || !names.isEmpty() ? acknowledge(calls) : list(calls));
         return ExitStatus.OK.code();
     }
 
-    private String list(ClusterMessages admin) {
-        ListDataLossResponse answer =
-                connection.ask(console, () -> admin.listDataLoss().join());
+    private String list(AdminCalls calls) {
+        ListDataLossResponse answer = calls.cluster(ClusterMessages::listDataLoss);
         if (output.json()) {
             return ProtoJson.of(answer);
         }
         return answer.getTotal() == 0
                 ? "There are no data-loss notices."
-                : table(answer.getNoticesList()) + "\nTo clear " + count(answer.getTotal())
+                : table(answer.getNoticesList()) + "\nTo clear " + Units.counted(answer.getTotal(), "notice")
                         + ", run `varve cluster acknowledge --all`, or name partitions.";
     }
 
-    private String acknowledge(ClusterMessages admin) {
+    private String acknowledge(AdminCalls calls) {
         var request = AcknowledgeDataLossRequest.newBuilder().setAll(all);
         for (PartitionName name : names) {
-            name.partition()
-                    .ifPresentOrElse(
-                            partition -> request.addSelectorsBuilder()
-                                    .setTopic(name.topic())
-                                    .setPartition(partition),
-                            () -> request.addSelectorsBuilder().setTopic(name.topic()));
+            var selector = request.addSelectorsBuilder().setTopic(name.topic());
+            name.partition().ifPresent(selector::setPartition);
         }
-        AcknowledgeDataLossResponse answer = connection.ask(
-                console, () -> admin.acknowledgeDataLoss(request.build()).join());
+        AcknowledgeDataLossResponse answer = calls.cluster(admin -> admin.acknowledgeDataLoss(request.build()));
         if (output.json()) {
             return ProtoJson.of(answer);
         }
         return answer.getTotal() == 0
                 ? "There was no data-loss notice to clear."
-                : table(answer.getNoticesList()) + "\nCleared " + count(answer.getTotal()) + ".";
-    }
-
-    private static String count(int notices) {
-        return Units.grouped(notices) + (notices == 1 ? " notice" : " notices");
+                : table(answer.getNoticesList()) + "\nCleared " + Units.counted(answer.getTotal(), "notice") + ".";
     }
 
     /** Certain losses come last, where a long table leaves them on the screen. */

@@ -1,15 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.cluster;
 
+import io.varve.cli.ClientCommand;
 import io.varve.cli.CommandFailure;
-import io.varve.cli.ConnectionOptions;
-import io.varve.cli.Console;
 import io.varve.cli.ExitStatus;
 import io.varve.cli.Units;
 import io.varve.cli.WaitIndicator;
 import io.varve.cli.local.LocalNodes;
 import io.varve.cli.local.LocalRestart;
-import io.varve.client.VarveClient;
 import io.varve.client.VarveException;
 import io.varve.proto.v1.DescribeClusterResponse;
 import io.varve.proto.v1.NodeListing;
@@ -21,12 +19,10 @@ import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.Callable;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 @Command(
@@ -36,7 +32,6 @@ import picocli.CommandLine.Option;
             "The command restarts one node at a time, the active controller last, and waits up to 10"
                     + " minutes for the cluster to be healthy before and after each restart. Clients keep running."
         },
-        footerHeading = "%nExamples:%n",
         footer = {
             "  # Restart the nodes of varve local.",
             "  varve cluster restart",
@@ -44,15 +39,10 @@ import picocli.CommandLine.Option;
             "  varve cluster restart --with 'ssh log-{} sudo systemctl restart varve'",
             "  varve cluster restart --with 'kubectl delete pod varve-{}'"
         })
-final class ClusterRestart implements Callable<Integer> {
+final class ClusterRestart extends ClientCommand {
     private static final Duration LIMIT = Duration.ofMinutes(10);
     private static final Duration TELL_AFTER = Duration.ofSeconds(20);
     private static final long LOOK_NANOS = 500_000_000;
-
-    private final Console console;
-
-    @Mixin
-    private ConnectionOptions connection = new ConnectionOptions();
 
     @Option(
             names = "--with",
@@ -68,37 +58,34 @@ final class ClusterRestart implements Callable<Integer> {
             description = "The directory of the local cluster, used without --with (default: ${DEFAULT-VALUE}).")
     private Path directory = LocalNodes.DEFAULT_DIRECTORY;
 
-    ClusterRestart(Console console) {
-        this.console = console;
-    }
-
     @Override
-    public Integer call() throws IOException, InterruptedException {
-        try (VarveClient client = connection.client(console)) {
-            NodeWatch nodes = new NodeWatch(console, connection, client);
-            int controller = nodes.health().getControllerId();
-            // It would only hand over to a node that is yet to be restarted.
-            List<NodeListing> order = nodes.nodes().stream()
-                    .sorted(Comparator.comparing((NodeListing node) -> node.getId() == controller)
-                            .thenComparing(NodeListing::getId))
-                    .toList();
-            for (NodeListing node : order) {
-                int id = node.getId();
-                try (var drain =
-                        new RestartDrain(id, nodes::health, duty -> nodes.setDuty(id, duty), console.err()::println)) {
-                    var health = new RestartHealth(awaitHealth(nodes, Optional.empty()));
-                    health.dependentOnLeavingNode(id, nodes::partitions).ifPresent(partition -> {
-                        throw belowMinimum(id, partition);
-                    });
-                    if (health.needsDrain(id, nodes::partitions)) {
-                        // P54: the slow replicas may need longer to catch up than a stopping node can wait.
-                        console.println("draining node " + id + ", so that slow nodes rejoin the ISRs that need them");
-                        drain.begin();
-                        nodes.awaitFewestLeaders(id);
-                        awaitHealth(nodes, Optional.empty());
-                    }
-                    restartAndAwait(nodes, node);
+    protected int run() throws IOException, InterruptedException {
+        NodeWatch nodes = new NodeWatch(connect());
+        int controller = nodes.health().getControllerId();
+        // It would only hand over to a node that is yet to be restarted.
+        List<NodeListing> order = nodes.nodes().stream()
+                .sorted(Comparator.comparing((NodeListing node) -> node.getId() == controller)
+                        .thenComparing(NodeListing::getId))
+                .toList();
+        for (NodeListing node : order) {
+            int id = node.getId();
+            try (var drain = new RestartDrain(
+                    id,
+                    nodes::health,
+                    duty -> nodes.setDuty(id, duty),
+                    console().err()::println)) {
+                var health = new RestartHealth(awaitHealth(nodes, Optional.empty()));
+                health.dependentOnLeavingNode(id, nodes::partitions).ifPresent(partition -> {
+                    throw belowMinimum(id, partition);
+                });
+                if (health.needsDrain(id, nodes::partitions)) {
+                    // P54: the slow replicas may need longer to catch up than a stopping node can wait.
+                    println("draining node " + id + ", so that slow nodes rejoin the ISRs that need them");
+                    drain.begin();
+                    nodes.awaitFewestLeaders(id);
+                    awaitHealth(nodes, Optional.empty());
                 }
+                restartAndAwait(nodes, node);
             }
         }
         return ExitStatus.OK.code();
@@ -124,13 +111,13 @@ final class ClusterRestart implements Callable<Integer> {
         String state = awaitHealth(nodes, Optional.of(node)).getHealthy()
                 ? "healthy"
                 : "healthy, except for nodes that are slow or short of memory,";
-        console.println("node " + node.getId() + " was restarted, and the cluster is " + state + " after "
+        println("node " + node.getId() + " was restarted, and the cluster is " + state + " after "
                 + Units.seconds((System.nanoTime() - beganNanos) / 1e9));
     }
 
     private void restart(int id) throws IOException, InterruptedException {
         if (command == null) {
-            new LocalRestart(console, directory).restart(id);
+            new LocalRestart(console(), directory).restart(id);
             return;
         }
         String line = command.replace("{}", String.valueOf(id));
@@ -156,7 +143,7 @@ final class ClusterRestart implements Callable<Integer> {
                 .orElse("the cluster to be healthy");
         String wrong = "";
         String told = "";
-        try (WaitIndicator wait = WaitIndicator.of(console, what, LIMIT)) {
+        try (WaitIndicator wait = WaitIndicator.of(console(), what, LIMIT)) {
             while (true) {
                 try {
                     DescribeClusterResponse health = nodes.health();
@@ -174,7 +161,7 @@ final class ClusterRestart implements Callable<Integer> {
                 // What passes by itself in a few seconds is not worth a line.
                 if (!wrong.isEmpty() && !wrong.equals(told) && wait.elapsed().compareTo(TELL_AFTER) > 0) {
                     wait.clear();
-                    console.err().println(wrong);
+                    printlnToErr(wrong);
                     told = wrong;
                 }
                 if (wait.elapsed().compareTo(wait.limit()) > 0) {

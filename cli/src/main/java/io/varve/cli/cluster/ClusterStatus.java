@@ -1,17 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.cluster;
 
-import io.varve.cli.ConnectionOptions;
-import io.varve.cli.Console;
+import io.varve.cli.AdminCalls;
 import io.varve.cli.ExitStatus;
-import io.varve.cli.OutputOptions;
 import io.varve.cli.ProtoJson;
+import io.varve.cli.ReportCommand;
 import io.varve.cli.WatchOptions;
-import io.varve.client.VarveClient;
-import io.varve.client.internal.messages.AdminMessages;
 import io.varve.client.internal.messages.ClusterMessages;
 import io.varve.proto.v1.DescribeClusterResponse;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
@@ -21,41 +17,24 @@ import picocli.CommandLine.Mixin;
             "Show the cluster's health and its nodes.",
             "The exit code is 10 if the cluster responds but is not healthy."
         },
-        footerHeading = "%nExamples:%n",
         footer = {"  varve cluster status", "  varve cluster status --watch=5s"})
-final class ClusterStatus implements Callable<Integer> {
-    private final Console console;
-
-    @Mixin
-    private ConnectionOptions connection = new ConnectionOptions();
-
-    @Mixin
-    private OutputOptions output = new OutputOptions();
-
+final class ClusterStatus extends ReportCommand {
     @Mixin
     private WatchOptions watch = new WatchOptions();
 
-    ClusterStatus(Console console) {
-        this.console = console;
-    }
-
     @Override
-    public Integer call() {
-        try (VarveClient client = connection.client(console)) {
-            ClusterMessages admin = AdminMessages.of(client).clusterMessages();
-            return watch.run(console, () -> show(admin));
-        }
+    protected int run() {
+        AdminCalls calls = connect();
+        return watch.run(console(), () -> show(calls));
     }
 
-    private int show(ClusterMessages admin) {
-        DescribeClusterResponse cluster =
-                connection.ask(console, () -> admin.describe().join());
+    private int show(AdminCalls calls) {
+        DescribeClusterResponse cluster = calls.cluster(ClusterMessages::describe);
         if (output.json()) {
-            console.println(ProtoJson.of(cluster));
+            println(ProtoJson.of(cluster));
         } else {
-            console.print(HealthReport.render(cluster)
-                    + BrokerList.render(
-                            connection.ask(console, () -> admin.listNodes().join())));
+            console()
+                    .print(HealthReport.render(cluster) + BrokerList.render(calls.cluster(ClusterMessages::listNodes)));
         }
         return (cluster.getHealthy() ? ExitStatus.OK : ExitStatus.UNHEALTHY).code();
     }

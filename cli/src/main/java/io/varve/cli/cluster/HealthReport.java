@@ -74,8 +74,7 @@ final class HealthReport {
                     problem.getSinceMs() < 0 ? "-" : Units.span(problem.getSinceMs()),
                     problem.getAffectedPartitions() == 0
                             ? "-"
-                            : Units.grouped(problem.getAffectedPartitions())
-                                    + (problem.getAffectedPartitions() == 1 ? " partition" : " partitions"),
+                            : Units.counted(problem.getAffectedPartitions(), "partition"),
                     problem.getMessage(),
                     problem.getNextStep());
         }

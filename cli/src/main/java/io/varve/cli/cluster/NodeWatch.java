@@ -1,14 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.cluster;
 
+import io.varve.cli.AdminCalls;
 import io.varve.cli.CommandFailure;
-import io.varve.cli.ConnectionOptions;
-import io.varve.cli.Console;
 import io.varve.cli.ExitStatus;
 import io.varve.cli.Units;
 import io.varve.cli.WaitIndicator;
-import io.varve.client.VarveClient;
-import io.varve.client.internal.messages.AdminMessages;
 import io.varve.proto.v1.DescribeClusterResponse;
 import io.varve.proto.v1.ListPartitionsRequest;
 import io.varve.proto.v1.NodeDuty;
@@ -26,27 +23,18 @@ final class NodeWatch {
     /** The controller moves leaders once a second. */
     private static final int LOOKS_WITHOUT_CHANGE = 20;
 
-    private final Console console;
-    private final ConnectionOptions connection;
-    private final VarveClient client;
+    private final AdminCalls calls;
 
-    NodeWatch(Console console, ConnectionOptions connection, VarveClient client) {
-        this.console = console;
-        this.connection = connection;
-        this.client = client;
+    NodeWatch(AdminCalls calls) {
+        this.calls = calls;
     }
 
     void setDuty(int id, NodeDuty duty) {
-        connection.ask(
-                console,
-                () -> AdminMessages.of(client)
-                        .placementMessages()
-                        .setDuty(id, duty)
-                        .join());
+        calls.placement(admin -> admin.setDuty(id, duty));
     }
 
     List<NodeListing> nodes() {
-        return AdminMessages.of(client).clusterMessages().listNodes().join().getNodesList();
+        return calls.messages().clusterMessages().listNodes().join().getNodesList();
     }
 
     Optional<NodeListing> node(int id) {
@@ -54,7 +42,7 @@ final class NodeWatch {
     }
 
     List<PartitionListing> partitions() {
-        return AdminMessages.of(client)
+        return calls.messages()
                 .clusterMessages()
                 .listPartitions(ListPartitionsRequest.newBuilder()
                         .setIncludeInternal(true)
@@ -64,14 +52,13 @@ final class NodeWatch {
     }
 
     DescribeClusterResponse health() {
-        return AdminMessages.of(client).clusterMessages().describe().join();
+        return calls.messages().clusterMessages().describe().join();
     }
 
     /** Returns how many partitions the node leads when that gets no less any more. */
     int awaitFewestLeaders(int id) {
         int fewest = Integer.MAX_VALUE;
-        try (WaitIndicator wait =
-                connection.waitFor("other nodes to take over the partitions that node " + id + " leads", console)) {
+        try (WaitIndicator wait = calls.waitFor("other nodes to take over the partitions that node " + id + " leads")) {
             for (int same = 0; same < LOOKS_WITHOUT_CHANGE && fewest > 0; same++) {
                 int now = node(id).map(NodeListing::getLeaders).orElse(0);
                 same = now < fewest ? 0 : same;
@@ -85,7 +72,7 @@ final class NodeWatch {
 
     /** @param hint what to do when the time is up */
     void await(String what, int id, Predicate<Optional<NodeListing>> condition, String hint) {
-        try (WaitIndicator wait = connection.waitFor(what, console)) {
+        try (WaitIndicator wait = calls.waitFor(what)) {
             while (!condition.test(node(id))) {
                 if (wait.elapsed().compareTo(wait.limit()) > 0) {
                     throw new CommandFailure(

@@ -1,12 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.cluster;
 
-import io.varve.cli.ConnectionOptions;
-import io.varve.cli.Console;
-import io.varve.cli.OutputOptions;
-import java.util.concurrent.Callable;
+import io.varve.cli.ReportCommand;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
 @Command(
@@ -15,26 +11,13 @@ import picocli.CommandLine.Parameters;
             "Add a voter to the metadata quorum.",
             "The command returns when the node has caught up and is a voter."
         },
-        footerHeading = "%nExamples:%n",
         footer = {"  varve quorum add 4"})
-final class QuorumAdd implements Callable<Integer> {
-    private final Console console;
-
-    @Mixin
-    private ConnectionOptions connection = new ConnectionOptions();
-
-    @Mixin
-    private OutputOptions output = new OutputOptions();
-
+final class QuorumAdd extends ReportCommand {
     @Parameters(paramLabel = "NODE", description = "The id of a running node that is not a voter.")
     private int node;
 
-    QuorumAdd(Console console) {
-        this.console = console;
-    }
-
     @Override
-    public Integer call() {
-        return VoterChange.run(console, connection, output, 0, node);
+    protected int run() {
+        return VoterChange.run(console(), connection, output, 0, node);
     }
 }

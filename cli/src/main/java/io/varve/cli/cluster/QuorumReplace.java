@@ -2,12 +2,8 @@
 package io.varve.cli.cluster;
 
 import io.varve.cli.Confirmation;
-import io.varve.cli.ConnectionOptions;
-import io.varve.cli.Console;
-import io.varve.cli.ExitStatus;
-import io.varve.cli.OutputOptions;
+import io.varve.cli.ReportCommand;
 import java.io.IOException;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
@@ -19,22 +15,13 @@ import picocli.CommandLine.Parameters;
             "With one node id, the command makes a node a voter again after it has lost its disk."
                     + " With two, the second node becomes a voter in place of the first."
         },
-        footerHeading = "%nExamples:%n",
         footer = {
             "  # Node 2 has lost its disk and now runs on an empty one.",
             "  varve quorum replace 2",
             "  # Make node 4 a voter in place of node 2.",
             "  varve quorum replace 2 4"
         })
-final class QuorumReplace implements Callable<Integer> {
-    private final Console console;
-
-    @Mixin
-    private ConnectionOptions connection = new ConnectionOptions();
-
-    @Mixin
-    private OutputOptions output = new OutputOptions();
-
+final class QuorumReplace extends ReportCommand {
     @Mixin
     private Confirmation confirmation = new Confirmation();
 
@@ -48,21 +35,16 @@ final class QuorumReplace implements Callable<Integer> {
             description = "The node id of the new voter (default: the same node, running on an empty disk).")
     private int by;
 
-    QuorumReplace(Console console) {
-        this.console = console;
-    }
-
     @Override
-    public Integer call() throws IOException {
+    protected int run() throws IOException {
         int next = by == 0 ? node : by;
         String plan = next == node
                 ? "This removes the voter that was on the lost disk of node " + node
                         + ", and adds the node as a new voter."
                 : "This replaces the voter on node " + node + " with node " + next + ".";
-        if (!confirmation.given(console, plan)) {
-            console.println("nothing was done");
-            return ExitStatus.OK.code();
+        if (!confirmation.given(console(), plan)) {
+            return declined();
         }
-        return VoterChange.run(console, connection, output, node, next);
+        return VoterChange.run(console(), connection, output, node, next);
     }
 }

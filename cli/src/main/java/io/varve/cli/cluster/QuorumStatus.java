@@ -1,23 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.cluster;
 
-import io.varve.cli.ConnectionOptions;
-import io.varve.cli.Console;
+import io.varve.cli.AdminCalls;
 import io.varve.cli.ExitStatus;
 import io.varve.cli.Failures;
-import io.varve.cli.OutputOptions;
-import io.varve.cli.ProtoJson;
+import io.varve.cli.ReportCommand;
 import io.varve.cli.Table;
 import io.varve.cli.Units;
 import io.varve.cli.WatchOptions;
-import io.varve.client.VarveClient;
-import io.varve.client.internal.messages.AdminMessages;
 import io.varve.client.internal.messages.ClusterMessages;
 import io.varve.proto.v1.DescribeQuorumResponse;
 import io.varve.proto.v1.QuorumMember;
 import io.varve.proto.v1.QuorumRole;
 import java.util.Locale;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
@@ -27,45 +22,26 @@ import picocli.CommandLine.Mixin;
             "Show the metadata quorum's leader and the lag of each voter.",
             "The exit code is 10 if the quorum has no leader, or if its leader does not respond."
         },
-        footerHeading = "%nExamples:%n",
         footer = {"  varve quorum status"})
-final class QuorumStatus implements Callable<Integer> {
-    private final Console console;
-
-    @Mixin
-    private ConnectionOptions connection = new ConnectionOptions();
-
-    @Mixin
-    private OutputOptions output = new OutputOptions();
-
+final class QuorumStatus extends ReportCommand {
     @Mixin
     private WatchOptions watch = new WatchOptions();
 
-    QuorumStatus(Console console) {
-        this.console = console;
-    }
-
     @Override
-    public Integer call() {
-        try (VarveClient client = connection.client(console)) {
-            ClusterMessages admin = AdminMessages.of(client).clusterMessages();
-            return watch.run(
-                    console,
-                    () -> show(
-                            connection.ask(console, () -> admin.describeQuorum().join())));
-        }
+    protected int run() {
+        AdminCalls calls = connect();
+        return watch.run(console(), () -> show(calls.cluster(ClusterMessages::describeQuorum)));
     }
 
     /** What is known is shown in any case; a leader that could not be asked is a failure all the same. */
     private int show(DescribeQuorumResponse quorum) {
-        console.print(output.json() ? ProtoJson.of(quorum) + "\n" : render(quorum));
+        print(quorum, () -> render(quorum));
         if (quorum.hasError() && !output.json()) {
-            Failures.print(Failures.of(quorum.getError()), false, console);
+            Failures.print(Failures.of(quorum.getError()), false, console());
         }
         if (quorum.getLeader() == 0 && !output.json()) {
-            console.err()
-                    .println(
-                            "The quorum has no leader. `varve cluster health` probes the voters and names those to start.");
+            printlnToErr(
+                    "The quorum has no leader. `varve cluster health` probes the voters and names those to start.");
         }
         return (quorum.getLeader() == 0 || quorum.hasError() ? ExitStatus.UNHEALTHY : ExitStatus.OK).code();
     }
@@ -83,8 +59,8 @@ final class QuorumStatus implements Callable<Integer> {
                     member.getNodeId(),
                     word(member.getRole().name(), "QUORUM_ROLE_"),
                     member.getAddress().isEmpty() ? "-" : member.getAddress(),
-                    known(member.getMatchIndex()),
-                    known(member.getLag()),
+                    Table.orDash(member.getMatchIndex()),
+                    Table.orDash(member.getLag()),
                     member.getRole() == QuorumRole.QUORUM_ROLE_LEADER || member.getLastContactMs() < 0
                             ? "-"
                             : Units.span(member.getLastContactMs()),
@@ -100,10 +76,6 @@ final class QuorumStatus implements Callable<Integer> {
             case QUORUM_MEMBER_STATE_UNREACHABLE -> "unreachable";
             case QUORUM_MEMBER_STATE_UNSPECIFIED, UNRECOGNIZED -> "unknown";
         };
-    }
-
-    private static String known(long number) {
-        return number < 0 ? "-" : String.valueOf(number);
     }
 
     private static String word(String name, String prefix) {

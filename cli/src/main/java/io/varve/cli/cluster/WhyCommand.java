@@ -1,18 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.cluster;
 
+import io.varve.cli.AdminCalls;
 import io.varve.cli.CommandFailure;
-import io.varve.cli.ConnectionOptions;
-import io.varve.cli.Console;
 import io.varve.cli.ExitStatus;
 import io.varve.cli.Failures;
-import io.varve.cli.OutputOptions;
 import io.varve.cli.PartitionName;
-import io.varve.cli.ProtoJson;
+import io.varve.cli.ReportCommand;
 import io.varve.cli.Units;
-import io.varve.client.VarveClient;
 import io.varve.client.VarveException;
-import io.varve.client.internal.messages.AdminMessages;
 import io.varve.proto.v1.ClusterProblem;
 import io.varve.proto.v1.ExplainRequest;
 import io.varve.proto.v1.ExplainResponse;
@@ -20,10 +16,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
-import java.util.concurrent.Callable;
 import java.util.concurrent.CompletionException;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
 @Command(
@@ -33,7 +27,6 @@ import picocli.CommandLine.Parameters;
             "For each problem, the command shows the cause, how long it has lasted and the next step"
                     + " to take. The exit code is 10 if there is a problem."
         },
-        footerHeading = "%nExamples:%n",
         footer = {
             "  varve why",
             "  varve why 3",
@@ -43,15 +36,7 @@ import picocli.CommandLine.Parameters;
             "  varve why mqtt",
             "  varve why mqtt-client/sensor-42"
         })
-public final class WhyCommand implements Callable<Integer> {
-    private final Console console;
-
-    @Mixin
-    private ConnectionOptions connection = new ConnectionOptions();
-
-    @Mixin
-    private OutputOptions output = new OutputOptions();
-
+public final class WhyCommand extends ReportCommand {
     @Parameters(
             paramLabel = "RESOURCE",
             arity = "0..1",
@@ -63,35 +48,29 @@ public final class WhyCommand implements Callable<Integer> {
             })
     private String thing = "cluster";
 
-    WhyCommand(Console console) {
-        this.console = console;
-    }
-
     @Override
-    public Integer call() {
-        List<ExplainResponse> answers;
-        try (VarveClient client = connection.client(console)) {
-            answers = connection.ask(console, () -> explain(client));
-        }
+    protected int run() {
+        AdminCalls calls = connect();
+        List<ExplainResponse> answers = calls.await(() -> explain(calls));
         for (ExplainResponse answer : answers) {
-            console.print(output.json() ? ProtoJson.of(answer) + "\n" : render(answer));
+            print(answer, () -> render(answer));
         }
         boolean well = answers.stream().allMatch(answer -> answer.getProblemsCount() == 0);
         return (well ? ExitStatus.OK : ExitStatus.UNHEALTHY).code();
     }
 
-    private List<ExplainResponse> explain(VarveClient client) {
+    private List<ExplainResponse> explain(AdminCalls calls) {
         if (thing.equalsIgnoreCase("service/mqtt")) {
-            return List.of(requireMqtt(client, ""));
+            return List.of(requireMqtt(calls, ""));
         }
         int slash = thing.indexOf('/');
         String kind = slash < 0 ? "" : thing.substring(0, slash).toLowerCase(Locale.ROOT);
         String name = thing.substring(slash + 1);
         return switch (kind) {
-            case "node", "broker" -> List.of(ask(client, node(name)));
-            case "topic" -> List.of(ask(client, topic(name)));
+            case "node", "broker" -> List.of(ask(calls, node(name)));
+            case "topic" -> List.of(ask(calls, topic(name)));
             case "group", "queue" ->
-                List.of(ask(client, ExplainRequest.newBuilder().setGroup(name)));
+                List.of(ask(calls, ExplainRequest.newBuilder().setGroup(name)));
             case "mqtt-client" -> {
                 if (name.isEmpty()) {
                     throw CommandFailure.usage(
@@ -99,10 +78,10 @@ public final class WhyCommand implements Callable<Integer> {
                 }
                 // With a number, this can also be a partition of a topic named mqtt-client.
                 Optional<ExplainResponse> partition =
-                        name.matches("\\d{1,9}") ? find(client, topic(thing), true) : Optional.empty();
-                yield List.of(partition.orElseGet(() -> requireMqtt(client, name)));
+                        name.matches("\\d{1,9}") ? find(calls, topic(thing), true) : Optional.empty();
+                yield List.of(partition.orElseGet(() -> requireMqtt(calls, name)));
             }
-            case "" -> unnamed(client);
+            case "" -> unnamed(calls);
             default -> {
                 if (!name.matches("\\d{1,9}")) {
                     throw CommandFailure.usage(
@@ -110,28 +89,28 @@ public final class WhyCommand implements Callable<Integer> {
                                     + "' is neither node/N, topic/NAME, group/NAME, queue/NAME nor mqtt-client/CLIENT_ID",
                             "see varve why --help");
                 }
-                yield List.of(ask(client, topic(thing)));
+                yield List.of(ask(calls, topic(thing)));
             }
         };
     }
 
-    private List<ExplainResponse> unnamed(VarveClient client) {
+    private List<ExplainResponse> unnamed(AdminCalls calls) {
         if (thing.equals("cluster")) {
-            return List.of(ask(client, ExplainRequest.newBuilder()));
+            return List.of(ask(calls, ExplainRequest.newBuilder()));
         }
         if (thing.matches("\\d{1,9}")) {
-            return List.of(ask(client, node(thing)));
+            return List.of(ask(calls, node(thing)));
         }
         if (thing.indexOf(':') >= 0) {
-            return List.of(ask(client, topic(thing)));
+            return List.of(ask(calls, topic(thing)));
         }
-        Optional<ExplainResponse> mqtt = thing.equalsIgnoreCase("mqtt") ? findMqtt(client, "") : Optional.empty();
+        Optional<ExplainResponse> mqtt = thing.equalsIgnoreCase("mqtt") ? findMqtt(calls, "") : Optional.empty();
         // A group may be called as the topic that it reads.
         List<ExplainResponse> found = new ArrayList<>();
         mqtt.filter(WhyCommand::isInUse).ifPresent(found::add);
         boolean isOptional = !found.isEmpty();
-        find(client, topic(thing), isOptional).ifPresent(found::add);
-        find(client, ExplainRequest.newBuilder().setGroup(thing), isOptional)
+        find(calls, topic(thing), isOptional).ifPresent(found::add);
+        find(calls, ExplainRequest.newBuilder().setGroup(thing), isOptional)
                 .filter(group -> found.isEmpty() || !lacksCoordinator(group))
                 .ifPresent(found::add);
         mqtt.filter(service -> found.isEmpty()).ifPresent(found::add);
@@ -145,8 +124,8 @@ public final class WhyCommand implements Callable<Integer> {
         return found;
     }
 
-    private static ExplainResponse requireMqtt(VarveClient client, String clientId) {
-        return findMqtt(client, clientId)
+    private static ExplainResponse requireMqtt(AdminCalls calls, String clientId) {
+        return findMqtt(calls, clientId)
                 .orElseThrow(() -> new CommandFailure(
                         ExitStatus.FAILURE,
                         "UNSUPPORTED_VERSION",
@@ -155,8 +134,8 @@ public final class WhyCommand implements Callable<Integer> {
     }
 
     /** A node of a release without MQTT ignores the client id, and explains the cluster instead. */
-    private static Optional<ExplainResponse> findMqtt(VarveClient client, String clientId) {
-        return Optional.of(ask(client, ExplainRequest.newBuilder().setMqttClientId(clientId)))
+    private static Optional<ExplainResponse> findMqtt(AdminCalls calls, String clientId) {
+        return Optional.of(ask(calls, ExplainRequest.newBuilder().setMqttClientId(clientId)))
                 .filter(answer -> answer.getSummary().startsWith("MQTT "));
     }
 
@@ -187,9 +166,9 @@ public final class WhyCommand implements Callable<Integer> {
 
     /** @param isOptional whether a resource that the user may not describe counts as absent */
     private static Optional<ExplainResponse> find(
-            VarveClient client, ExplainRequest.Builder request, boolean isOptional) {
+            AdminCalls calls, ExplainRequest.Builder request, boolean isOptional) {
         try {
-            return Optional.of(ask(client, request));
+            return Optional.of(ask(calls, request));
         } catch (CompletionException e) {
             if (e.getCause() instanceof VarveException failure
                     && (Failures.of(failure).status() == ExitStatus.NOT_FOUND
@@ -200,11 +179,8 @@ public final class WhyCommand implements Callable<Integer> {
         }
     }
 
-    private static ExplainResponse ask(VarveClient client, ExplainRequest.Builder request) {
-        return AdminMessages.of(client)
-                .clusterMessages()
-                .explain(request.build())
-                .join();
+    private static ExplainResponse ask(AdminCalls calls, ExplainRequest.Builder request) {
+        return calls.messages().clusterMessages().explain(request.build()).join();
     }
 
     static String render(ExplainResponse answer) {

@@ -1,14 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.config;
 
+import io.varve.cli.AdminCalls;
 import io.varve.cli.CommandFailure;
-import io.varve.cli.ConnectionOptions;
 import io.varve.cli.Console;
 import io.varve.cli.ItemFailures;
-import io.varve.cli.ProtoJson;
 import io.varve.cli.Table;
-import io.varve.client.VarveClient;
-import io.varve.client.internal.messages.AdminMessages;
 import io.varve.proto.v1.AlterTopicConfigsRequest;
 import io.varve.proto.v1.AlterTopicConfigsResponse;
 import io.varve.proto.v1.ChangedConfig;
@@ -26,7 +23,6 @@ import java.util.Map;
  * @param dryRun only looks whether it would work
  */
 public record ConfigChangeRequest(List<String> topics, Map<String, String> set, List<String> unset, boolean dryRun) {
-
     /** @param assignments as {@code KEY=VALUE} */
     public static ConfigChangeRequest of(
             List<String> topics, List<String> assignments, List<String> unset, boolean dryRun) {
@@ -50,7 +46,7 @@ public record ConfigChangeRequest(List<String> topics, Map<String, String> set, 
     }
 
     /** Makes them, prints what has changed, and returns the exit code. */
-    public int make(ConnectionOptions connection, VarveClient client, boolean json, Console console) {
+    public int make(AdminCalls calls, boolean json, Console console) {
         AlterTopicConfigsRequest.Builder request =
                 AlterTopicConfigsRequest.newBuilder().setValidateOnly(dryRun);
         topics.stream()
@@ -59,27 +55,15 @@ public record ConfigChangeRequest(List<String> topics, Map<String, String> set, 
                         .setTopic(topic)
                         .putAllSet(set)
                         .addAllUnset(unset));
-        AlterTopicConfigsResponse answer = connection.ask(
-                console,
-                () -> AdminMessages.of(client)
-                        .configMessages()
-                        .alterTopics(request.build())
-                        .join());
+        AlterTopicConfigsResponse answer = calls.configs(admin -> admin.alterTopics(request.build()));
         ItemFailures failures = new ItemFailures();
         Table table = new Table("TOPIC", "CONFIG", "BEFORE", dryRun ? "WOULD BE" : "NOW", "TAKES EFFECT");
-        int changed = 0;
         for (TopicConfigResult result : answer.getResultsList()) {
             if (failures.note(result.hasError(), result.getError())) {
-                changed++;
                 result.getConfigsList().forEach(config -> row(table, result.getTopic(), config));
             }
         }
-        if (json && (changed > 0 || answer.getResultsCount() > 1)) {
-            console.println(ProtoJson.of(answer));
-        } else if (changed > 0) {
-            console.print(table.render());
-        }
-        return failures.finish(json, console);
+        return failures.finish(answer, table.render(), json, console);
     }
 
     private static void row(Table table, String topic, ChangedConfig config) {

@@ -3,12 +3,9 @@ package io.varve.cli.config;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.varve.cli.ConnectionOptions;
-import io.varve.cli.Console;
-import io.varve.cli.OutputOptions;
+import io.varve.cli.AdminCalls;
+import io.varve.cli.ReportCommand;
 import io.varve.cli.Table;
-import io.varve.client.VarveClient;
-import io.varve.client.internal.messages.AdminMessages;
 import io.varve.client.internal.messages.ConfigMessages;
 import io.varve.proto.v1.ConfigValue;
 import java.util.ArrayList;
@@ -16,25 +13,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeSet;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
 @Command(
         name = "diff",
         description = "Compare the effective configs of two topics or two nodes.",
-        footerHeading = "%nExamples:%n",
         footer = {"  varve config diff topic orders payments", "  varve config diff broker 1 2"})
-final class ConfigDiff implements Callable<Integer> {
-    private final Console console;
-
-    @Mixin
-    private ConnectionOptions connection = new ConnectionOptions();
-
-    @Mixin
-    private OutputOptions output = new OutputOptions();
-
+final class ConfigDiff extends ReportCommand {
     @Parameters(
             index = "0",
             paramLabel = "topic|broker",
@@ -51,28 +37,21 @@ final class ConfigDiff implements Callable<Integer> {
     /** A value of either; empty for one that only the other has. */
     private record Difference(String name, String first, String second) {}
 
-    ConfigDiff(Console console) {
-        this.console = console;
-    }
-
     @Override
-    public Integer call() {
+    protected int run() throws JsonProcessingException {
         kind.check(first);
         kind.check(second);
-        List<Difference> differences;
-        try (VarveClient client = connection.client(console)) {
-            ConfigMessages configs = AdminMessages.of(client).configMessages();
-            differences = connection.ask(
-                    console,
-                    () -> differences(ConfigLookup.of(configs, kind, first), ConfigLookup.of(configs, kind, second)));
-        }
+        AdminCalls calls = connect();
+        ConfigMessages configs = calls.messages().configMessages();
+        List<Difference> differences = calls.await(
+                () -> differences(ConfigLookup.of(configs, kind, first), ConfigLookup.of(configs, kind, second)));
         if (output.json()) {
-            console.println(json(differences));
+            println(json(differences));
             return 0;
         }
         Table table = new Table("CONFIG", first, second);
         differences.forEach(one -> table.row(one.name(), Table.orDash(one.first()), Table.orDash(one.second())));
-        console.print(differences.isEmpty() ? "no difference\n" : table.render());
+        console().print(differences.isEmpty() ? "no difference\n" : table.render());
         return 0;
     }
 
@@ -93,18 +72,10 @@ final class ConfigDiff implements Callable<Integer> {
         return Optional.ofNullable(values.get(name)).map(ConfigValue::getValue).orElse("");
     }
 
-    private static String json(List<Difference> differences) {
-        try {
-            return new ObjectMapper()
-                    .writerWithDefaultPrettyPrinter()
-                    .writeValueAsString(Map.of(
-                            "differences",
-                            differences.stream()
-                                    .map(one ->
-                                            Map.of("name", one.name(), "first", one.first(), "second", one.second()))
-                                    .toList()));
-        } catch (JsonProcessingException e) {
-            throw new IllegalStateException("a map of strings is always JSON", e);
-        }
+    private static String json(List<Difference> differences) throws JsonProcessingException {
+        var all = differences.stream()
+                .map(one -> Map.of("name", one.name(), "first", one.first(), "second", one.second()))
+                .toList();
+        return new ObjectMapper().writerWithDefaultPrettyPrinter().writeValueAsString(Map.of("differences", all));
     }
 }

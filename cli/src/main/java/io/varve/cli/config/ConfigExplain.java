@@ -1,20 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.config;
 
-import io.varve.cli.ConnectionOptions;
-import io.varve.cli.Console;
-import io.varve.cli.OutputOptions;
 import io.varve.cli.ProtoJson;
+import io.varve.cli.ReportCommand;
 import io.varve.cli.Table;
-import io.varve.client.VarveClient;
-import io.varve.client.internal.messages.AdminMessages;
+import io.varve.client.internal.messages.ConfigMessages;
 import io.varve.proto.v1.ConfigKey;
 import io.varve.proto.v1.ListConfigKeysResponse;
 import java.util.List;
 import java.util.TreeSet;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
 @Command(
@@ -24,35 +19,17 @@ import picocli.CommandLine.Parameters;
             "For each key, the command shows its meaning, its default, its valid values and when a"
                     + " change takes effect."
         },
-        footerHeading = "%nExamples:%n",
         footer = {"  varve config explain", "  varve config explain retention.ms min.insync.replicas"})
-final class ConfigExplain implements Callable<Integer> {
-    private final Console console;
-
-    @Mixin
-    private ConnectionOptions connection = new ConnectionOptions();
-
-    @Mixin
-    private OutputOptions output = new OutputOptions();
-
+final class ConfigExplain extends ReportCommand {
     @Parameters(
             arity = "0..*",
             paramLabel = "KEY",
             description = "The names of topic configs or node settings (default: list all of them in a table).")
     private List<String> keys = List.of();
 
-    ConfigExplain(Console console) {
-        this.console = console;
-    }
-
     @Override
-    public Integer call() {
-        ListConfigKeysResponse all;
-        try (VarveClient client = connection.client(console)) {
-            all = connection.ask(
-                    console,
-                    () -> AdminMessages.of(client).configMessages().keys().join());
-        }
+    protected int run() {
+        ListConfigKeysResponse all = connect().configs(ConfigMessages::keys);
         TreeSet<String> known = new TreeSet<>();
         all.getTopicKeysList().forEach(key -> known.add(key.getName()));
         all.getNodeKeysList().forEach(key -> known.add(key.getName()));
@@ -62,16 +39,16 @@ final class ConfigExplain implements Callable<Integer> {
                 .addAllNodeKeys(chosen(all.getNodeKeysList()))
                 .build();
         if (output.json()) {
-            console.println(ProtoJson.of(chosen));
+            println(ProtoJson.of(chosen));
         } else if (keys.isEmpty()) {
-            console.print(table(chosen));
+            console().print(table(chosen));
         } else {
             StringBuilder text = new StringBuilder();
             chosen.getTopicKeysList()
                     .forEach(key ->
                             explain(text, key, "topic", "varve topic alter TOPIC --set " + key.getName() + "=…"));
             chosen.getNodeKeysList().forEach(key -> explain(text, key, "node", "in the node's configuration file"));
-            console.print(text.toString());
+            console().print(text.toString());
         }
         return 0;
     }

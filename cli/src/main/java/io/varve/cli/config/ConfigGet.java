@@ -1,21 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.config;
 
-import io.varve.cli.ConnectionOptions;
-import io.varve.cli.Console;
-import io.varve.cli.OutputOptions;
+import io.varve.cli.AdminCalls;
 import io.varve.cli.ProtoJson;
+import io.varve.cli.ReportCommand;
 import io.varve.cli.Table;
-import io.varve.client.VarveClient;
-import io.varve.client.internal.messages.AdminMessages;
 import io.varve.proto.v1.ConfigValue;
 import io.varve.proto.v1.DescribeNodeConfigsResponse;
 import io.varve.proto.v1.DescribeTopicConfigsResponse;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
 @Command(
@@ -25,17 +20,8 @@ import picocli.CommandLine.Parameters;
             "Show the effective configs of a topic or the settings of a node.",
             "Each value is shown with its source, its default, and whether it can be changed without" + " a restart."
         },
-        footerHeading = "%nExamples:%n",
         footer = {"  varve config get topic orders", "  varve config get broker 1 session.timeout.ms"})
-final class ConfigGet implements Callable<Integer> {
-    private final Console console;
-
-    @Mixin
-    private ConnectionOptions connection = new ConnectionOptions();
-
-    @Mixin
-    private OutputOptions output = new OutputOptions();
-
+final class ConfigGet extends ReportCommand {
     @Parameters(
             index = "0",
             paramLabel = "topic|broker",
@@ -49,24 +35,18 @@ final class ConfigGet implements Callable<Integer> {
     @Parameters(index = "2..*", paramLabel = "KEY", description = "The configs or settings to show (default: all).")
     private List<String> keys = List.of();
 
-    ConfigGet(Console console) {
-        this.console = console;
-    }
-
     @Override
-    public Integer call() {
+    protected int run() {
         kind.check(name);
-        Map<String, ConfigValue> found;
-        try (VarveClient client = connection.client(console)) {
-            found = connection.ask(
-                    console, () -> ConfigLookup.of(AdminMessages.of(client).configMessages(), kind, name));
-        }
+        AdminCalls calls = connect();
+        Map<String, ConfigValue> found =
+                calls.await(() -> ConfigLookup.of(calls.messages().configMessages(), kind, name));
         ConfigLookup.requireKnown(keys, found.keySet(), kind == Kind.TOPIC ? "topic config" : "setting");
         List<ConfigValue> shown = found.values().stream()
                 .filter(value -> keys.isEmpty() || keys.contains(value.getName()))
                 .toList();
         if (output.json()) {
-            console.println(json(shown));
+            println(json(shown));
             return 0;
         }
         Table table = new Table("CONFIG", "VALUE", "UNIT", "SOURCE", "DEFAULT", "CHANGE");
@@ -79,7 +59,7 @@ final class ConfigGet implements Callable<Integer> {
                     Table.orDash(value.getDefaultValue()),
                     change(value));
         }
-        console.print(table.render());
+        console().print(table.render());
         return 0;
     }
 

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.config;
 
-import io.varve.cli.Console;
 import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
@@ -9,10 +8,8 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "set",
         description = {"Set configs of a topic.", "The change is atomic, applies to all nodes, and needs no restart."},
-        footerHeading = "%nExamples:%n",
         footer = {"  varve config set topic orders retention.ms=86400000 min.insync.replicas=2"})
 final class ConfigSet extends TopicConfigCommand {
-
     @Parameters(
             index = "2..*",
             arity = "1..*",
@@ -20,10 +17,6 @@ final class ConfigSet extends TopicConfigCommand {
             description = "The configs to set, such as retention.ms=86400000. varve config explain lists the keys"
                     + " and their valid values.")
     private List<String> assignments = List.of();
-
-    ConfigSet(Console console) {
-        super(console);
-    }
 
     @Override
     ConfigChangeRequest changes(String topic, boolean dryRun) {

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.config;
 
-import io.varve.cli.Console;
 import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
@@ -12,20 +11,14 @@ import picocli.CommandLine.Parameters;
             "Reset configs of a topic to their defaults.",
             "The change is atomic, applies to all nodes, and needs no restart."
         },
-        footerHeading = "%nExamples:%n",
         footer = {"  varve config unset topic orders retention.ms"})
 final class ConfigUnset extends TopicConfigCommand {
-
     @Parameters(
             index = "2..*",
             arity = "1..*",
             paramLabel = "KEY",
             description = "The configs to reset, such as retention.ms.")
     private List<String> keys = List.of();
-
-    ConfigUnset(Console console) {
-        super(console);
-    }
 
     @Override
     ConfigChangeRequest changes(String topic, boolean dryRun) {

@@ -1,25 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.config;
 
-import io.varve.cli.ConnectionOptions;
-import io.varve.cli.Console;
-import io.varve.cli.OutputOptions;
-import io.varve.client.VarveClient;
-import java.util.concurrent.Callable;
-import picocli.CommandLine.Mixin;
+import io.varve.cli.ReportCommand;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** A command that changes configs of one topic; what it changes are its further parameters. */
-abstract class TopicConfigCommand implements Callable<Integer> {
-    private final Console console;
-
-    @Mixin
-    private ConnectionOptions connection = new ConnectionOptions();
-
-    @Mixin
-    private OutputOptions output = new OutputOptions();
-
+abstract class TopicConfigCommand extends ReportCommand {
     @Parameters(
             index = "0",
             paramLabel = "topic",
@@ -33,18 +20,12 @@ abstract class TopicConfigCommand implements Callable<Integer> {
     @Option(names = "--dry-run", description = "Validate the change without applying it.")
     private boolean dryRun;
 
-    TopicConfigCommand(Console console) {
-        this.console = console;
-    }
-
     abstract ConfigChangeRequest changes(String topic, boolean dryRun);
 
     @Override
-    public Integer call() {
+    protected int run() {
         kind.requireChangeable(name);
         ConfigChangeRequest changes = changes(name, dryRun);
-        try (VarveClient client = connection.client(console)) {
-            return changes.make(connection, client, output.json(), console);
-        }
+        return changes.make(connect(), output.json(), console());
     }
 }

@@ -5,12 +5,12 @@ import io.varve.cli.CommandFailure;
 import io.varve.cli.Console;
 import io.varve.cli.ExitStatus;
 import io.varve.cli.Interruption;
+import io.varve.cli.Subcommand;
 import io.varve.cli.Units;
 import io.varve.cli.local.TemporaryCluster;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -24,18 +24,15 @@ import picocli.CommandLine.Option;
                     + " restarts the node, and checks that every acknowledged record was read and is in each replica's log exactly once. It touches no other cluster.",
             "The exit code is 0 if no record is missing and no send failed, and the temporary files are then deleted. Otherwise they are kept for diagnosis.",
         },
-        footerHeading = "%nExamples:%n",
         footer = {
             "  varve demo",
             "  # Send the lines of a file, and keep the nodes' directories.",
             "  varve demo --input /var/log/syslog --keep"
         })
-public final class DemoCommand implements Callable<Integer> {
+public final class DemoCommand extends Subcommand {
     private static final int DEFAULT_RECORDS = 20_000;
     private static final int MAX_RECORDS = 5_000_000;
     private static final int NODES = 3;
-
-    private final Console console;
 
     @Option(
             names = "--input",
@@ -56,17 +53,13 @@ public final class DemoCommand implements Callable<Integer> {
             description = "Keep the nodes' directories and a ledger of all records, and print their location.")
     private boolean keep;
 
-    DemoCommand(Console console) {
-        this.console = console;
-    }
-
     @Override
     public Integer call() throws IOException {
         int count = count();
         AtomicBoolean interrupted = new AtomicBoolean();
         try (RecordValues values = input == null ? RecordValues.events() : RecordValues.lines(input);
-                TemporaryCluster cluster = TemporaryCluster.create(console, "varve-demo-", NODES, keep)) {
-            DemoRun run = new DemoRun(console, cluster, count);
+                TemporaryCluster cluster = TemporaryCluster.create(console(), "varve-demo-", NODES, keep)) {
+            DemoRun run = new DemoRun(console(), cluster, count);
             try (Interruption interruption =
                     Interruption.stopsBy(() -> interrupt(interrupted, cluster, run), Duration.ZERO)) {
                 boolean clean = run(run, values, cluster, interrupted);

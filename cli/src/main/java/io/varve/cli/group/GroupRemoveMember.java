@@ -2,19 +2,12 @@
 package io.varve.cli.group;
 
 import io.varve.cli.Confirmation;
-import io.varve.cli.ConnectionOptions;
-import io.varve.cli.Console;
-import io.varve.cli.ExitStatus;
 import io.varve.cli.ItemFailures;
-import io.varve.cli.OutputOptions;
-import io.varve.cli.ProtoJson;
-import io.varve.client.VarveClient;
-import io.varve.client.internal.messages.AdminMessages;
+import io.varve.cli.ReportCommand;
 import io.varve.proto.v1.RemoveMemberResult;
 import io.varve.proto.v1.RemoveMembersResponse;
 import java.io.IOException;
 import java.util.List;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
@@ -26,21 +19,12 @@ import picocli.CommandLine.Parameters;
             "Their partitions are assigned to the remaining members. A member that is still running"
                     + " rejoins automatically, so stop its process to keep it out."
         },
-        footerHeading = "%nExamples:%n",
         footer = {
             "  varve group remove-member billing billing-1",
             "  # Remove all members.",
             "  varve group remove-member billing"
         })
-final class GroupRemoveMember implements Callable<Integer> {
-    private final Console console;
-
-    @Mixin
-    private ConnectionOptions connection = new ConnectionOptions();
-
-    @Mixin
-    private OutputOptions output = new OutputOptions();
-
+final class GroupRemoveMember extends ReportCommand {
     @Mixin
     private Confirmation confirmation = new Confirmation();
 
@@ -54,42 +38,24 @@ final class GroupRemoveMember implements Callable<Integer> {
             description = "The member ids or instance ids, as varve group describe prints them (default: all members).")
     private List<String> members = List.of();
 
-    GroupRemoveMember(Console console) {
-        this.console = console;
-    }
-
     @Override
-    public Integer call() throws IOException {
+    protected int run() throws IOException {
         String plan = "This removes " + (members.isEmpty() ? "all members" : String.join(", ", members))
                 + " from group " + group + "; records after the committed offsets will be consumed again.";
-        if (!confirmation.given(console, plan)) {
-            console.println("nothing was done");
-            return ExitStatus.OK.code();
+        if (!confirmation.given(console(), plan)) {
+            return declined();
         }
-        RemoveMembersResponse answer;
-        try (VarveClient client = connection.client(console)) {
-            answer = connection.ask(
-                    console,
-                    () -> AdminMessages.of(client)
-                            .groupMessages()
-                            .removeMembers(group, members)
-                            .join());
-        }
+        RemoveMembersResponse answer = connect().groups(admin -> admin.removeMembers(group, members));
         ItemFailures failures = new ItemFailures();
-        int removed = 0;
+        StringBuilder text = new StringBuilder();
         for (RemoveMemberResult result : answer.getResultsList()) {
             if (failures.note(result.hasError(), result.getError())) {
-                removed++;
-                if (!output.json()) {
-                    console.println("removed " + result.getMember());
-                }
+                text.append("removed " + result.getMember() + "\n");
             }
         }
-        if (output.json() && (removed > 0 || answer.getResultsCount() != 1)) {
-            console.println(ProtoJson.of(answer));
-        } else if (answer.getResultsCount() == 0) {
-            console.println("group " + group + " has no members");
+        if (answer.getResultsCount() == 0 && !output.json()) {
+            println("group " + group + " has no members");
         }
-        return failures.finish(output.json(), console);
+        return finish(failures, answer, text);
     }
 }

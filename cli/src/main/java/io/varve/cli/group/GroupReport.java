@@ -96,9 +96,9 @@ final class GroupReport {
             table.row(
                     at.getTopic(),
                     at.getPartition(),
-                    number(at.getCommitted()),
-                    number(at.getEndOffset()),
-                    number(at.getLag()),
+                    Table.orDash(at.getCommitted()),
+                    Table.orDash(at.getEndOffset()),
+                    Table.orDash(at.getLag()),
                     at.getLagMs() < 0 ? "-" : Units.span(at.getLagMs()),
                     member == null ? "-" : name(member),
                     member == null ? "-" : Table.orDash(member.getHost()));
@@ -108,9 +108,5 @@ final class GroupReport {
                 + (group.getOffsetsCount() == 0
                         ? "the group has no committed offsets yet\n"
                         : table.render() + "TOTAL LAG " + Units.grouped(total) + "\n");
-    }
-
-    private static Object number(long offset) {
-        return offset < 0 ? "-" : offset;
     }
 }

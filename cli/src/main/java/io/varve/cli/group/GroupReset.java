@@ -1,16 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.group;
 
+import io.varve.cli.AdminCalls;
 import io.varve.cli.CommandFailure;
-import io.varve.cli.ConnectionOptions;
-import io.varve.cli.Console;
 import io.varve.cli.ItemFailures;
-import io.varve.cli.OutputOptions;
 import io.varve.cli.PartitionName;
-import io.varve.cli.ProtoJson;
+import io.varve.cli.ReportCommand;
 import io.varve.client.TopicPartition;
-import io.varve.client.VarveClient;
-import io.varve.client.internal.messages.AdminMessages;
 import io.varve.proto.ShellWord;
 import io.varve.proto.UserPath;
 import io.varve.proto.v1.OffsetReset;
@@ -21,9 +17,7 @@ import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -34,7 +28,6 @@ import picocli.CommandLine.Parameters;
             "Without --execute, the command only shows the new offsets. Stop the group's consumers"
                     + " first: the offsets of a group that has members cannot be reset."
         },
-        footerHeading = "%nExamples:%n",
         footer = {
             "  # Preview a reset, then apply it.",
             "  varve group reset-offsets billing --to beginning",
@@ -42,16 +35,8 @@ import picocli.CommandLine.Parameters;
             "  varve group reset-offsets billing -t orders:0 --to @-1h --execute",
             "  varve group reset-offsets billing --to file:offsets.csv --execute"
         })
-final class GroupReset implements Callable<Integer> {
+final class GroupReset extends ReportCommand {
     private static final String FILE = "file:";
-
-    private final Console console;
-
-    @Mixin
-    private ConnectionOptions connection = new ConnectionOptions();
-
-    @Mixin
-    private OutputOptions output = new OutputOptions();
 
     @Parameters(paramLabel = "GROUP", description = "The group id.")
     private String group = "";
@@ -79,12 +64,8 @@ final class GroupReset implements Callable<Integer> {
     @Option(names = "--execute", description = "Apply the reset (default: only show it).")
     private boolean execute;
 
-    GroupReset(Console console) {
-        this.console = console;
-    }
-
     @Override
-    public Integer call() {
+    protected int run() {
         ResetOffsetsRequest.Builder request =
                 ResetOffsetsRequest.newBuilder().setGroup(group).setDryRun(!execute);
         try {
@@ -95,50 +76,36 @@ final class GroupReset implements Callable<Integer> {
                             "omit --topic, or give --to another position");
                 }
                 request.addAllResets(OffsetsFile.read(
-                        UserPath.of(to.substring(FILE.length()), console.environment()),
-                        group,
-                        note -> console.err().println("note: " + note)));
+                        UserPath.of(to.substring(FILE.length()), console().environment()), group, console()::note));
             }
             OffsetReset position = to.startsWith(FILE)
                     ? OffsetReset.getDefaultInstance()
                     : ResetPosition.parse(to, Instant.now()).build();
-            try (VarveClient client = connection.client(console)) {
-                if (!to.startsWith(FILE)) {
-                    targets(client).forEach(name -> {
-                        OffsetReset.Builder one = position.toBuilder().setTopic(name.topic());
-                        name.partition().ifPresent(one::setPartition);
-                        request.addResets(one);
-                    });
-                }
-                ResetOffsetsResponse answer = connection.ask(
-                        console,
-                        () -> AdminMessages.of(client)
-                                .groupMessages()
-                                .resetOffsets(request.build())
-                                .join());
-                noteAdjusted(request.getResetsList(), answer);
-                return show(answer);
+            AdminCalls calls = connect();
+            if (!to.startsWith(FILE)) {
+                targets(calls).forEach(name -> {
+                    OffsetReset.Builder one = position.toBuilder().setTopic(name.topic());
+                    name.partition().ifPresent(one::setPartition);
+                    request.addResets(one);
+                });
             }
+            ResetOffsetsResponse answer = calls.groups(admin -> admin.resetOffsets(request.build()));
+            noteAdjusted(request.getResetsList(), answer);
+            return show(answer);
         } catch (IllegalArgumentException e) {
             throw CommandFailure.usage(String.valueOf(e.getMessage()), "see varve group reset-offsets --help");
         }
     }
 
-    private List<PartitionName> targets(VarveClient client) {
+    private List<PartitionName> targets(AdminCalls calls) {
         if (!names.isEmpty()) {
             return names;
         }
-        List<PartitionName> all =
-                connection
-                        .ask(
-                                console,
-                                () -> client.admin().groups().listOffsets(group).join())
-                        .keySet()
-                        .stream()
-                        .map(TopicPartition::topic)
-                        .distinct()
-                        .map(topic -> new PartitionName(topic, java.util.OptionalInt.empty()))
-                        .toList();
+        List<PartitionName> all = calls.admin(admin -> admin.groups().listOffsets(group)).keySet().stream()
+                .map(TopicPartition::topic)
+                .distinct()
+                .map(topic -> new PartitionName(topic, java.util.OptionalInt.empty()))
+                .toList();
         if (all.isEmpty()) {
             throw CommandFailure.usage(
                     "group " + group + " has no committed offsets yet",
@@ -160,9 +127,7 @@ final class GroupReset implements Callable<Integer> {
             String name = one.getTopic() + ":" + one.getPartition();
             long offset = offsets.getOrDefault(name, offsets.getOrDefault(one.getTopic(), one.getNewOffset()));
             if (!one.hasError() && offset != one.getNewOffset() && !output.json()) {
-                console.err()
-                        .println("note: %s has no offset %d; the nearest is %d"
-                                .formatted(name, offset, one.getNewOffset()));
+                console().note("%s has no offset %d; the nearest is %d".formatted(name, offset, one.getNewOffset()));
             }
         }
     }
@@ -170,16 +135,15 @@ final class GroupReset implements Callable<Integer> {
     private int show(ResetOffsetsResponse answer) {
         ItemFailures failures = new ItemFailures();
         String table = ResetPosition.table(answer.getResultsList(), execute, failures);
-        console.print(output.json() ? ProtoJson.of(answer) + "\n" : table);
+        print(answer, () -> table);
         if (!execute && !table.isEmpty()) {
-            console.err()
-                    .println(
-                            answer.getMembers() > 0
-                                    ? "note: nothing was done, and offsets cannot be reset while the group has "
-                                            + answer.getMembers() + (answer.getMembers() == 1 ? " member" : " members")
-                                            + ": stop its consumers first"
-                                    : "note: nothing was done; add --execute to reset the offsets");
+            printlnToErr(
+                    answer.getMembers() > 0
+                            ? "note: nothing was done, and offsets cannot be reset while the group has "
+                                    + answer.getMembers() + (answer.getMembers() == 1 ? " member" : " members")
+                                    + ": stop its consumers first"
+                            : "note: nothing was done; add --execute to reset the offsets");
         }
-        return failures.finish(output.json(), console);
+        return failures.finish(output.json(), console());
     }
 }

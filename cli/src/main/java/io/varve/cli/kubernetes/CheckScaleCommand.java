@@ -2,13 +2,12 @@
 package io.varve.cli.kubernetes;
 
 import io.varve.cli.CommandFailure;
-import io.varve.cli.Console;
 import io.varve.cli.ExitStatus;
+import io.varve.cli.Subcommand;
 import io.varve.client.VarveClient;
 import io.varve.client.internal.messages.AdminMessages;
 import io.varve.proto.v1.NodeListing;
 import java.util.List;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
@@ -19,11 +18,8 @@ import picocli.CommandLine.Parameters;
             "Check that a StatefulSet can be scaled down safely.",
             "The command fails if scaling down would delete a node that is a voter or still hosts replicas. It runs in a pod of the Helm chart."
         },
-        footerHeading = "%nExamples:%n",
         footer = "  varve kubernetes check-scale events 3 -b events:7171")
-final class CheckScaleCommand implements Callable<Integer> {
-    private final Console console;
-
+final class CheckScaleCommand extends Subcommand {
     @Mixin
     private AdminConnection connection = new AdminConnection();
 
@@ -36,16 +32,12 @@ final class CheckScaleCommand implements Callable<Integer> {
     @Parameters(index = "1", paramLabel = "NODES", description = "The number of nodes that will remain.")
     private int remaining;
 
-    CheckScaleCommand(Console console) {
-        this.console = console;
-    }
-
     @Override
     public Integer call() throws InterruptedException {
-        int replicas = KubernetesApi.inPod(console, name).statefulSet().replicas();
+        int replicas = KubernetesApi.inPod(console(), name).statefulSet().replicas();
         // A rollback that deletes no pod must also work while the cluster is down.
         if (replicas > remaining) {
-            try (VarveClient client = connection.client(console)) {
+            try (VarveClient client = connection.client(console())) {
                 requireUnused(
                         AdminMessages.of(client)
                                 .clusterMessages()
@@ -56,7 +48,7 @@ final class CheckScaleCommand implements Callable<Integer> {
                         remaining);
             }
         }
-        console.println("going from %d to %d nodes stops no node that is in use".formatted(replicas, remaining));
+        println("going from %d to %d nodes stops no node that is in use".formatted(replicas, remaining));
         return ExitStatus.OK.code();
     }
 

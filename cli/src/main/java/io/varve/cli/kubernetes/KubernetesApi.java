@@ -6,8 +6,8 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import io.varve.cli.CommandFailure;
 import io.varve.cli.Console;
 import io.varve.cli.ExitStatus;
+import io.varve.cli.TrustedCas;
 import java.io.IOException;
-import java.io.InputStream;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -15,13 +15,8 @@ import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
-import java.security.KeyStore;
-import java.security.cert.Certificate;
-import java.security.cert.CertificateFactory;
 import java.time.Duration;
 import java.util.Map;
-import javax.net.ssl.SSLContext;
-import javax.net.ssl.TrustManagerFactory;
 
 /**
  * The API server's calls about one StatefulSet and its pods, with the service account of the pod that this process runs
@@ -54,7 +49,7 @@ final class KubernetesApi {
             return new KubernetesApi(
                     HttpClient.newBuilder()
                             .version(HttpClient.Version.HTTP_1_1)
-                            .sslContext(trusting(ACCOUNT.resolve("ca.crt")))
+                            .sslContext(TrustedCas.context(ACCOUNT.resolve("ca.crt")))
                             .connectTimeout(TIMEOUT)
                             .build(),
                     "https://" + (host.contains(":") ? "[" + host + "]" : host) + ":" + port,
@@ -69,21 +64,6 @@ final class KubernetesApi {
         return CommandFailure.usage(
                 "this command must run in a pod of the Helm chart, but " + why,
                 "outside Kubernetes, do a rolling restart with varve cluster restart");
-    }
-
-    private static SSLContext trusting(Path file) throws IOException, GeneralSecurityException {
-        KeyStore store = KeyStore.getInstance(KeyStore.getDefaultType());
-        store.load(null, null);
-        try (InputStream in = Files.newInputStream(file)) {
-            for (Certificate ca : CertificateFactory.getInstance("X.509").generateCertificates(in)) {
-                store.setCertificateEntry("ca-" + store.size(), ca);
-            }
-        }
-        TrustManagerFactory trust = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
-        trust.init(store);
-        SSLContext context = SSLContext.getInstance("TLS");
-        context.init(null, trust.getTrustManagers(), null);
-        return context;
     }
 
     StatefulSet statefulSet() throws InterruptedException {

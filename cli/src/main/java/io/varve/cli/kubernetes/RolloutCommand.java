@@ -2,9 +2,9 @@
 package io.varve.cli.kubernetes;
 
 import io.varve.cli.CommandFailure;
-import io.varve.cli.Console;
 import io.varve.cli.ExitStatus;
 import io.varve.cli.Failures;
+import io.varve.cli.Subcommand;
 import io.varve.cli.cluster.RestartHealth;
 import io.varve.client.VarveClient;
 import io.varve.client.VarveException;
@@ -20,7 +20,6 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.Callable;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
@@ -36,12 +35,9 @@ import picocli.CommandLine.Parameters;
             "The command replaces outdated pods one at a time. It stops a node only if the metadata quorum keeps its majority and every partition keeps its minimum ISR"
                     + " without that node. It runs in a pod of the Helm chart until it is stopped."
         },
-        footerHeading = "%nExamples:%n",
         footer = "  varve kubernetes rollout events -b events:7171 --ready-file /tmp/ready")
-final class RolloutCommand implements Callable<Integer> {
+final class RolloutCommand extends Subcommand {
     private static final long POLL_NANOS = 2_000_000_000L;
-
-    private final Console console;
 
     @Mixin
     private AdminConnection connection = new AdminConnection();
@@ -65,13 +61,9 @@ final class RolloutCommand implements Callable<Integer> {
     private long completedGeneration = -1;
     private String lastLine = "";
 
-    RolloutCommand(Console console) {
-        this.console = console;
-    }
-
     @Override
     public Integer call() throws IOException, InterruptedException {
-        KubernetesApi api = KubernetesApi.inPod(console, name);
+        KubernetesApi api = KubernetesApi.inPod(console(), name);
         while (true) {
             try {
                 step(api);
@@ -108,7 +100,7 @@ final class RolloutCommand implements Callable<Integer> {
             api.evict(evict.pod());
             log("replacing " + evict.pod().name());
         } else if (step instanceof RolloutPlan.Drain drain) {
-            try (VarveClient client = connection.client(console)) {
+            try (VarveClient client = connection.client(console())) {
                 AdminMessages.of(client)
                         .placementMessages()
                         .setDuty(drain.pod().nodeId(), NodeDuty.NODE_DUTY_FOLLOW)
@@ -126,7 +118,7 @@ final class RolloutCommand implements Callable<Integer> {
 
     /** Each call has a new client, because the addresses of pods change during a rollout. */
     private ClusterState clusterState() {
-        try (VarveClient client = connection.client(console)) {
+        try (VarveClient client = connection.client(console())) {
             ClusterMessages cluster = AdminMessages.of(client).clusterMessages();
             DescribeClusterResponse health = cluster.describe().join();
             int total = health.getPartitions().getTotal();
@@ -151,7 +143,7 @@ final class RolloutCommand implements Callable<Integer> {
     private void log(String line) {
         if (!line.equals(lastLine)) {
             lastLine = line;
-            console.println(line);
+            println(line);
         }
     }
 }

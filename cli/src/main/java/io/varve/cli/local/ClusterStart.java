@@ -99,11 +99,10 @@ final class ClusterStart {
     private void noteIfTaken(LocalNode node, OptionalListener listener) {
         OptionalInt port = node.addresses().port(listener);
         if (port.isPresent() && !PortOwner.isFree(port.getAsInt())) {
-            console.err()
-                    .println("note: node " + node.id() + " runs without its " + listener.title + " listener: port "
-                            + port.getAsInt()
-                            + " is in use by "
-                            + PortOwner.of(port.getAsInt()).map(PortOwner::name).orElse("another process"));
+            console.note("node " + node.id() + " runs without its " + listener.title + " listener: port "
+                    + port.getAsInt()
+                    + " is in use by "
+                    + PortOwner.of(port.getAsInt()).map(PortOwner::name).orElse("another process"));
         }
     }
 

@@ -1,30 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.local;
 
-import io.varve.cli.VarveCommand;
+import io.varve.cli.ParentCommand;
 import java.nio.file.Path;
-import java.util.concurrent.Callable;
-import org.jspecify.annotations.Nullable;
-import picocli.CommandLine;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Spec;
 
 @Command(
         name = "local",
         description = "Run a cluster on this machine for development and testing.",
         subcommands = {LocalUp.class, LocalStatus.class, LocalDown.class})
-public final class LocalCommand implements Callable<Integer> {
-    @Spec
-    private @Nullable CommandSpec spec;
-
-    @Override
-    public Integer call() {
-        CommandLine command = java.util.Objects.requireNonNull(spec).commandLine();
-        throw VarveCommand.missingVerb(command);
-    }
-
+public final class LocalCommand extends ParentCommand {
     /** {@code --dir}, the same for every command here. */
     static final class DirectoryOption {
         @Option(

@@ -2,8 +2,8 @@
 package io.varve.cli.local;
 
 import io.varve.cli.Confirmation;
-import io.varve.cli.Console;
 import io.varve.cli.ExitStatus;
+import io.varve.cli.Subcommand;
 import io.varve.cli.TimeoutVariable;
 import io.varve.cli.Units;
 import io.varve.cli.WaitIndicator;
@@ -11,7 +11,6 @@ import io.varve.cli.profile.Profiles;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.time.Duration;
-import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -20,15 +19,12 @@ import picocli.CommandLine.Option;
 @Command(
         name = "down",
         description = "Stop the local cluster. Its data is kept unless you add --wipe.",
-        footerHeading = "%nExamples:%n",
         footer = {
             "  varve local down",
             "  # Stop the cluster and delete its data without confirmation.",
             "  varve local down --wipe -y"
         })
-final class LocalDown implements Callable<Integer> {
-    private final Console console;
-
+final class LocalDown extends Subcommand {
     @Mixin
     private LocalCommand.DirectoryOption directory = new LocalCommand.DirectoryOption();
 
@@ -46,10 +42,6 @@ final class LocalDown implements Callable<Integer> {
                     "How long to wait for the nodes to stop, such as 2m (default: 60s, or VARVE_TIMEOUT if that is longer).")
     private @Nullable Duration timeout;
 
-    LocalDown(Console console) {
-        this.console = console;
-    }
-
     @Override
     public Integer call() throws IOException {
         LocalDirectory local = directory.open();
@@ -58,17 +50,16 @@ final class LocalDown implements Callable<Integer> {
         }
         if (wipe
                 && !confirmation.given(
-                        console,
+                        console(),
                         "This deletes the local cluster in " + local.root() + " with all its records ("
                                 + Units.humanBytes(local.sizeBytes()) + ").")) {
-            console.println("nothing was done");
-            return ExitStatus.OK.code();
+            return declined();
         }
         try (FileChannel lock = local.lock()) {
             LocalState state = local.state().orElseThrow();
-            Duration limit = TimeoutVariable.orAtLeast(NodeStop.LIMIT, timeout, console);
-            try (WaitIndicator wait = WaitIndicator.of(console, "the nodes to stop", limit)) {
-                new NodeStop(local, console).stop(state.nodes(), wait, !wipe);
+            Duration limit = TimeoutVariable.orAtLeast(NodeStop.LIMIT, timeout, console());
+            try (WaitIndicator wait = WaitIndicator.of(console(), "the nodes to stop", limit)) {
+                new NodeStop(local, console()).stop(state.nodes(), wait, !wipe);
             }
             for (LocalNode node : state.nodes()) {
                 state = state.with(LocalNode.stopped(node.id(), node.portBase()));
@@ -76,8 +67,8 @@ final class LocalDown implements Callable<Integer> {
             local.save(state);
             if (wipe) {
                 local.wipe();
-                new LocalSecurity(local).deleteProfile(new Profiles(console));
-                console.println("wiped " + local.root());
+                new LocalSecurity(local).deleteProfile(new Profiles(console()));
+                println("wiped " + local.root());
             }
         }
         return ExitStatus.OK.code();

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.local;
 
+import io.varve.cli.TrustedCas;
 import io.varve.cli.cert.CertificateAuthority;
 import io.varve.cli.cert.Subject;
 import io.varve.cli.profile.Profile;
 import io.varve.cli.profile.Profiles;
 import io.varve.proto.SecretFile;
 import java.io.IOException;
-import java.io.InputStream;
 import java.net.HttpURLConnection;
 import java.net.URI;
 import java.nio.file.Files;
@@ -15,15 +15,11 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.security.GeneralSecurityException;
-import java.security.KeyStore;
 import java.security.SecureRandom;
-import java.security.cert.CertificateFactory;
 import java.util.HexFormat;
 import java.util.List;
 import javax.net.ssl.HttpsURLConnection;
-import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLSocketFactory;
-import javax.net.ssl.TrustManagerFactory;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -126,17 +122,8 @@ public final class LocalSecurity {
 
     private SSLSocketFactory sockets() throws IOException {
         if (sockets == null) {
-            try (InputStream in = Files.newInputStream(authorities())) {
-                KeyStore trusted = KeyStore.getInstance(KeyStore.getDefaultType());
-                trusted.load(null, null);
-                for (var one : CertificateFactory.getInstance("X.509").generateCertificates(in)) {
-                    trusted.setCertificateEntry("authority-" + trusted.size(), one);
-                }
-                TrustManagerFactory trust = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
-                trust.init(trusted);
-                SSLContext context = SSLContext.getInstance("TLS");
-                context.init(null, trust.getTrustManagers(), null);
-                sockets = context.getSocketFactory();
+            try {
+                sockets = TrustedCas.context(authorities()).getSocketFactory();
             } catch (GeneralSecurityException e) {
                 throw new IOException(authorities() + " contains no certificate", e);
             }

@@ -4,35 +4,27 @@ package io.varve.cli.local;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.varve.cli.CommandFailure;
-import io.varve.cli.Console;
 import io.varve.cli.ExitStatus;
 import io.varve.cli.OutputOptions;
+import io.varve.cli.Subcommand;
 import io.varve.cli.Table;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
 @Command(
         name = "status",
         description = "Show the state, process id and addresses of each local node.",
-        footerHeading = "%nExamples:%n",
         footer = {"  varve local status", "  varve local status --dir /tmp/second -o json"})
-final class LocalStatus implements Callable<Integer> {
-    private final Console console;
-
+final class LocalStatus extends Subcommand {
     @Mixin
     private LocalCommand.DirectoryOption directory = new LocalCommand.DirectoryOption();
 
     @Mixin
     private OutputOptions output = new OutputOptions();
-
-    LocalStatus(Console console) {
-        this.console = console;
-    }
 
     @Override
     public Integer call() throws JsonProcessingException {
@@ -44,8 +36,7 @@ final class LocalStatus implements Callable<Integer> {
         if (output.json()) {
             List<Map<String, Object>> all = new ArrayList<>();
             nodes.forEach(node -> all.add(asMap(node, local)));
-            console.println(
-                    new ObjectMapper().writerWithDefaultPrettyPrinter().writeValueAsString(Map.of("nodes", all)));
+            println(new ObjectMapper().writerWithDefaultPrettyPrinter().writeValueAsString(Map.of("nodes", all)));
             return ExitStatus.OK.code();
         }
         Table table = new Table(
@@ -65,7 +56,7 @@ final class LocalStatus implements Callable<Integer> {
                     node.address(OptionalListener.MQTT).orElse("-"),
                     node.address(OptionalListener.MQTT_WS).orElse("-"));
         }
-        console.print(table.render());
+        console().print(table.render());
         return ExitStatus.OK.code();
     }
 

@@ -4,8 +4,8 @@ package io.varve.cli.local;
 import static io.varve.cli.local.NodeAddresses.MAX_NODES;
 
 import io.varve.cli.CommandFailure;
-import io.varve.cli.Console;
 import io.varve.cli.ExitStatus;
+import io.varve.cli.Subcommand;
 import io.varve.cli.TimeoutVariable;
 import io.varve.cli.Units;
 import io.varve.cli.profile.Profiles;
@@ -16,7 +16,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -28,7 +27,6 @@ import picocli.CommandLine.Option;
             "Start a local cluster in the background and wait until it is ready.",
             "The command creates the cluster if it does not exist. It does not touch nodes that are running, so you can also use it to restart a node that was killed."
         },
-        footerHeading = "%nExamples:%n",
         footer = {
             "  varve local up",
             "  # Add two nodes to the cluster.",
@@ -36,13 +34,11 @@ import picocli.CommandLine.Option;
             "  # Start a second cluster, with TLS and authentication.",
             "  varve local up --secure --dir /tmp/second --port-base 8171"
         })
-final class LocalUp implements Callable<Integer> {
+final class LocalUp extends Subcommand {
     private static final int DEFAULT_NODES = 3;
 
     /** On a machine that is busy with something else; a node that fails ends the command at once. */
     static final Duration LIMIT = Duration.ofMinutes(5);
-
-    private final Console console;
 
     @Mixin
     private LocalCommand.DirectoryOption directory = new LocalCommand.DirectoryOption();
@@ -79,10 +75,6 @@ final class LocalUp implements Callable<Integer> {
                     "How long to wait for the nodes to be ready, such as 10m (default: 5m, or VARVE_TIMEOUT if that is longer).")
     private @Nullable Duration timeout;
 
-    LocalUp(Console console) {
-        this.console = console;
-    }
-
     @Override
     public Integer call() throws IOException {
         NodeLauncher launcher = NodeLauncher.ofThisCommand();
@@ -101,21 +93,21 @@ final class LocalUp implements Callable<Integer> {
             Optional<Path> former = Relocation.formerPlace(local, there);
             if (former.isPresent()) {
                 Relocation.adopt(local, there, former.get());
-                console.err()
-                        .println("note: this cluster was moved or copied from " + former.get()
+                console()
+                        .note("this cluster was moved or copied from " + former.get()
                                 + "; it now uses the files in this directory");
             }
             secure(local);
-            up = new ClusterStart(there, local, launcher, console)
-                    .run(TimeoutVariable.orAtLeast(LIMIT, timeout, console));
+            up = new ClusterStart(there, local, launcher, console())
+                    .run(TimeoutVariable.orAtLeast(LIMIT, timeout, console()));
         }
         tellTheWayIn(up, new LocalSecurity(local));
         return ExitStatus.OK.code();
     }
 
     private void tellTheWayIn(LocalState up, LocalSecurity security) throws IOException {
-        Profiles profiles = new Profiles(console);
-        console.println("console: " + (security.isOn() ? "https" : "http") + "://localhost:"
+        Profiles profiles = new Profiles(console());
+        println("console: " + (security.isOn() ? "https" : "http") + "://localhost:"
                 + up.nodes().get(0).addresses().httpPort());
         String tls = security.isOn() ? "s" : "";
         printAddresses(up, OptionalListener.KAFKA, "Kafka clients: bootstrap.servers=", "%s", ",");
@@ -123,16 +115,16 @@ final class LocalUp implements Callable<Integer> {
         printAddresses(up, OptionalListener.MQTT_WS, "MQTT over WebSocket: ", "ws" + tls + "://%s/mqtt", " ");
         String own = security.isOn() ? security.saveProfile(profiles, up.bootstrap()) : "";
         if (security.isOn()) {
-            console.println("the credentials are in the profile " + own
+            println("the credentials are in the profile " + own
                     + (directory.isDefault() ? ", which commands use automatically here; elsewhere" : "")
                     + ": export VARVE_PROFILE=" + own);
         } else if (!directory.isDefault() || up.nodes().get(0).portBase() != NodeAddresses.DEFAULT_PORT_BASE) {
-            console.println("for other commands: export VARVE_BOOTSTRAP=" + up.bootstrap());
+            println("for other commands: export VARVE_BOOTSTRAP=" + up.bootstrap());
         }
         profiles.inUse()
                 .filter(name -> !name.equals(own))
-                .ifPresent(name -> console.err()
-                        .println("note: commands connect to the cluster of the profile " + name
+                .ifPresent(name -> console()
+                        .note("commands connect to the cluster of the profile " + name
                                 + ", not to this one, until you run varve profile use --none"));
     }
 
@@ -144,7 +136,7 @@ final class LocalUp implements Callable<Integer> {
                 .map(format::formatted)
                 .toList();
         if (!addresses.isEmpty()) {
-            console.println(label + String.join(separator, addresses));
+            println(label + String.join(separator, addresses));
         }
     }
 

@@ -1,12 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.mqtt;
 
+import io.varve.cli.AdminCalls;
 import io.varve.cli.CommandFailure;
 import io.varve.cli.Confirmation;
-import io.varve.cli.Console;
 import io.varve.cli.ExitStatus;
 import io.varve.cli.Failures;
-import io.varve.client.VarveClient;
 import io.varve.proto.MqttFilters;
 import io.varve.proto.v1.DeleteMqttRetainedRequest;
 import io.varve.proto.v1.DeleteMqttRetainedResponse;
@@ -25,7 +24,6 @@ import picocli.CommandLine.Parameters;
         aliases = "rm",
         description = {"Delete retained messages.", "Their records remain in the log, and subscribers are not notified."
         },
-        footerHeading = "%nExamples:%n",
         footer = {"  varve mqtt retained delete dev/42/status", "  varve mqtt retained delete 'dev/42/#'"})
 final class RetainedDelete extends MqttSubcommand {
     @Mixin
@@ -34,12 +32,8 @@ final class RetainedDelete extends MqttSubcommand {
     @Parameters(paramLabel = "FILTER", arity = "1..*", description = "MQTT topic names or topic filters.")
     private List<String> filters = List.of();
 
-    RetainedDelete(Console console) {
-        super(console);
-    }
-
     @Override
-    public Integer call() throws IOException {
+    protected int run() throws IOException {
         for (String filter : filters) {
             String problem = MqttFilters.filterProblem(filter);
             if (problem != null) {
@@ -48,28 +42,27 @@ final class RetainedDelete extends MqttSubcommand {
                         "use a name such as dev/42/status, or a filter such as 'dev/+/status'");
             }
         }
-        try (VarveClient client = connection.client(console)) {
-            List<String> names = filters.stream()
-                    .flatMap(filter -> namesOf(client, filter))
-                    .distinct()
-                    .toList();
-            if (!confirmation.given(console, "This deletes " + MqttReport.some("retained message", names) + ".")) {
-                return declined();
-            }
-            List<MqttDeletion> results = deleteAll(names, part -> {
-                var request = DeleteMqttRetainedRequest.newBuilder().addAllTopics(part);
-                return ask(client, mqtt -> mqtt.deleteRetained(request.build())).getResultsList();
-            });
-            return finishDeletions(DeleteMqttRetainedResponse.newBuilder().addAllResults(results), results);
+        AdminCalls calls = connect();
+        List<String> names = filters.stream()
+                .flatMap(filter -> namesOf(calls, filter))
+                .distinct()
+                .toList();
+        if (!confirmation.given(console(), "This deletes " + MqttReport.some("retained message", names) + ".")) {
+            return declined();
         }
+        List<MqttDeletion> results = deleteAll(names, part -> {
+            var request = DeleteMqttRetainedRequest.newBuilder().addAllTopics(part);
+            return calls.mqtt(mqtt -> mqtt.deleteRetained(request.build())).getResultsList();
+        });
+        return finishDeletions(DeleteMqttRetainedResponse.newBuilder().addAllResults(results), results);
     }
 
     /** Expands a filter before the question, so that only the confirmed names are deleted. */
-    private Stream<String> namesOf(VarveClient client, String filter) {
+    private Stream<String> namesOf(AdminCalls calls, String filter) {
         if (!MqttFilters.hasWildcard(filter)) {
             return Stream.of(filter);
         }
-        ListMqttRetainedResponse found = ask(client, mqtt -> mqtt.listRetained(filter, Integer.MAX_VALUE));
+        ListMqttRetainedResponse found = calls.mqtt(mqtt -> mqtt.listRetained(filter, Integer.MAX_VALUE));
         if (found.getErrorsCount() > 0) {
             throw Failures.of(found.getErrors(0));
         }

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.mqtt;
 
-import io.varve.cli.Console;
 import io.varve.proto.v1.ListMqttRetainedResponse;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -11,7 +10,6 @@ import picocli.CommandLine.Parameters;
         name = "list",
         aliases = "ls",
         description = {"List retained messages.", "To read their payloads, subscribe with an MQTT client."},
-        footerHeading = "%nExamples:%n",
         footer = {"  varve mqtt retained list", "  varve mqtt retained list 'dev/+/status' -o json"})
 final class RetainedList extends MqttSubcommand {
     @Mixin
@@ -23,14 +21,10 @@ final class RetainedList extends MqttSubcommand {
             description = "List only the names that match this MQTT topic filter.")
     private String filter = "";
 
-    RetainedList(Console console) {
-        super(console);
-    }
-
     @Override
-    public Integer call() {
+    protected int run() {
         int most = limit.value();
-        ListMqttRetainedResponse answer = ask(mqtt -> mqtt.listRetained(filter, most));
+        ListMqttRetainedResponse answer = connect().mqtt(mqtt -> mqtt.listRetained(filter, most));
         print(answer, () -> MqttReport.retained(answer.getMessagesList(), System.currentTimeMillis()));
         return finishList(!answer.getNextPageToken().isEmpty(), answer.getErrorsList());
     }

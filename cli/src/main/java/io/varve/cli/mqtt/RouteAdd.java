@@ -2,7 +2,6 @@
 package io.varve.cli.mqtt;
 
 import io.varve.cli.CommandFailure;
-import io.varve.cli.Console;
 import io.varve.cli.ExitStatus;
 import io.varve.client.MqttRoute;
 import io.varve.proto.MqttFilters;
@@ -24,7 +23,6 @@ import picocli.CommandLine.Parameters;
             "A route opens its topic to devices. It needs ALTER on the cluster, and on the topic WRITE"
                     + " for the direction in and READ for the direction out."
         },
-        footerHeading = "%nExamples:%n",
         footer = {
             "  # Store telemetry with the device as the key, without delivering it.",
             "  varve mqtt route add 'dev/{key}/telemetry/#' telemetry --direction in",
@@ -68,12 +66,8 @@ final class RouteAdd extends MqttSubcommand {
             description = "Accept a compacted topic or one with durability=written, which weakens QoS 1 and 2.")
     private boolean force;
 
-    RouteAdd(Console console) {
-        super(console);
-    }
-
     @Override
-    public Integer call() {
+    protected int run() {
         if (topic.contains("/") || MqttFilters.hasWildcard(topic)) {
             throw CommandFailure.usage(
                     MqttReport.word(topic) + " is an MQTT topic filter, not the name of a topic of the log",
@@ -85,7 +79,7 @@ final class RouteAdd extends MqttSubcommand {
                 .setDirection(MqttDirection.valueOf("MQTT_DIRECTION_" + direction))
                 .setPublisherOrder(order == Order.PUBLISHER)
                 .setForce(force);
-        AddMqttRouteResponse answer = ask(mqtt -> mqtt.addRoute(request.build()));
+        AddMqttRouteResponse answer = connect().mqtt(mqtt -> mqtt.addRoute(request.build()));
         if (request.getPublisherOrder() && !answer.getRoute().getPublisherOrder()) {
             throw CommandFailure.usage(
                     "the node runs an older release, and has added the route without --order",

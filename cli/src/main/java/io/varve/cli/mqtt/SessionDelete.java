@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.mqtt;
 
+import io.varve.cli.AdminCalls;
 import io.varve.cli.Confirmation;
-import io.varve.cli.Console;
-import io.varve.client.VarveClient;
 import io.varve.proto.v1.DeleteMqttSessionsRequest;
 import io.varve.proto.v1.DeleteMqttSessionsResponse;
 import io.varve.proto.v1.MqttDeletion;
@@ -21,7 +20,6 @@ import picocli.CommandLine.Parameters;
             "Their clients are disconnected, and their wills are published. A client can connect again"
                     + " at once, and then gets a new session."
         },
-        footerHeading = "%nExamples:%n",
         footer = {"  varve mqtt session delete sensor-42 sensor-43"})
 final class SessionDelete extends MqttSubcommand {
     @Mixin
@@ -30,24 +28,19 @@ final class SessionDelete extends MqttSubcommand {
     @Parameters(paramLabel = "CLIENT_ID", arity = "1..*", description = "The client ids.")
     private List<String> clientIds = List.of();
 
-    SessionDelete(Console console) {
-        super(console);
-    }
-
     @Override
-    public Integer call() throws IOException {
+    protected int run() throws IOException {
         List<String> names = clientIds.stream().distinct().toList();
         String plan = "This deletes " + MqttReport.some("session", names)
                 + " with all undelivered messages, and publishes any will.";
-        if (!confirmation.given(console, plan)) {
+        if (!confirmation.given(console(), plan)) {
             return declined();
         }
-        try (VarveClient client = connection.client(console)) {
-            List<MqttDeletion> results = deleteAll(names, part -> {
-                var request = DeleteMqttSessionsRequest.newBuilder().addAllClientIds(part);
-                return ask(client, mqtt -> mqtt.deleteSessions(request.build())).getResultsList();
-            });
-            return finishDeletions(DeleteMqttSessionsResponse.newBuilder().addAllResults(results), results);
-        }
+        AdminCalls calls = connect();
+        List<MqttDeletion> results = deleteAll(names, part -> {
+            var request = DeleteMqttSessionsRequest.newBuilder().addAllClientIds(part);
+            return calls.mqtt(mqtt -> mqtt.deleteSessions(request.build())).getResultsList();
+        });
+        return finishDeletions(DeleteMqttSessionsResponse.newBuilder().addAllResults(results), results);
     }
 }

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.mqtt;
 
-import io.varve.cli.Console;
 import io.varve.proto.v1.ListMqttSessionsResponse;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -15,7 +14,6 @@ import picocli.CommandLine.Parameters;
             "IN-FLIGHT messages were sent and are not acknowledged. PENDING ones wait to be sent; a + means"
                     + " that more wait in the log."
         },
-        footerHeading = "%nExamples:%n",
         footer = {
             "  varve mqtt session list",
             "  varve mqtt session list sensor- --limit 20",
@@ -31,14 +29,10 @@ final class SessionList extends MqttSubcommand {
             description = "List only the client ids that begin with this text.")
     private String prefix = "";
 
-    SessionList(Console console) {
-        super(console);
-    }
-
     @Override
-    public Integer call() {
+    protected int run() {
         int most = limit.value();
-        ListMqttSessionsResponse answer = ask(mqtt -> mqtt.listSessions(prefix, most));
+        ListMqttSessionsResponse answer = connect().mqtt(mqtt -> mqtt.listSessions(prefix, most));
         print(answer, () -> MqttReport.sessions(answer.getSessionsList(), System.currentTimeMillis()));
         return finishList(!answer.getNextPageToken().isEmpty(), answer.getErrorsList());
     }

@@ -2,21 +2,15 @@
 package io.varve.cli.partition;
 
 import io.varve.cli.CommandFailure;
-import io.varve.cli.ConnectionOptions;
-import io.varve.cli.Console;
-import io.varve.cli.OutputOptions;
 import io.varve.cli.PartitionName;
+import io.varve.cli.ReportCommand;
 import io.varve.client.TopicPartition;
-import io.varve.client.VarveClient;
-import io.varve.client.internal.messages.AdminMessages;
 import io.varve.proto.v1.ElectLeadersRequest;
 import io.varve.proto.v1.ElectLeadersResponse;
 import io.varve.proto.v1.ElectionType;
 import io.varve.proto.v1.PartitionElection;
 import java.util.List;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -26,17 +20,8 @@ import picocli.CommandLine.Parameters;
             "Run a preferred leader election.",
             "The first replica of each partition becomes its leader, if that replica is in the ISR."
         },
-        footerHeading = "%nExamples:%n",
         footer = {"  varve partition elect-preferred --all", "  varve partition elect-preferred orders:0 orders:1"})
-final class ElectPreferred implements Callable<Integer> {
-    private final Console console;
-
-    @Mixin
-    private ConnectionOptions connection = new ConnectionOptions();
-
-    @Mixin
-    private OutputOptions output = new OutputOptions();
-
+final class ElectPreferred extends ReportCommand {
     @Parameters(
             paramLabel = "TOPIC:PARTITION",
             arity = "0..*",
@@ -47,12 +32,8 @@ final class ElectPreferred implements Callable<Integer> {
     @Option(names = "--all", description = "Select every partition that its preferred leader does not lead.")
     private boolean all;
 
-    ElectPreferred(Console console) {
-        this.console = console;
-    }
-
     @Override
-    public Integer call() {
+    protected int run() {
         if (all == !names.isEmpty()) {
             throw CommandFailure.usage(
                     "elect-preferred needs partitions or --all" + (all ? ", and not both" : ""),
@@ -65,18 +46,10 @@ final class ElectPreferred implements Callable<Integer> {
             request.addPartitions(
                     PartitionElection.newBuilder().setTopic(partition.topic()).setPartition(partition.partition()));
         }
-        ElectLeadersResponse answer;
-        try (VarveClient client = connection.client(console)) {
-            answer = connection.ask(
-                    console,
-                    () -> AdminMessages.of(client)
-                            .clusterMessages()
-                            .electLeaders(request.build())
-                            .join());
-        }
+        ElectLeadersResponse answer = connect().cluster(admin -> admin.electLeaders(request.build()));
         if (answer.getResultsCount() == 0 && !output.json()) {
-            console.println("every partition has its preferred leader, unless that replica is out of sync");
+            println("every partition has its preferred leader, unless that replica is out of sync");
         }
-        return ElectionReport.print(answer, output, console);
+        return ElectionReport.print(answer, output, console());
     }
 }

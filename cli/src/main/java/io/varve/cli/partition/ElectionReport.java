@@ -4,7 +4,6 @@ package io.varve.cli.partition;
 import io.varve.cli.Console;
 import io.varve.cli.ItemFailures;
 import io.varve.cli.OutputOptions;
-import io.varve.cli.ProtoJson;
 import io.varve.cli.Table;
 import io.varve.proto.v1.ElectLeadersResponse;
 import io.varve.proto.v1.ElectionResult;
@@ -19,12 +18,10 @@ final class ElectionReport {
     static int print(ElectLeadersResponse answer, OutputOptions output, Console console) {
         ItemFailures failures = new ItemFailures();
         Table table = new Table("TOPIC", ">PARTITION", ">LEADER", ">EPOCH", "STATUS");
-        int rows = 0;
         for (ElectionResult result : answer.getResultsList()) {
             boolean unneeded =
                     result.hasError() && result.getError().getReason().name().equals(NOT_NEEDED);
             if (failures.note(result.hasError() && !unneeded, result.getError())) {
-                rows++;
                 table.row(
                         result.getTopic(),
                         result.getPartition(),
@@ -33,13 +30,6 @@ final class ElectionReport {
                         unneeded ? "leads already" : "elected");
             }
         }
-        if (output.json()) {
-            if (rows > 0 || answer.getResultsCount() != 1) {
-                console.println(ProtoJson.of(answer));
-            }
-        } else if (rows > 0) {
-            console.print(table.render());
-        }
-        return failures.finish(output.json(), console);
+        return failures.finish(answer, table.render(), output.json(), console);
     }
 }

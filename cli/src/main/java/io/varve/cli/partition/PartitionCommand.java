@@ -1,13 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.partition;
 
-import io.varve.cli.VarveCommand;
-import java.util.Objects;
-import java.util.concurrent.Callable;
-import org.jspecify.annotations.Nullable;
+import io.varve.cli.ParentCommand;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Spec;
 
 @Command(
         name = "partition",
@@ -21,12 +16,4 @@ import picocli.CommandLine.Spec;
             PartitionMove.class,
             PartitionRecover.class
         })
-public final class PartitionCommand implements Callable<Integer> {
-    @Spec
-    private @Nullable CommandSpec spec;
-
-    @Override
-    public Integer call() {
-        throw VarveCommand.missingVerb(Objects.requireNonNull(spec).commandLine());
-    }
-}
+public final class PartitionCommand extends ParentCommand {}

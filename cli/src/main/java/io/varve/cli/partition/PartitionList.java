@@ -1,25 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.partition;
 
-import io.varve.cli.ConnectionOptions;
-import io.varve.cli.Console;
 import io.varve.cli.ItemFailures;
 import io.varve.cli.NodeIds;
-import io.varve.cli.OutputOptions;
 import io.varve.cli.ProtoJson;
+import io.varve.cli.ReportCommand;
 import io.varve.cli.StaleMetadataWarning;
 import io.varve.cli.Table;
-import io.varve.client.VarveClient;
-import io.varve.client.internal.messages.AdminMessages;
 import io.varve.proto.v1.Error;
 import io.varve.proto.v1.ListPartitionsRequest;
 import io.varve.proto.v1.ListPartitionsResponse;
 import io.varve.proto.v1.PartitionFilter;
 import io.varve.proto.v1.PartitionListing;
 import java.util.List;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -32,21 +26,12 @@ import picocli.CommandLine.Parameters;
                     + " --not-preferred, a partition is listed when it matches any of them.",
             StaleMetadataWarning.HELP
         },
-        footerHeading = "%nExamples:%n",
         footer = {
             "  varve partition list orders",
             "  varve partition list --under-replicated --offline",
             "  varve partition list --leader 3"
         })
-final class PartitionList implements Callable<Integer> {
-    private final Console console;
-
-    @Mixin
-    private ConnectionOptions connection = new ConnectionOptions();
-
-    @Mixin
-    private OutputOptions output = new OutputOptions();
-
+final class PartitionList extends ReportCommand {
     @Parameters(paramLabel = "TOPIC", arity = "0..*", description = "The topic names (default: all topics).")
     private List<String> topics = List.of();
 
@@ -81,21 +66,9 @@ final class PartitionList implements Callable<Integer> {
     @Option(names = "--internal", description = "Include internal topics, such as __consumer_offsets.")
     private boolean internal;
 
-    PartitionList(Console console) {
-        this.console = console;
-    }
-
     @Override
-    public Integer call() {
-        ListPartitionsResponse answer;
-        try (VarveClient client = connection.client(console)) {
-            answer = connection.ask(
-                    console,
-                    () -> AdminMessages.of(client)
-                            .clusterMessages()
-                            .listPartitions(request())
-                            .join());
-        }
+    protected int run() {
+        ListPartitionsResponse answer = connect().cluster(admin -> admin.listPartitions(request()));
         ItemFailures failures = new ItemFailures();
         for (Error error : answer.getErrorsList()) {
             failures.note(true, error);
@@ -104,11 +77,12 @@ final class PartitionList implements Callable<Integer> {
             failures.note(false, Error.getDefaultInstance());
         }
         if (output.json() && (topics.size() > 1 || answer.getErrorsCount() == 0)) {
-            console.println(ProtoJson.of(answer));
+            println(ProtoJson.of(answer));
         } else if (!output.json() && (answer.getErrorsCount() < topics.size() || topics.isEmpty())) {
-            console.print(render(answer.getPartitionsList()));
+            console().print(render(answer.getPartitionsList()));
         }
-        return StaleMetadataWarning.finish(answer.getStaleMetadata(), failures.finish(output.json(), console), console);
+        return StaleMetadataWarning.finish(
+                answer.getStaleMetadata(), failures.finish(output.json(), console()), console());
     }
 
     private ListPartitionsRequest request() {

@@ -1,19 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.partition;
 
+import io.varve.cli.AdminCalls;
 import io.varve.cli.CommandFailure;
 import io.varve.cli.Confirmation;
-import io.varve.cli.ConnectionOptions;
-import io.varve.cli.Console;
 import io.varve.cli.ExitStatus;
 import io.varve.cli.Failures;
 import io.varve.cli.ItemFailures;
-import io.varve.cli.OutputOptions;
 import io.varve.cli.PartitionName;
 import io.varve.cli.ProtoJson;
+import io.varve.cli.ReportCommand;
 import io.varve.client.TopicPartition;
-import io.varve.client.VarveClient;
-import io.varve.client.internal.messages.AdminMessages;
 import io.varve.client.internal.messages.ClusterMessages;
 import io.varve.proto.v1.ErrorReason;
 import io.varve.proto.v1.ListPartitionsRequest;
@@ -28,9 +25,8 @@ import io.varve.proto.v1.RecoveryResult;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Function;
+import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -44,24 +40,15 @@ import picocli.CommandLine.Parameters;
             "The election can lose acknowledged records. Without --from or --accept-data-loss, the"
                     + " command only shows each remaining replica's log and what its election would lose."
         },
-        footerHeading = "%nExamples:%n",
         footer = {
             "  # Compare the replicas, then elect the one on node 2.",
             "  varve partition recover orders/0",
             "  varve partition recover orders/0 --from 2",
             "  varve partition recover --all --accept-data-loss"
         })
-final class PartitionRecover implements Callable<Integer> {
+final class PartitionRecover extends ReportCommand {
     /** The most partitions that a node accepts in one request. */
     private static final int BATCH = 1000;
-
-    private final Console console;
-
-    @Mixin
-    private ConnectionOptions connection = new ConnectionOptions();
-
-    @Mixin
-    private OutputOptions output = new OutputOptions();
 
     @Mixin
     private Confirmation confirmation = new Confirmation();
@@ -88,12 +75,8 @@ final class PartitionRecover implements Callable<Integer> {
                     "Elect without a confirmation. Without --from, elect the recommended replica of each partition.")
     private boolean acceptDataLoss;
 
-    PartitionRecover(Console console) {
-        this.console = console;
-    }
-
     @Override
-    public Integer call() throws IOException {
+    protected int run() throws IOException {
         if (all == (name != null)) {
             throw CommandFailure.usage(
                     "name either a partition, a topic or --all",
@@ -103,29 +86,29 @@ final class PartitionRecover implements Callable<Integer> {
             throw CommandFailure.usage(
                     "--from is " + from + ", but node ids begin at 1", "list the nodes with `varve broker list`");
         }
-        try (VarveClient client = connection.client(console)) {
-            ClusterMessages admin = AdminMessages.of(client).clusterMessages();
-            List<RecoveryPlan> plans = plans(admin);
-            boolean elects = from != null || acceptDataLoss;
-            String report = report(plans, elects);
-            if (!output.json()) {
-                console.print(report);
-            } else if (elects) {
-                console.err().print(report);
-            } else {
-                console.println(ProtoJson.of(PlanRecoveryResponse.newBuilder().addAllPlans(plans)));
-            }
-            return elects ? recover(admin, plans) : ExitStatus.OK.code();
+        AdminCalls calls = connect();
+        List<RecoveryPlan> plans = plans(calls);
+        boolean elects = from != null || acceptDataLoss;
+        String report = report(plans, elects);
+        if (!output.json()) {
+            console().print(report);
+        } else if (elects) {
+            console().err().print(report);
+        } else {
+            println(ProtoJson.of(PlanRecoveryResponse.newBuilder().addAllPlans(plans)));
         }
+        return elects ? recover(calls, plans) : ExitStatus.OK.code();
     }
 
     private boolean isSingle() {
         return name != null && name.partition().isPresent();
     }
 
-    private List<RecoveryPlan> plans(ClusterMessages admin) {
+    private List<RecoveryPlan> plans(AdminCalls calls) {
         List<RecoveryPlan> plans = inBatches(
-                partitions(admin), batch -> admin.planRecovery(batch).thenApply(PlanRecoveryResponse::getPlansList));
+                calls,
+                partitions(calls),
+                (cluster, batch) -> cluster.planRecovery(batch).thenApply(PlanRecoveryResponse::getPlansList));
         if (isSingle() && plans.get(0).hasError()) {
             throw Failures.of(plans.get(0).getError());
         }
@@ -133,7 +116,7 @@ final class PartitionRecover implements Callable<Integer> {
         return plans.stream().filter(plan -> !plan.hasError()).toList();
     }
 
-    private List<TopicPartition> partitions(ClusterMessages admin) {
+    private List<TopicPartition> partitions(AdminCalls calls) {
         if (name != null && name.partition().isPresent()) {
             return List.of(name.single());
         }
@@ -142,8 +125,7 @@ final class PartitionRecover implements Callable<Integer> {
                 .addFilters(PartitionFilter.PARTITION_FILTER_OFFLINE)
                 .setIncludeInternal(true)
                 .build();
-        ListPartitionsResponse offline =
-                connection.ask(console, () -> admin.listPartitions(request).join());
+        ListPartitionsResponse offline = calls.cluster(admin -> admin.listPartitions(request));
         if (offline.hasStaleMetadata()) { // It may show leaders that are down, and no election is possible anyway.
             var stale = offline.getStaleMetadata();
             throw new CommandFailure(
@@ -174,7 +156,7 @@ final class PartitionRecover implements Callable<Integer> {
         return from == null ? plan.getRecommendedNodeId() : from;
     }
 
-    private int recover(ClusterMessages admin, List<RecoveryPlan> plans) throws IOException {
+    private int recover(AdminCalls calls, List<RecoveryPlan> plans) throws IOException {
         long electable = plans.stream()
                 .filter(plan -> RecoveryReport.available(plan, node(plan)).isPresent())
                 .count();
@@ -184,12 +166,14 @@ final class PartitionRecover implements Callable<Integer> {
                         electable == plans.size() && isSingle()
                                 ? RecoveryReport.name(plans.get(0))
                                 : RecoveryReport.partitions(electable))) {
-            console.err().println("nothing was done");
+            printlnToErr("nothing was done");
             return ExitStatus.OK.code();
         }
         List<RecoveryResult> results = inBatches(
+                calls,
                 plans.stream().map(this::request).toList(),
-                batch -> admin.recoverPartitions(batch).thenApply(RecoverPartitionsResponse::getResultsList));
+                (cluster, batch) ->
+                        cluster.recoverPartitions(batch).thenApply(RecoverPartitionsResponse::getResultsList));
         ItemFailures failures = new ItemFailures();
         for (RecoveryResult result : results) {
             boolean hasLeader =
@@ -197,17 +181,17 @@ final class PartitionRecover implements Callable<Integer> {
             failures.note(result.hasError() && !hasLeader, result.getError());
         }
         if (!output.json()) {
-            console.print(RecoveryReport.outcome(results));
+            console().print(RecoveryReport.outcome(results));
         } else if (failures.isEmpty() || results.size() > 1) {
-            console.println(ProtoJson.of(RecoverPartitionsResponse.newBuilder().addAllResults(results)));
+            println(ProtoJson.of(RecoverPartitionsResponse.newBuilder().addAllResults(results)));
         }
-        return failures.finish(output.json(), console);
+        return failures.finish(output.json(), console());
     }
 
     private boolean isConfirmed(String what) throws IOException {
         try {
             return confirmation.given(
-                    console,
+                    console(),
                     "This makes node " + from + " the leader of " + what
                             + ". Records that it lacks are lost permanently.");
         } catch (CommandFailure noTerminal) {
@@ -228,11 +212,12 @@ final class PartitionRecover implements Callable<Integer> {
                 .build();
     }
 
-    private <I, R> List<R> inBatches(List<I> items, Function<List<I>, CompletableFuture<List<R>>> call) {
+    private <I, R> List<R> inBatches(
+            AdminCalls calls, List<I> items, BiFunction<ClusterMessages, List<I>, CompletableFuture<List<R>>> call) {
         List<R> results = new ArrayList<>();
         for (int first = 0; first < items.size(); first += BATCH) {
             List<I> batch = items.subList(first, Math.min(items.size(), first + BATCH));
-            results.addAll(connection.ask(console, () -> call.apply(batch).join()));
+            results.addAll(calls.cluster(cluster -> call.apply(cluster, batch)));
         }
         return results;
     }

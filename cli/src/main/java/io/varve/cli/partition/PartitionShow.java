@@ -1,25 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.partition;
 
-import io.varve.cli.ConnectionOptions;
-import io.varve.cli.Console;
+import io.varve.cli.AdminCalls;
+import io.varve.cli.Failures;
 import io.varve.cli.ItemFailures;
-import io.varve.cli.OutputOptions;
 import io.varve.cli.PartitionName;
 import io.varve.cli.ProtoJson;
+import io.varve.cli.ReportCommand;
 import io.varve.cli.StaleMetadataWarning;
 import io.varve.cli.WatchOptions;
 import io.varve.client.TopicPartition;
-import io.varve.client.VarveClient;
-import io.varve.client.internal.messages.AdminMessages;
-import io.varve.client.internal.messages.ClusterMessages;
 import io.varve.proto.v1.ClusterProblem;
 import io.varve.proto.v1.DescribePartitionResponse;
 import io.varve.proto.v1.ListPartitionsRequest;
 import io.varve.proto.v1.ListPartitionsResponse;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -33,17 +29,8 @@ import picocli.CommandLine.Parameters;
                     + " flushed offset and lag.",
             StaleMetadataWarning.HELP
         },
-        footerHeading = "%nExamples:%n",
         footer = {"  varve partition state orders:0", "  varve partition state orders --watch"})
-final class PartitionShow implements Callable<Integer> {
-    private final Console console;
-
-    @Mixin
-    private ConnectionOptions connection = new ConnectionOptions();
-
-    @Mixin
-    private OutputOptions output = new OutputOptions();
-
+final class PartitionShow extends ReportCommand {
     @Mixin
     private WatchOptions watch = new WatchOptions();
 
@@ -53,26 +40,21 @@ final class PartitionShow implements Callable<Integer> {
             description = "A partition, or a topic for all of its partitions.")
     private PartitionName name = new PartitionName("", java.util.OptionalInt.empty());
 
-    PartitionShow(Console console) {
-        this.console = console;
-    }
-
     @Override
-    public Integer call() {
-        try (VarveClient client = connection.client(console)) {
-            ClusterMessages admin = AdminMessages.of(client).clusterMessages();
-            return watch.run(console, () -> show(admin));
-        }
+    protected int run() {
+        AdminCalls calls = connect();
+        return watch.run(console(), () -> show(calls));
     }
 
-    private int show(ClusterMessages admin) {
-        List<CompletableFuture<DescribePartitionResponse>> asked =
-                partitions(admin).stream().map(admin::describePartition).toList();
+    private int show(AdminCalls calls) {
+        List<CompletableFuture<DescribePartitionResponse>> asked = partitions(calls).stream()
+                .map(calls.messages().clusterMessages()::describePartition)
+                .toList();
         ItemFailures failures = new ItemFailures();
         ClusterProblem stale = ClusterProblem.getDefaultInstance();
         List<String> reports = new ArrayList<>();
         for (CompletableFuture<DescribePartitionResponse> future : asked) {
-            DescribePartitionResponse answer = connection.ask(console, future::join);
+            DescribePartitionResponse answer = calls.await(future::join);
             if (answer.hasStaleMetadata()) {
                 stale = answer.getStaleMetadata();
             }
@@ -84,25 +66,24 @@ final class PartitionShow implements Callable<Integer> {
             }
         }
         if (!output.json()) {
-            console.print(String.join("\n", reports));
+            console().print(String.join("\n", reports));
         } else if (name.partition().isEmpty()) {
-            console.println("[" + String.join(", ", reports) + "]");
+            println("[" + String.join(", ", reports) + "]");
         } else if (failures.isEmpty()) {
-            console.println(reports.get(0));
+            println(reports.get(0));
         }
-        return StaleMetadataWarning.finish(stale, failures.finish(output.json(), console), console);
+        return StaleMetadataWarning.finish(stale, failures.finish(output.json(), console()), console());
     }
 
-    private List<TopicPartition> partitions(ClusterMessages admin) {
+    private List<TopicPartition> partitions(AdminCalls calls) {
         if (name.partition().isPresent()) {
             return List.of(name.single());
         }
         ListPartitionsRequest request =
                 ListPartitionsRequest.newBuilder().addTopics(name.topic()).build();
-        ListPartitionsResponse all =
-                connection.ask(console, () -> admin.listPartitions(request).join());
+        ListPartitionsResponse all = calls.cluster(admin -> admin.listPartitions(request));
         if (all.getErrorsCount() > 0) {
-            throw io.varve.cli.Failures.of(all.getErrors(0));
+            throw Failures.of(all.getErrors(0));
         }
         return all.getPartitionsList().stream()
                 .map(partition -> TopicPartition.of(partition.getTopic(), partition.getPartition()))

@@ -15,7 +15,6 @@ import java.util.stream.Collectors;
 
 /** The text of {@code varve partition recover}. Stateless. */
 final class RecoveryReport {
-
     private RecoveryReport() {}
 
     /** Every replica of one partition, and what is unknown about the loss. */
@@ -146,7 +145,7 @@ final class RecoveryReport {
     }
 
     static String partitions(long count) {
-        return Units.grouped(count) + (count == 1 ? " partition" : " partitions");
+        return Units.counted(count, "partition");
     }
 
     private static boolean isAvailable(RecoveryReplica replica) {

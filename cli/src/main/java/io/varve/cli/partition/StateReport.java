@@ -68,9 +68,9 @@ final class StateReport {
                     replica.getNodeId(),
                     leads ? "leader" : "follower",
                     replica.getInSync() ? "yes" : replica.getEligible() ? "eligible" : "no",
-                    known(replica.getLogEndOffset()),
-                    known(replica.getFlushedEndOffset()),
-                    known(replica.getLagRecords()),
+                    Table.orDash(replica.getLogEndOffset()),
+                    Table.orDash(replica.getFlushedEndOffset()),
+                    Table.orDash(replica.getLagRecords()),
                     replica.getLagBytes() < 0 ? "-" : Units.humanBytes(replica.getLagBytes()),
                     leads || replica.getLagMs() < 0 ? "-" : Units.span(replica.getLagMs()),
                     leads || replica.getCaughtUpMs() < 0 ? "-" : Units.span(replica.getCaughtUpMs()) + " ago",
@@ -102,9 +102,5 @@ final class StateReport {
                                 .map(epoch -> epoch.getLeaderEpoch() + "@" + epoch.getStartOffset())
                                 .collect(Collectors.joining("  "))
                         + "\n";
-    }
-
-    private static String known(long number) {
-        return number < 0 ? "-" : String.valueOf(number);
     }
 }

@@ -1,38 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.partition;
 
-import io.varve.cli.ConnectionOptions;
-import io.varve.cli.Console;
-import io.varve.cli.OutputOptions;
 import io.varve.cli.PartitionName;
+import io.varve.cli.ReportCommand;
 import io.varve.client.TopicPartition;
-import io.varve.client.VarveClient;
-import io.varve.client.internal.messages.AdminMessages;
 import io.varve.proto.v1.ElectLeadersRequest;
 import io.varve.proto.v1.ElectLeadersResponse;
 import io.varve.proto.v1.ElectionType;
 import io.varve.proto.v1.PartitionElection;
 import java.util.List;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 @Command(
         name = "transfer-leader",
         description = {"Transfer leadership to another in-sync replica.", "No records are lost."},
-        footerHeading = "%nExamples:%n",
         footer = {"  varve partition transfer-leader orders:0 --to 2"})
-final class TransferLeader implements Callable<Integer> {
-    private final Console console;
-
-    @Mixin
-    private ConnectionOptions connection = new ConnectionOptions();
-
-    @Mixin
-    private OutputOptions output = new OutputOptions();
-
+final class TransferLeader extends ReportCommand {
     @Parameters(
             paramLabel = "TOPIC:PARTITION",
             arity = "1..*",
@@ -47,12 +32,8 @@ final class TransferLeader implements Callable<Integer> {
             description = "The node id of the new leader, which must be in the ISR.")
     private int target;
 
-    TransferLeader(Console console) {
-        this.console = console;
-    }
-
     @Override
-    public Integer call() {
+    protected int run() {
         ElectLeadersRequest.Builder request =
                 ElectLeadersRequest.newBuilder().setType(ElectionType.ELECTION_TYPE_TRANSFER);
         for (PartitionName name : names) {
@@ -62,15 +43,7 @@ final class TransferLeader implements Callable<Integer> {
                     .setPartition(partition.partition())
                     .setTarget(target));
         }
-        ElectLeadersResponse answer;
-        try (VarveClient client = connection.client(console)) {
-            answer = connection.ask(
-                    console,
-                    () -> AdminMessages.of(client)
-                            .clusterMessages()
-                            .electLeaders(request.build())
-                            .join());
-        }
-        return ElectionReport.print(answer, output, console);
+        ElectLeadersResponse answer = connect().cluster(admin -> admin.electLeaders(request.build()));
+        return ElectionReport.print(answer, output, console());
     }
 }

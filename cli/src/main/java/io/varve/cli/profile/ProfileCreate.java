@@ -3,14 +3,13 @@ package io.varve.cli.profile;
 
 import io.varve.cli.CommandFailure;
 import io.varve.cli.ConnectionOptions;
-import io.varve.cli.Console;
 import io.varve.cli.ExitStatus;
+import io.varve.cli.Subcommand;
 import io.varve.client.VarveClient;
 import io.varve.proto.SecretFile;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Optional;
-import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -22,16 +21,12 @@ import picocli.CommandLine.Parameters;
             "Create a profile.",
             "A profile stores the paths of the password, certificate and key files, never their contents. Profiles are saved in ~/.config/varve/profiles, or under XDG_CONFIG_HOME if it is set."
         },
-        footerHeading = "%nExamples:%n",
         footer = {
             "  varve profile create test -b test-1:7171,test-2:7171",
             "  # Connect with TLS, and prompt for the password each time.",
             "  varve profile create prod -b log-1.example:7171 --ca ca.crt --user admin"
         })
-final class ProfileCreate implements Callable<Integer> {
-
-    private final Console console;
-
+final class ProfileCreate extends Subcommand {
     @Parameters(
             paramLabel = "NAME",
             description = "The name of the profile: up to 64 letters, digits, dots, underscores and hyphens.")
@@ -72,13 +67,9 @@ final class ProfileCreate implements Callable<Integer> {
             description = "The private key of the client certificate.")
     private @Nullable Path key;
 
-    ProfileCreate(Console console) {
-        this.console = console;
-    }
-
     @Override
     public Integer call() throws IOException {
-        Profiles profiles = new Profiles(console);
+        Profiles profiles = new Profiles(console());
         if (profiles.has(name)) {
             throw new CommandFailure(
                     ExitStatus.CONFLICT,
@@ -101,7 +92,7 @@ final class ProfileCreate implements Callable<Integer> {
         profiles.put(
                 name,
                 new Profile(bootstrap, whole(authorities), user, whole(password), whole(certificate), whole(key)));
-        console.println("created the profile " + name + "; select it for one command with --profile " + name
+        println("created the profile " + name + "; select it for one command with --profile " + name
                 + ", or for all commands with varve profile use " + name);
         return ExitStatus.OK.code();
     }

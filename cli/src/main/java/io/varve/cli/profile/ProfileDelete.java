@@ -2,10 +2,9 @@
 package io.varve.cli.profile;
 
 import io.varve.cli.Confirmation;
-import io.varve.cli.Console;
 import io.varve.cli.ExitStatus;
+import io.varve.cli.Subcommand;
 import java.io.IOException;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
@@ -14,29 +13,21 @@ import picocli.CommandLine.Parameters;
         name = "delete",
         aliases = "rm",
         description = "Delete a profile. Its password, certificate and key files are kept.",
-        footerHeading = "%nExamples:%n",
         footer = "  varve profile delete test")
-final class ProfileDelete implements Callable<Integer> {
-
-    private final Console console;
-
+final class ProfileDelete extends Subcommand {
     @Mixin
     private Confirmation confirmation = new Confirmation();
 
     @Parameters(paramLabel = "NAME", description = "The name of the profile.")
     private String name = "";
 
-    ProfileDelete(Console console) {
-        this.console = console;
-    }
-
     @Override
     public Integer call() throws IOException {
-        if (confirmation.given(console, "This deletes the profile " + name + ".")) {
-            new Profiles(console).delete(name);
-            console.println("deleted " + name);
+        if (confirmation.given(console(), "This deletes the profile " + name + ".")) {
+            new Profiles(console()).delete(name);
+            println("deleted " + name);
         } else {
-            console.println("nothing was done");
+            println("nothing was done");
         }
         return ExitStatus.OK.code();
     }

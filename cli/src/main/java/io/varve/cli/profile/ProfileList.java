@@ -3,12 +3,11 @@ package io.varve.cli.profile;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.varve.cli.Console;
 import io.varve.cli.ExitStatus;
 import io.varve.cli.OutputOptions;
+import io.varve.cli.Subcommand;
 import io.varve.cli.Table;
 import java.io.IOException;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
@@ -16,22 +15,14 @@ import picocli.CommandLine.Mixin;
         name = "list",
         aliases = "ls",
         description = "List the profiles, and show which one is in use.",
-        footerHeading = "%nExamples:%n",
         footer = {"  varve profile list", "  varve profile list -o json"})
-final class ProfileList implements Callable<Integer> {
-
-    private final Console console;
-
+final class ProfileList extends Subcommand {
     @Mixin
     private OutputOptions output = new OutputOptions();
 
-    ProfileList(Console console) {
-        this.console = console;
-    }
-
     @Override
     public Integer call() throws IOException {
-        Profiles profiles = new Profiles(console);
+        Profiles profiles = new Profiles(console());
         ObjectMapper json = new ObjectMapper();
         ObjectNode all = json.createObjectNode();
         var list = all.putArray("profiles");
@@ -49,7 +40,7 @@ final class ProfileList implements Callable<Integer> {
                             .or(() -> Profile.given(profile.cert()))
                             .orElse("-"));
         }
-        console.print(output.json() ? all.toPrettyString() + "\n" : table.render());
+        console().print(output.json() ? all.toPrettyString() + "\n" : table.render());
         return ExitStatus.OK.code();
     }
 }

@@ -2,10 +2,9 @@
 package io.varve.cli.profile;
 
 import io.varve.cli.CommandFailure;
-import io.varve.cli.Console;
 import io.varve.cli.ExitStatus;
+import io.varve.cli.Subcommand;
 import java.io.IOException;
-import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -17,12 +16,8 @@ import picocli.CommandLine.Parameters;
             "Set the profile that commands use by default.",
             "A command ignores this profile if -b, --profile, --owner or their environment variables select a cluster."
         },
-        footerHeading = "%nExamples:%n",
         footer = {"  varve profile use prod", "  varve profile use --none"})
-final class ProfileUse implements Callable<Integer> {
-
-    private final Console console;
-
+final class ProfileUse extends Subcommand {
     @Parameters(
             arity = "0..1",
             paramLabel = "NAME",
@@ -32,24 +27,20 @@ final class ProfileUse implements Callable<Integer> {
     @Option(names = "--none", description = "Stop using a profile by default.")
     private boolean none;
 
-    ProfileUse(Console console) {
-        this.console = console;
-    }
-
     @Override
     public Integer call() throws IOException {
         if (none == (name != null)) {
             throw CommandFailure.usage(
                     "give either the name of a profile or --none", "list the profiles with varve profile list");
         }
-        Profiles profiles = new Profiles(console);
+        Profiles profiles = new Profiles(console());
         if (name == null) {
             profiles.useNone();
-            console.println("no profile is in use");
+            println("no profile is in use");
         } else {
             String bootstrap = profiles.get(name).bootstrap();
             profiles.use(name);
-            console.println("commands now connect to " + bootstrap);
+            println("commands now connect to " + bootstrap);
         }
         return ExitStatus.OK.code();
     }

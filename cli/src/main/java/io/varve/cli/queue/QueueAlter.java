@@ -2,9 +2,9 @@
 package io.varve.cli.queue;
 
 import io.varve.cli.CommandFailure;
-import io.varve.cli.Console;
 import io.varve.cli.ExitStatus;
 import io.varve.cli.ProtoJson;
+import io.varve.cli.ReportCommand;
 import io.varve.proto.v1.AlterQueueRequest;
 import io.varve.proto.v1.AlterQueueResponse;
 import java.util.List;
@@ -16,13 +16,12 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "alter",
         description = {"Change the configs of a queue.", "The change is atomic, and workers need no restart."},
-        footerHeading = "%nExamples:%n",
         footer = {
             "  varve queue alter mailers --lock 5m --max-deliveries 10",
             "  varve queue alter mailers --set queue.max.pending=200000",
             "  varve queue alter mailers --unset queue.max.pending"
         })
-final class QueueAlter extends QueueSubcommand {
+final class QueueAlter extends ReportCommand {
     @Parameters(paramLabel = "QUEUE", description = "The name of the queue.")
     private String name = "";
 
@@ -44,12 +43,8 @@ final class QueueAlter extends QueueSubcommand {
     @Option(names = "--dry-run", description = "Validate the change without applying it.")
     private boolean dryRun;
 
-    QueueAlter(Console console) {
-        super(console);
-    }
-
     @Override
-    public Integer call() {
+    protected int run() {
         AlterQueueRequest request = AlterQueueRequest.newBuilder()
                 .setQueue(name)
                 .putAllSet(options.with(set))
@@ -59,15 +54,16 @@ final class QueueAlter extends QueueSubcommand {
         if (request.getSetCount() + request.getUnsetCount() == 0) {
             throw CommandFailure.usage("no change is given", "use an option such as --lock 5m, or --set KEY=VALUE");
         }
-        AlterQueueResponse answer = ask(queues -> queues.alter(request));
+        AlterQueueResponse answer = connect().queues(queues -> queues.alter(request));
         if (output.json()) {
-            console.println(ProtoJson.of(answer));
+            println(ProtoJson.of(answer));
         } else {
-            console.print(QueueReport.configs(answer.getConfigsList().stream()
-                    .filter(config -> request.containsSet(config.getName()) || unset.contains(config.getName()))
-                    .toList()));
+            console()
+                    .print(QueueReport.configs(answer.getConfigsList().stream()
+                            .filter(config -> request.containsSet(config.getName()) || unset.contains(config.getName()))
+                            .toList()));
             if (dryRun) {
-                console.err().println("note: nothing was done; omit --dry-run to change the configs");
+                console().note("nothing was done; omit --dry-run to change the configs");
             }
         }
         return ExitStatus.OK.code();

@@ -2,9 +2,9 @@
 package io.varve.cli.queue;
 
 import io.varve.cli.CommandFailure;
-import io.varve.cli.Console;
 import io.varve.cli.ExitStatus;
 import io.varve.cli.ProtoJson;
+import io.varve.cli.ReportCommand;
 import io.varve.proto.AclWords;
 import io.varve.proto.v1.CreateQueueRequest;
 import io.varve.proto.v1.CreateQueueResponse;
@@ -26,12 +26,11 @@ import picocli.CommandLine.Parameters;
                     + " failed record after 1s, and doubles that delay up to 5m. After 5 failures, it copies the"
                     + " record to the topic dlq.QUEUE, which this command creates."
         },
-        footerHeading = "%nExamples:%n",
         footer = {
             "  varve queue create mailers mails",
             "  varve queue create payouts payments --order key --lock 2m --max-deliveries 10"
         })
-final class QueueCreate extends QueueSubcommand {
+final class QueueCreate extends ReportCommand {
     @Parameters(index = "0", paramLabel = "QUEUE", description = "The name of the queue.")
     private String name = "";
 
@@ -59,21 +58,17 @@ final class QueueCreate extends QueueSubcommand {
             description = "Set any config of the queue. May be repeated.")
     private List<String> configs = List.of();
 
-    QueueCreate(Console console) {
-        super(console);
-    }
-
     @Override
-    public Integer call() {
+    protected int run() {
         CreateQueueRequest request = request();
-        CreateQueueResponse answer = ask(queues -> queues.create(request));
+        CreateQueueResponse answer = connect().queues(queues -> queues.create(request));
         if (output.json()) {
-            console.println(ProtoJson.of(answer));
+            println(ProtoJson.of(answer));
             return ExitStatus.OK.code();
         }
-        console.println("created queue " + AclWords.shell(name) + " on " + String.join(", ", request.getTopicsList()));
+        println("created queue " + AclWords.shell(name) + " on " + String.join(", ", request.getTopicsList()));
         if (!answer.getDeadLetterTopic().isEmpty()) {
-            console.println((answer.getDeadLetterTopicCreated() ? "created" : "using") + " dead-letter topic "
+            println((answer.getDeadLetterTopicCreated() ? "created" : "using") + " dead-letter topic "
                     + answer.getDeadLetterTopic());
         }
         return ExitStatus.OK.code();

@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.queue;
 
+import io.varve.cli.AdminCalls;
 import io.varve.cli.CommandFailure;
-import io.varve.cli.Console;
 import io.varve.cli.ExitStatus;
 import io.varve.cli.Failures;
+import io.varve.cli.ReportCommand;
 import io.varve.cli.Units;
 import io.varve.cli.records.DeadLetterListing;
 import io.varve.cli.records.Position;
 import io.varve.client.TopicPartition;
-import io.varve.client.VarveClient;
 import io.varve.proto.AclWords;
 import io.varve.proto.v1.QueueDescription;
 import java.io.IOException;
@@ -29,9 +29,8 @@ import picocli.CommandLine.Parameters;
             "Each row shows where the record came from and why it failed, with the beginning of its key and value."
                     + " JSON has the whole records. Listing changes nothing."
         },
-        footerHeading = "%nExamples:%n",
         footer = {"  varve queue dead mailers", "  varve queue dead mailers --since 1h -n 1k -o json"})
-final class QueueDead extends QueueSubcommand {
+final class QueueDead extends ReportCommand {
     /** A table is held in memory until its columns are known. */
     private static final long MAX_ROWS = 100_000;
 
@@ -56,40 +55,34 @@ final class QueueDead extends QueueSubcommand {
             description = "List at most N dead letters (default: ${DEFAULT-VALUE}).")
     private long limit;
 
-    QueueDead(Console console) {
-        super(console);
-    }
-
     @Override
-    public Integer call() throws IOException {
+    protected int run() throws IOException {
         if (limit > MAX_ROWS && !output.json()) {
             throw CommandFailure.usage(
                     "a table has at most " + Units.grouped(MAX_ROWS) + " rows, not " + Units.grouped(limit),
                     "add -o json");
         }
-        long listed;
-        try (QueueCalls calls = connect()) {
-            DeadLetterListing.Request request = new DeadLetterListing.Request(
-                    name,
-                    deadLetterTopic(calls.describe(name)),
-                    since == null ? new Position.Beginning() : new Position.Time(since),
-                    all ? Map.of() : redriven(calls.client()),
-                    limit,
-                    output.json());
-            listed = list(request, calls.client());
-        }
+        AdminCalls calls = connect();
+        DeadLetterListing.Request request = new DeadLetterListing.Request(
+                name,
+                deadLetterTopic(QueueDescribe.describe(calls, name)),
+                since == null ? new Position.Beginning() : new Position.Time(since),
+                all ? Map.of() : redriven(calls),
+                limit,
+                output.json());
+        long listed = list(request, calls);
         if (listed == limit) {
-            console.err().println("note: stopped after " + Units.grouped(limit) + "; raise -n to list more");
+            console().note("stopped after " + Units.grouped(limit) + "; raise -n to list more");
         } else if (listed == 0 && !output.json()) {
-            console.println("queue " + AclWords.shell(name) + " has no dead letters" + (all ? "" : " to redrive")
+            println("queue " + AclWords.shell(name) + " has no dead letters" + (all ? "" : " to redrive")
                     + (since == null ? "" : " since that time"));
         }
         return ExitStatus.OK.code();
     }
 
-    private long list(DeadLetterListing.Request request, VarveClient client) throws IOException {
+    private long list(DeadLetterListing.Request request, AdminCalls calls) throws IOException {
         try {
-            return new DeadLetterListing(console, request).run(connection, client);
+            return new DeadLetterListing(console(), request).run(connection, calls.client());
         } catch (CompletionException e) {
             CommandFailure failure = Failures.of(e);
             if (failure.status() != ExitStatus.NOT_FOUND) {
@@ -116,21 +109,15 @@ final class QueueDead extends QueueSubcommand {
     }
 
     /** Returns how far redrives have got (Q13). */
-    private Map<TopicPartition, Long> redriven(VarveClient client) {
+    private Map<TopicPartition, Long> redriven(AdminCalls calls) {
         Map<TopicPartition, Long> offsets = new HashMap<>();
         try {
-            connection
-                    .ask(
-                            console,
-                            () -> client.admin()
-                                    .groups()
-                                    .listOffsets(name + ".redrive")
-                                    .join())
+            calls.admin(admin -> admin.groups().listOffsets(name + ".redrive"))
                     .forEach((partition, committed) -> offsets.put(partition, committed.offset()));
         } catch (CompletionException e) {
             CommandFailure failure = Failures.of(e);
             if (failure.status() == ExitStatus.DENIED) {
-                console.err().println("note: the list includes redriven dead letters: " + failure.message());
+                console().note("the list includes redriven dead letters: " + failure.message());
             } else if (failure.status() != ExitStatus.NOT_FOUND) {
                 throw failure;
             }

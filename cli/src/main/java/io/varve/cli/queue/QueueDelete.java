@@ -2,10 +2,8 @@
 package io.varve.cli.queue;
 
 import io.varve.cli.Confirmation;
-import io.varve.cli.Console;
-import io.varve.cli.ExitStatus;
 import io.varve.cli.ItemFailures;
-import io.varve.cli.ProtoJson;
+import io.varve.cli.ReportCommand;
 import io.varve.proto.AclWords;
 import io.varve.proto.v1.DeleteQueueResult;
 import io.varve.proto.v1.DeleteQueuesRequest;
@@ -25,13 +23,12 @@ import picocli.CommandLine.Parameters;
             "Delete queues with their configs and their progress.",
             "A queue that has workers cannot be deleted. Its topics and its dead-letter topic are kept."
         },
-        footerHeading = "%nExamples:%n",
         footer = {
             "  varve queue delete mailers",
             "  # Keep the queue, but remove a topic from it.",
             "  varve queue delete mailers -t newsletters"
         })
-final class QueueDelete extends QueueSubcommand {
+final class QueueDelete extends ReportCommand {
     @Mixin
     private Confirmation confirmation = new Confirmation();
 
@@ -44,34 +41,27 @@ final class QueueDelete extends QueueSubcommand {
             description = "Delete only the progress in this topic. May be repeated.")
     private List<String> topics = List.of();
 
-    QueueDelete(Console console) {
-        super(console);
-    }
-
     @Override
-    public Integer call() throws IOException {
+    protected int run() throws IOException {
         String part = topics.isEmpty() ? "" : "the progress in " + String.join(", ", topics) + " of ";
         String plan = "This deletes " + part + (names.size() == 1 ? "the queue " : "the queues ")
                 + names.stream().map(AclWords::shell).collect(Collectors.joining(", "))
                 + ", with all acknowledgements and pending retries.";
-        if (!confirmation.given(console, plan)) {
-            console.println("nothing was done");
-            return ExitStatus.OK.code();
+        if (!confirmation.given(console(), plan)) {
+            return declined();
         }
         DeleteQueuesRequest request = DeleteQueuesRequest.newBuilder()
                 .addAllQueues(names)
                 .addAllTopics(topics)
                 .build();
-        DeleteQueuesResponse answer = ask(queues -> queues.delete(request));
+        DeleteQueuesResponse answer = connect().queues(queues -> queues.delete(request));
         ItemFailures failures = new ItemFailures();
+        StringBuilder text = new StringBuilder();
         for (DeleteQueueResult result : answer.getResultsList()) {
-            if (failures.note(result.hasError(), result.getError()) && !output.json()) {
-                console.println("deleted " + part + AclWords.shell(result.getQueue()));
+            if (failures.note(result.hasError(), result.getError())) {
+                text.append("deleted " + part + AclWords.shell(result.getQueue()) + "\n");
             }
         }
-        if (output.json() && (failures.isEmpty() || names.size() > 1)) {
-            console.println(ProtoJson.of(answer));
-        }
-        return failures.finish(output.json(), console);
+        return finish(failures, answer, text);
     }
 }

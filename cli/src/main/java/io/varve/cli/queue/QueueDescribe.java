@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.queue;
 
-import io.varve.cli.Console;
+import io.varve.cli.AdminCalls;
+import io.varve.cli.Failures;
 import io.varve.cli.ItemFailures;
-import io.varve.cli.ProtoJson;
+import io.varve.cli.ReportCommand;
 import io.varve.cli.WatchOptions;
+import io.varve.proto.v1.DescribeQueuesRequest;
 import io.varve.proto.v1.DescribeQueuesResponse;
 import io.varve.proto.v1.QueueDescription;
 import java.util.ArrayList;
@@ -23,13 +25,12 @@ import picocli.CommandLine.Parameters;
                     + " workers, DELAYED ones wait for their due time or a retry, BLOCKED ones for an earlier record"
                     + " of their key, and DEAD ones for their copy in the dead-letter topic."
         },
-        footerHeading = "%nExamples:%n",
         footer = {
             "  varve queue describe mailers",
             "  varve queue describe mailers --watch",
             "  varve queue describe mailers --configs"
         })
-final class QueueDescribe extends QueueSubcommand {
+final class QueueDescribe extends ReportCommand {
     @Mixin
     private WatchOptions watch = new WatchOptions();
 
@@ -39,15 +40,24 @@ final class QueueDescribe extends QueueSubcommand {
     @Option(names = "--configs", description = "Also list every config with its value.")
     private boolean configs;
 
-    QueueDescribe(Console console) {
-        super(console);
+    @Override
+    protected int run() {
+        AdminCalls calls = connect();
+        return watch.run(console(), () -> show(describe(calls, names)));
     }
 
-    @Override
-    public Integer call() {
-        try (QueueCalls calls = connect()) {
-            return watch.run(console, () -> show(calls.describe(names)));
+    /** @throws CommandFailure if the queue does not exist, or cannot be described */
+    static QueueDescription describe(AdminCalls calls, String name) {
+        QueueDescription queue = describe(calls, List.of(name)).getQueues(0);
+        if (queue.hasError()) {
+            throw Failures.of(queue.getError());
         }
+        return queue;
+    }
+
+    private static DescribeQueuesResponse describe(AdminCalls calls, List<String> names) {
+        var request = DescribeQueuesRequest.newBuilder().addAllQueues(names);
+        return calls.queues(queues -> queues.describe(request.build()));
     }
 
     private int show(DescribeQueuesResponse answer) {
@@ -59,11 +69,6 @@ final class QueueDescribe extends QueueSubcommand {
                         + (configs ? "\n" + QueueReport.configs(queue.getConfigsList()) : ""));
             }
         }
-        if (!output.json()) {
-            console.print(String.join("\n", reports));
-        } else if (!reports.isEmpty() || names.size() > 1) {
-            console.println(ProtoJson.of(answer));
-        }
-        return failures.finish(output.json(), console);
+        return finish(failures, answer, String.join("\n", reports));
     }
 }

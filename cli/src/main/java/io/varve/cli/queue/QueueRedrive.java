@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.queue;
 
+import io.varve.cli.AdminCalls;
 import io.varve.cli.CommandFailure;
 import io.varve.cli.Console;
 import io.varve.cli.ExitStatus;
 import io.varve.cli.Failures;
 import io.varve.cli.Progress;
-import io.varve.cli.ProtoJson;
+import io.varve.cli.ReportCommand;
 import io.varve.cli.Units;
 import io.varve.proto.v1.RedriveRequest;
 import io.varve.proto.v1.RedriveResponse;
@@ -25,14 +26,13 @@ import picocli.CommandLine.Parameters;
             "The original records become available again, with no failures and for this queue only. Without"
                     + " --execute, the command only counts them. The next redrive continues where this one ends."
         },
-        footerHeading = "%nExamples:%n",
         footer = {
             "  # Count the dead letters, then redrive them.",
             "  varve queue redrive mailers",
             "  varve queue redrive mailers --execute",
             "  varve queue redrive mailers --since 1h --to mails --execute"
         })
-final class QueueRedrive extends QueueSubcommand {
+final class QueueRedrive extends ReportCommand {
     @Parameters(paramLabel = "QUEUE", description = "The name of the queue.")
     private String name = "";
 
@@ -54,31 +54,26 @@ final class QueueRedrive extends QueueSubcommand {
     @Option(names = "--execute", description = "Redrive the dead letters (default: only count them).")
     private boolean execute;
 
-    QueueRedrive(Console console) {
-        super(console);
-    }
-
     @Override
-    public Integer call() {
+    protected int run() {
         RedriveRequest request = RedriveRequest.newBuilder()
                 .setQueue(name)
                 .setSinceMs(since == null ? 0 : since.toEpochMilli())
                 .setToTopic(to)
                 .setDryRun(!execute)
                 .build();
-        RedriveResponse total;
-        try (QueueCalls calls = connect()) {
-            total = all(request, step -> calls.ask(queues -> queues.redrive(step)));
-        }
-        console.print(output.json() ? ProtoJson.of(total) + "\n" : report(total, request));
+        AdminCalls calls = connect();
+        RedriveResponse total = all(console(), request, step -> calls.queues(queues -> queues.redrive(step)));
+        print(total, () -> report(total, request));
         if (!execute && total.getRedriven() + total.getProduced() > 0) {
-            console.err().println("note: nothing was done; add --execute to redrive the dead letters");
+            console().note("nothing was done; add --execute to redrive the dead letters");
         }
         return ExitStatus.OK.code();
     }
 
     /** Repeats the call until nothing remains, and returns the sum of the responses. */
-    RedriveResponse all(RedriveRequest request, Function<RedriveRequest, RedriveResponse> call) {
+    static RedriveResponse all(
+            Console console, RedriveRequest request, Function<RedriveRequest, RedriveResponse> call) {
         RedriveResponse total = call.apply(request);
         long planned = total.getRemaining();
         try (Progress progress =
@@ -126,6 +121,6 @@ final class QueueRedrive extends QueueSubcommand {
     }
 
     private static String deadLetters(long count) {
-        return Units.grouped(count) + (count == 1 ? " dead letter" : " dead letters");
+        return Units.counted(count, "dead letter");
     }
 }

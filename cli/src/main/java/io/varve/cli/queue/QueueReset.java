@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.queue;
 
+import io.varve.cli.AdminCalls;
 import io.varve.cli.CommandFailure;
-import io.varve.cli.Console;
 import io.varve.cli.ItemFailures;
 import io.varve.cli.PartitionName;
-import io.varve.cli.ProtoJson;
+import io.varve.cli.ReportCommand;
 import io.varve.cli.group.ResetPosition;
 import io.varve.proto.AclWords;
 import io.varve.proto.v1.OffsetReset;
@@ -27,7 +27,6 @@ import picocli.CommandLine.Parameters;
             "All records before the new position count as done, and all others as never delivered. Without"
                     + " --execute, the command only shows the new offsets. Stop the queue's workers first."
         },
-        footerHeading = "%nExamples:%n",
         footer = {
             "  # Preview a replay of the last hour, then apply it.",
             "  varve queue reset mailers --to @-1h",
@@ -35,7 +34,7 @@ import picocli.CommandLine.Parameters;
             "  # Purge the queue.",
             "  varve queue reset mailers --to end --execute"
         })
-final class QueueReset extends QueueSubcommand {
+final class QueueReset extends ReportCommand {
     @Parameters(paramLabel = "QUEUE", description = "The name of the queue.")
     private String name = "";
 
@@ -57,12 +56,8 @@ final class QueueReset extends QueueSubcommand {
     @Option(names = "--execute", description = "Apply the reset (default: only show it).")
     private boolean execute;
 
-    QueueReset(Console console) {
-        super(console);
-    }
-
     @Override
-    public Integer call() {
+    protected int run() {
         OffsetReset position;
         try {
             position = ResetPosition.parse(to, Instant.now()).build();
@@ -71,14 +66,13 @@ final class QueueReset extends QueueSubcommand {
         }
         ResetQueueRequest.Builder request =
                 ResetQueueRequest.newBuilder().setQueue(name).setDryRun(!execute);
-        try (QueueCalls calls = connect()) {
-            for (PartitionName target : targets.isEmpty() ? topics(calls.describe(name)) : targets) {
-                OffsetReset.Builder one = position.toBuilder().setTopic(target.topic());
-                target.partition().ifPresent(one::setPartition);
-                request.addResets(one);
-            }
-            return show(calls.ask(queues -> queues.reset(request.build())));
+        AdminCalls calls = connect();
+        for (PartitionName target : targets.isEmpty() ? topics(QueueDescribe.describe(calls, name)) : targets) {
+            OffsetReset.Builder one = position.toBuilder().setTopic(target.topic());
+            target.partition().ifPresent(one::setPartition);
+            request.addResets(one);
         }
+        return show(calls.queues(queues -> queues.reset(request.build())));
     }
 
     private List<PartitionName> topics(QueueDescription queue) {
@@ -96,15 +90,14 @@ final class QueueReset extends QueueSubcommand {
     private int show(ResetQueueResponse answer) {
         ItemFailures failures = new ItemFailures();
         String table = ResetPosition.table(answer.getResultsList(), execute, failures);
-        console.print(output.json() ? ProtoJson.of(answer) + "\n" : table);
+        print(answer, () -> table);
         if (!execute && !table.isEmpty()) {
-            console.err()
-                    .println(
-                            answer.getWorkers() > 0
-                                    ? "note: nothing was done, and the queue cannot be reset while it has workers: stop"
-                                            + " them first"
-                                    : "note: nothing was done; add --execute to reset the queue");
+            printlnToErr(
+                    answer.getWorkers() > 0
+                            ? "note: nothing was done, and the queue cannot be reset while it has workers: stop"
+                                    + " them first"
+                            : "note: nothing was done; add --execute to reset the queue");
         }
-        return failures.finish(output.json(), console);
+        return failures.finish(output.json(), console());
     }
 }

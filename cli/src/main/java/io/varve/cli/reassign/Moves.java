@@ -1,15 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.reassign;
 
+import io.varve.cli.AdminCalls;
 import io.varve.cli.CommandFailure;
-import io.varve.cli.ConnectionOptions;
 import io.varve.cli.Console;
 import io.varve.cli.ExitStatus;
 import io.varve.cli.ItemFailures;
 import io.varve.cli.Progress;
 import io.varve.cli.Units;
-import io.varve.client.VarveClient;
-import io.varve.client.internal.messages.AdminMessages;
 import io.varve.proto.v1.AlterReassignmentsRequest;
 import io.varve.proto.v1.AlterReassignmentsResponse;
 import io.varve.proto.v1.ListPartitionsRequest;
@@ -36,13 +34,11 @@ public final class Moves {
     private static final int LOOKS_AT_CANCELLED = 3;
 
     private final Console console;
-    private final ConnectionOptions connection;
-    private final VarveClient client;
+    private final AdminCalls calls;
 
-    public Moves(Console console, ConnectionOptions connection, VarveClient client) {
-        this.console = console;
-        this.connection = connection;
-        this.client = client;
+    public Moves(AdminCalls calls) {
+        this.console = calls.console();
+        this.calls = calls;
     }
 
     public static List<PartitionReassignment> of(PlanReassignmentsResponse plan) {
@@ -64,12 +60,7 @@ public final class Moves {
                     .addAllPartitions(moves.subList(from, Math.min(moves.size(), from + MOST_AT_ONCE)))
                     .setBytesPerSecond(bytesPerSecond)
                     .build();
-            AlterReassignmentsResponse answer = connection.ask(
-                    console,
-                    () -> AdminMessages.of(client)
-                            .placementMessages()
-                            .alter(request)
-                            .join());
+            AlterReassignmentsResponse answer = calls.placement(admin -> admin.alter(request));
             results.addAll(answer.getResultsList());
         }
         results.forEach(result -> failures.note(result.hasError(), result.getError()));
@@ -110,13 +101,8 @@ public final class Moves {
                 .build();
         for (int look = 1; ; look++) {
             awaitEnd(outcome.started());
-            List<PartitionListing> now = connection.ask(
-                    console,
-                    () -> AdminMessages.of(client)
-                            .clusterMessages()
-                            .listPartitions(request)
-                            .join()
-                            .getPartitionsList());
+            List<PartitionListing> now =
+                    calls.cluster(admin -> admin.listPartitions(request)).getPartitionsList();
             // The node that answers may not have seen the start yet, which looks like a cancellation.
             if (outcome.elsewhere(now).isEmpty() || look == LOOKS_AT_CANCELLED) {
                 return now;
@@ -126,13 +112,7 @@ public final class Moves {
     }
 
     List<ReassignmentListing> list(List<String> topics) {
-        return connection.ask(
-                console,
-                () -> AdminMessages.of(client)
-                        .placementMessages()
-                        .list(topics)
-                        .join()
-                        .getReassignmentsList());
+        return calls.placement(admin -> admin.list(topics)).getReassignmentsList();
     }
 
     /** Returns when none of these partitions is on its way any more; on a screen with how far they are. */

@@ -1,19 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.reassign;
 
+import io.varve.cli.AdminCalls;
+import io.varve.cli.ClientCommand;
 import io.varve.cli.CommandFailure;
 import io.varve.cli.Confirmation;
-import io.varve.cli.ConnectionOptions;
-import io.varve.cli.Console;
 import io.varve.cli.ExitStatus;
-import io.varve.client.VarveClient;
 import io.varve.proto.v1.PartitionReassignment;
 import io.varve.proto.v1.PlanReassignmentsRequest;
 import io.varve.proto.v1.PlanReassignmentsResponse;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -27,19 +25,13 @@ import picocli.CommandLine.Parameters;
             "The command applies the plan in FILE. Without FILE, it computes a plan as varve"
                     + " reassign plan does, shows it, and asks for confirmation."
         },
-        footerHeading = "%nExamples:%n",
         footer = {
             "  varve reassign apply --throttle 50MB/s --wait",
             "  varve reassign apply plan.json",
             "  # Change the replication factor of a topic.",
             "  varve reassign apply --topic orders --replicas 3"
         })
-final class ReassignApply implements Callable<Integer> {
-    private final Console console;
-
-    @Mixin
-    private ConnectionOptions connection = new ConnectionOptions();
-
+final class ReassignApply extends ClientCommand {
     @Mixin
     private GoalOptions goal = new GoalOptions();
 
@@ -58,38 +50,33 @@ final class ReassignApply implements Callable<Integer> {
     @Option(names = "--wait", description = "Wait until the reassignments have completed.")
     private boolean wait;
 
-    ReassignApply(Console console) {
-        this.console = console;
-    }
-
     @Override
-    public Integer call() throws IOException {
+    protected int run() throws IOException {
         if (file != null && !goal.request().equals(PlanReassignmentsRequest.getDefaultInstance())) {
             throw CommandFailure.usage(
                     "a plan file cannot be combined with --topic, --leaving or --replicas",
                     "omit either the file or these options");
         }
-        try (VarveClient client = connection.client(console)) {
-            List<PartitionReassignment> moves = file == null ? planned(client) : PlanFile.read(file);
-            if (moves.isEmpty()) {
-                if (file != null) {
-                    console.println("no replicas need to be moved: " + file + " names no partitions");
-                }
-                return ExitStatus.OK.code();
+        AdminCalls calls = connect();
+        List<PartitionReassignment> moves = file == null ? planned(calls) : PlanFile.read(file);
+        if (moves.isEmpty()) {
+            if (file != null) {
+                println("no replicas need to be moved: " + file + " names no partitions");
             }
-            return new Moves(console, connection, client).run(moves, throttle.bytesPerSecond(), wait);
+            return ExitStatus.OK.code();
         }
+        return new Moves(calls).run(moves, throttle.bytesPerSecond(), wait);
     }
 
     /** Empty if there is nothing to do, or the user does not want it. */
-    private List<PartitionReassignment> planned(VarveClient client) throws IOException {
-        PlanReassignmentsResponse plan = ReassignPlan.ask(connection, console, client, goal.request());
-        console.print(PlanReport.render(plan));
+    private List<PartitionReassignment> planned(AdminCalls calls) throws IOException {
+        PlanReassignmentsResponse plan = calls.placement(admin -> admin.plan(goal.request()));
+        console().print(PlanReport.render(plan));
         if (plan.getReassignmentsCount() == 0) {
             return List.of();
         }
-        if (!confirmation.given(console, "This starts the reassignments shown above.")) {
-            console.println("nothing was done");
+        if (!confirmation.given(console(), "This starts the reassignments shown above.")) {
+            println("nothing was done");
             return List.of();
         }
         return Moves.of(plan);

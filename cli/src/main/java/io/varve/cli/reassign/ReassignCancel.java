@@ -1,17 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.reassign;
 
+import io.varve.cli.ClientCommand;
 import io.varve.cli.CommandFailure;
-import io.varve.cli.ConnectionOptions;
-import io.varve.cli.Console;
 import io.varve.cli.ItemFailures;
 import io.varve.cli.PartitionName;
-import io.varve.client.VarveClient;
 import io.varve.proto.v1.PartitionReassignment;
 import java.util.List;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -21,14 +17,8 @@ import picocli.CommandLine.Parameters;
             "Cancel reassignments that are in progress.",
             "Each partition returns to the replicas that it had before."
         },
-        footerHeading = "%nExamples:%n",
         footer = {"  varve reassign cancel orders:0", "  varve reassign cancel --all"})
-final class ReassignCancel implements Callable<Integer> {
-    private final Console console;
-
-    @Mixin
-    private ConnectionOptions connection = new ConnectionOptions();
-
+final class ReassignCancel extends ClientCommand {
     @Parameters(
             paramLabel = "TOPIC[:PARTITION]",
             arity = "0..*",
@@ -40,41 +30,35 @@ final class ReassignCancel implements Callable<Integer> {
     @Option(names = "--all", description = "Cancel every reassignment that is in progress.")
     private boolean all;
 
-    ReassignCancel(Console console) {
-        this.console = console;
-    }
-
     @Override
-    public Integer call() {
+    protected int run() {
         if (all == !names.isEmpty()) {
             throw CommandFailure.usage(
                     "cancel needs partitions or --all" + (all ? ", and not both" : ""),
                     "list the reassignments in progress with varve reassign status");
         }
-        try (VarveClient client = connection.client(console)) {
-            Moves moves = new Moves(console, connection, client);
-            List<PartitionReassignment> given = names.stream()
-                    .filter(name -> name.partition().isPresent())
-                    .map(name -> giveUp(name.topic(), name.partition().getAsInt()))
-                    .toList();
-            List<String> topics = names.stream()
-                    .filter(name -> name.partition().isEmpty())
-                    .map(PartitionName::topic)
-                    .toList();
-            List<PartitionReassignment> moving = all || !topics.isEmpty()
-                    ? moves.list(topics).stream()
-                            .map(move -> giveUp(move.getTopic(), move.getPartition()))
-                            .toList()
-                    : List.of();
-            List<PartitionReassignment> wanted = java.util.stream.Stream.concat(given.stream(), moving.stream())
-                    .distinct()
-                    .toList();
-            ItemFailures failures = new ItemFailures();
-            MoveOutcome outcome = new MoveOutcome(wanted, moves.begin(wanted, 0, failures));
-            int code = failures.finish(false, console);
-            console.println(outcome.afterCancel());
-            return code;
-        }
+        Moves moves = new Moves(connect());
+        List<PartitionReassignment> given = names.stream()
+                .filter(name -> name.partition().isPresent())
+                .map(name -> giveUp(name.topic(), name.partition().getAsInt()))
+                .toList();
+        List<String> topics = names.stream()
+                .filter(name -> name.partition().isEmpty())
+                .map(PartitionName::topic)
+                .toList();
+        List<PartitionReassignment> moving = all || !topics.isEmpty()
+                ? moves.list(topics).stream()
+                        .map(move -> giveUp(move.getTopic(), move.getPartition()))
+                        .toList()
+                : List.of();
+        List<PartitionReassignment> wanted = java.util.stream.Stream.concat(given.stream(), moving.stream())
+                .distinct()
+                .toList();
+        ItemFailures failures = new ItemFailures();
+        MoveOutcome outcome = new MoveOutcome(wanted, moves.begin(wanted, 0, failures));
+        int code = failures.finish(false, console());
+        println(outcome.afterCancel());
+        return code;
     }
 
     private static PartitionReassignment giveUp(String topic, int partition) {

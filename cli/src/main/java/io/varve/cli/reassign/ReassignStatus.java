@@ -1,19 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.reassign;
 
-import io.varve.cli.ConnectionOptions;
-import io.varve.cli.Console;
 import io.varve.cli.ExitStatus;
-import io.varve.cli.OutputOptions;
-import io.varve.cli.ProtoJson;
+import io.varve.cli.ReportCommand;
 import io.varve.cli.Table;
 import io.varve.cli.Units;
 import io.varve.cli.WatchOptions;
-import io.varve.client.VarveClient;
 import io.varve.proto.v1.ListReassignmentsResponse;
 import io.varve.proto.v1.ReassignmentListing;
 import java.util.List;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
@@ -24,41 +19,22 @@ import picocli.CommandLine.Parameters;
             "Show the reassignments that are in progress.",
             "Each one is shown with its progress, its rate and what it is waiting for."
         },
-        footerHeading = "%nExamples:%n",
         footer = {"  varve reassign status", "  varve reassign status orders --watch"})
-final class ReassignStatus implements Callable<Integer> {
-    private final Console console;
-
-    @Mixin
-    private ConnectionOptions connection = new ConnectionOptions();
-
-    @Mixin
-    private OutputOptions output = new OutputOptions();
-
+final class ReassignStatus extends ReportCommand {
     @Mixin
     private WatchOptions watch = new WatchOptions();
 
     @Parameters(paramLabel = "TOPIC", arity = "0..*", description = "The topic names (default: all topics).")
     private List<String> topics = List.of();
 
-    ReassignStatus(Console console) {
-        this.console = console;
-    }
-
     @Override
-    public Integer call() {
-        try (VarveClient client = connection.client(console)) {
-            Moves moves = new Moves(console, connection, client);
-            return watch.run(console, () -> {
-                List<ReassignmentListing> found = moves.list(topics);
-                console.print(
-                        output.json()
-                                ? ProtoJson.of(ListReassignmentsResponse.newBuilder()
-                                                .addAllReassignments(found)) + "\n"
-                                : render(found));
-                return ExitStatus.OK.code();
-            });
-        }
+    protected int run() {
+        Moves moves = new Moves(connect());
+        return watch.run(console(), () -> {
+            List<ReassignmentListing> found = moves.list(topics);
+            print(ListReassignmentsResponse.newBuilder().addAllReassignments(found), () -> render(found));
+            return ExitStatus.OK.code();
+        });
     }
 
     static String render(List<ReassignmentListing> moves) {

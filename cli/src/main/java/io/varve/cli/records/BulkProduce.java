@@ -79,7 +79,7 @@ final class BulkProduce {
                     next != null && !stopped && failure.get() == null;
                     next = source.next()) {
                 number++;
-                long size = size(next.key()) + size(next.value());
+                long size = Reading.length(next.key()) + Reading.length(next.value());
                 send(template.of(next), number, size, input.name());
                 sentBytes += size + 1;
                 progress.stepTo(sentBytes);
@@ -136,9 +136,5 @@ final class BulkProduce {
                             + (acks == Acks.NONE ? "sent" : "acknowledged")
                             + ", " + throughput);
         }
-    }
-
-    private static long size(byte @Nullable [] content) {
-        return content == null ? 0 : content.length;
     }
 }

@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.records;
 
+import io.varve.cli.ClientCommand;
 import io.varve.cli.CommandFailure;
-import io.varve.cli.ConnectionOptions;
-import io.varve.cli.Console;
 import io.varve.cli.ExitStatus;
 import io.varve.cli.Units;
 import io.varve.client.Isolation;
@@ -13,16 +12,12 @@ import java.io.IOException;
 import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
-import java.util.Objects;
-import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 @Command(
         name = "consume",
@@ -31,7 +26,6 @@ import picocli.CommandLine.Spec;
             "By default, the command prints the bytes of each value followed by a line feed. It starts at the beginning of"
                     + " each partition, and stops at the high watermark that the partition had when the command started.",
         },
-        footerHeading = "%nExamples:%n",
         footer = {
             "  varve consume orders",
             "  # Print the last hour with partition, offset, time and key.",
@@ -77,12 +71,7 @@ import picocli.CommandLine.Spec;
             "  $VARVE_RECORD_...       KEY_BASE64, TOPIC, PARTITION, OFFSET, TIMESTAMP,",
             "                          QUEUE and DELIVERY_COUNT",
         })
-public final class ConsumeCommand implements Callable<Integer> {
-    private final Console console;
-
-    @Mixin
-    private ConnectionOptions connection = new ConnectionOptions();
-
+public final class ConsumeCommand extends ClientCommand {
     @Parameters(paramLabel = "TOPIC", arity = "1..*", description = "The topics to read.")
     private List<String> topics = List.of();
 
@@ -169,9 +158,6 @@ public final class ConsumeCommand implements Callable<Integer> {
                             + " that is not UTF-8 is in keyBase64 and valueBase64 (default: ${DEFAULT-VALUE}).")
     private Style style = Style.RAW;
 
-    @Spec
-    private @Nullable CommandSpec spec;
-
     /** Their offsets are held in memory. */
     private static final long MAX_TAIL = 1_000_000;
 
@@ -186,12 +172,8 @@ public final class ConsumeCommand implements Callable<Integer> {
         }
     }
 
-    public ConsumeCommand(Console console) {
-        this.console = console;
-    }
-
     @Override
-    public Integer call() throws IOException, InterruptedException {
+    protected int run() throws IOException, InterruptedException {
         checkOptions();
         ReadPlan.Request request;
         RecordPrinter printer;
@@ -214,17 +196,17 @@ public final class ConsumeCommand implements Callable<Integer> {
                     : "see varve consume --help";
             throw CommandFailure.usage(String.valueOf(e.getMessage()), hint);
         }
-        try (VarveClient client = connection.client(console, rack)) {
+        try (VarveClient client = connection.client(console(), rack)) {
             noteUnknownRack(client);
             if (queue.isGiven()) {
                 QueueOptions.Request work = new QueueOptions.Request(
                         topics.stream().distinct().toList(), limit == null ? Long.MAX_VALUE : limit, follow);
-                queue.run(console, connection, client, work, printer, commandInput());
+                queue.run(console(), connection, client, work, printer, commandInput());
                 return ExitStatus.OK.code();
             }
             if (group != null) {
                 new GroupReading(
-                                console,
+                                console(),
                                 printer,
                                 new GroupReading.Request(
                                         group,
@@ -236,17 +218,17 @@ public final class ConsumeCommand implements Callable<Integer> {
                         .run(client);
                 return ExitStatus.OK.code();
             }
-            ReadPlan whole = connection.ask(console, () -> ReadPlan.make(client, request));
+            ReadPlan whole = connection.ask(console(), () -> ReadPlan.make(client, request));
             ReadPlan plan = tail == null
                     ? whole
-                    : TailSearch.narrow(client, whole, Math.toIntExact(tail), connection.timeout(console));
-            plan.notices().forEach(notice -> console.err().println("note: " + notice));
+                    : TailSearch.narrow(client, whole, Math.toIntExact(tail), connection.timeout(console()));
+            plan.notices().forEach(console()::note);
             new Reading(
-                            console,
+                            console(),
                             plan,
                             printer,
                             limit == null ? Long.MAX_VALUE : limit,
-                            () -> connection.waitFor("the remaining records", console))
+                            () -> connection.waitFor("the remaining records", console()))
                     .run(client);
         }
         return ExitStatus.OK.code();
@@ -254,7 +236,7 @@ public final class ConsumeCommand implements Callable<Integer> {
 
     private void checkOptions() throws InterruptedException {
         queue.check(
-                Objects.requireNonNull(spec).commandLine().getParseResult().matchedOptions().stream()
+                spec().commandLine().getParseResult().matchedOptions().stream()
                         .map(OptionSpec::longestName)
                         .toList(),
                 format);
@@ -284,7 +266,7 @@ public final class ConsumeCommand implements Callable<Integer> {
             return;
         }
         List<String> racks = connection
-                .ask(console, () -> client.admin().describeCluster().join())
+                .ask(console(), () -> client.admin().describeCluster().join())
                 .nodes()
                 .stream()
                 .map(Node::rack)
@@ -293,8 +275,8 @@ public final class ConsumeCommand implements Callable<Integer> {
                 .sorted()
                 .toList();
         if (!racks.contains(rack.strip())) {
-            console.err()
-                    .println("note: no node is in rack '" + rack + "', so the records come from the leaders; "
+            console()
+                    .note("no node is in rack '" + rack + "', so the records come from the leaders; "
                             + (racks.isEmpty()
                                     ? "set node.rack on the nodes"
                                     : "the racks are " + String.join(", ", racks)));
@@ -303,13 +285,16 @@ public final class ConsumeCommand implements Callable<Integer> {
 
     private RecordPrinter printer() throws IOException {
         if (format != null && !format.matches("jsonl?")) {
-            return checked(RecordPrinter.formatted(RecordFormat.parse(format), console.out()), format);
+            return checked(
+                    RecordPrinter.formatted(
+                            RecordFormat.parse(format), console().out()),
+                    format);
         }
         Style chosen = format == null ? style : Style.valueOf(format.toUpperCase(Locale.ROOT));
         return switch (chosen) {
-            case RAW -> checked(RecordPrinter.raw(console.out()), "%v\\n");
-            case JSON -> JsonPrinter.array(console.out());
-            case JSONL -> JsonPrinter.lines(console.out());
+            case RAW -> checked(RecordPrinter.raw(console().out()), "%v\\n");
+            case JSON -> JsonPrinter.array(console().out());
+            case JSONL -> JsonPrinter.lines(console().out());
         };
     }
 
@@ -325,6 +310,6 @@ public final class ConsumeCommand implements Callable<Integer> {
 
     /** A person sees what is meant; a program that reads it is not told otherwise. */
     private RecordPrinter checked(RecordPrinter printer, String written) {
-        return console.terminals().contains("1") ? printer : OutputCheck.of(printer, written);
+        return console().terminals().contains("1") ? printer : OutputCheck.of(printer, written);
     }
 }

@@ -87,7 +87,7 @@ final class GroupReading {
         } catch (IOException e) {
             throw new Console.OutputClosed(e);
         }
-        printer.notice().ifPresent(notice -> console.err().println("note: " + notice));
+        printer.notice().ifPresent(console::note);
         console.err()
                 .println(Units.grouped(printed) + (printed == 1 ? " record, " : " records, ")
                         + Throughput.since(startNanos, printed, printedBytes) + ", committed in group "
@@ -114,7 +114,7 @@ final class GroupReading {
                 bounds.openTransaction(partition).ifPresent(notices::add);
             }
         }
-        notices.forEach(notice -> console.err().println("note: " + notice));
+        notices.forEach(console::note);
     }
 
     private void read(VarveClient client, Consumer<byte[], byte[]> consumer, AtomicBoolean interrupted) {
@@ -142,7 +142,7 @@ final class GroupReading {
             consumer.commit(done);
             committed.putAll(done);
         } catch (UnknownMemberIdException e) {
-            console.err().println("note: some records may be printed again: " + e.getMessage());
+            console.note("some records may be printed again: " + e.getMessage());
         }
     }
 

@@ -2,9 +2,8 @@
 package io.varve.cli.records;
 
 import io.varve.cli.AcksOption;
+import io.varve.cli.ClientCommand;
 import io.varve.cli.CommandFailure;
-import io.varve.cli.ConnectionOptions;
-import io.varve.cli.Console;
 import io.varve.cli.ExitStatus;
 import io.varve.cli.Failures;
 import io.varve.client.Acks;
@@ -24,7 +23,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.Callable;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -39,7 +37,6 @@ import picocli.CommandLine.Parameters;
             "The command sends one VALUE, or each line of a file or of standard input. It sends the bytes unchanged, so a carriage return is part of the record."
                     + " The exit code is 0 only if every record was acknowledged (with --acks 0: sent).",
         },
-        footerHeading = "%nExamples:%n",
         footer = {
             "  varve produce orders -k order-1 -H source=web '{\"id\":1}'",
             "  # Send each line of a file as a record.",
@@ -60,14 +57,9 @@ import picocli.CommandLine.Parameters;
             "  %%h{...}                 the format of each header, with %%k %%v %%K %%V",
             "  \\n \\t \\r \\0 \\\\ \\xHH %%%%  escapes; %%%% is a percent sign",
         })
-public final class ProduceCommand implements Callable<Integer> {
+public final class ProduceCommand extends ClientCommand {
     /** At least, for many records: a shorter --timeout is meant for answers, and they take their time. */
     private static final Duration DELIVERY = Duration.ofSeconds(30);
-
-    private final Console console;
-
-    @Mixin
-    private ConnectionOptions connection = new ConnectionOptions();
 
     @Parameters(index = "0", paramLabel = "TOPIC", description = "The topic to write to. It must exist.")
     private String topic = "";
@@ -137,20 +129,16 @@ public final class ProduceCommand implements Callable<Integer> {
     @Mixin
     private DelayOptions delay = new DelayOptions();
 
-    public ProduceCommand(Console console) {
-        this.console = console;
-    }
-
     @Override
-    public Integer call() throws IOException {
+    protected int run() throws IOException {
         checkSingle();
         Supplier<Instant> dueTimes = delay.dueTimes();
         boolean single = value != null || tombstone;
         InputFormat lines = isJson() ? InputFormat.LINES : inputFormat();
         List<Header> parsedHeaders =
                 headers.stream().map(ProduceCommand::header).toList();
-        try (RecordInput input = single ? RecordInput.none() : RecordInput.open(file, console);
-                VarveClient client = connection.client(console)) {
+        try (RecordInput input = single ? RecordInput.none() : RecordInput.open(file, console());
+                VarveClient client = connection.client(console())) {
             checkTopic(client);
             Producer<byte[], byte[]> producer = client.producer()
                     .acks(acks)
@@ -164,22 +152,21 @@ public final class ProduceCommand implements Callable<Integer> {
             }
             RecordSource source = isJson()
                     ? new JsonInput(input.stream())
-                    : lines.read(
-                            input.stream(), notice -> console.err().println("note: " + input.name() + ": " + notice));
-            new BulkProduce(console, producer, template, acks).run(source, input);
+                    : lines.read(input.stream(), notice -> console().note(input.name() + ": " + notice));
+            new BulkProduce(console(), producer, template, acks).run(source, input);
             return ExitStatus.OK.code();
         }
     }
 
     private Duration deliveryTimeout(boolean single) {
-        Duration asked = connection.timeout(console);
+        Duration asked = connection.timeout(console());
         return single || asked.compareTo(DELIVERY) > 0 ? asked : DELIVERY;
     }
 
     private int one(Producer<byte[], byte[]> producer, ProducerRecord<byte[], byte[]> single) {
-        RecordMetadata stored = connection.ask(console, () -> producer.sendSync(single));
+        RecordMetadata stored = connection.ask(console(), () -> producer.sendSync(single));
         String offset = stored.hasOffset() ? "offset " + stored.offset() : "not acknowledged (acks=0)";
-        console.println(stored.topic() + "  partition " + stored.partition() + "  " + offset + "  "
+        println(stored.topic() + "  partition " + stored.partition() + "  " + offset + "  "
                 + RecordFormat.rfc3339(stored.timestampMs()));
         return ExitStatus.OK.code();
     }

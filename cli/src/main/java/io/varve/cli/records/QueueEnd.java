@@ -97,9 +97,8 @@ final class QueueEnd implements BooleanSupplier {
             waiting += records.getDelayed() + records.getBlocked() + records.getAcquired();
         }
         if (waiting > 0) {
-            console.err()
-                    .println("note: " + Units.grouped(waiting) + (waiting == 1 ? " record is" : " records are")
-                            + " delayed or held by other workers; add -F to keep waiting");
+            console.note(Units.grouped(waiting) + (waiting == 1 ? " record is" : " records are")
+                    + " delayed or held by other workers; add -F to keep waiting");
         }
     }
 

@@ -183,8 +183,7 @@ final class QueueExec {
     }
 
     private void note(String decision, Delivery<byte[], byte[]> delivery, String reason) {
-        console.err()
-                .println("note: " + decision + " " + QueueWork.name(delivery.record()) + " in delivery "
-                        + delivery.deliveryCount() + ": " + reason);
+        console.note(decision + " " + QueueWork.name(delivery.record()) + " in delivery " + delivery.deliveryCount()
+                + ": " + reason);
     }
 }

@@ -47,7 +47,7 @@ final class QueuePrinting {
                 work.report(); // A reader that has left may have dropped accepted records.
                 throw new Console.OutputClosed(e);
             }
-            printer.notice().ifPresent(notice -> console.err().println("note: " + notice));
+            printer.notice().ifPresent(console::note);
             work.report();
         }
     }

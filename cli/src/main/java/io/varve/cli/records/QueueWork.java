@@ -77,7 +77,7 @@ final class QueueWork {
             confirmed.merge(decision, 1L, Long::sum);
         } else if (unconfirmed++ == 0) {
             firstFailure = Failures.of(error);
-            console.err().println("note: " + name(record) + " may be delivered again: " + firstFailure.message());
+            console.note(name(record) + " may be delivered again: " + firstFailure.message());
         }
         inFlight--;
         notifyAll();

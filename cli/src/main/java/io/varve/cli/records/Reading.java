@@ -80,7 +80,7 @@ final class Reading {
         } catch (IOException e) {
             throw new Console.OutputClosed(e);
         }
-        printer.notice().ifPresent(notice -> console.err().println("note: " + notice));
+        printer.notice().ifPresent(console::note);
         if (interrupted || plan.follow()) {
             console.err()
                     .println(Units.grouped(printed)
@@ -126,9 +126,8 @@ final class Reading {
                 && consumer instanceof AbortMarkers markers
                 && markers.hasPassedAbortMarker()) {
             toldAborted = true;
-            console.err()
-                    .println(
-                            "note: the output includes the records of aborted transactions; add --isolation read_committed to leave them out");
+            console.note(
+                    "the output includes the records of aborted transactions; add --isolation read_committed to leave them out");
         }
     }
 
@@ -183,7 +182,7 @@ final class Reading {
                         .allMatch(entry -> consumer.position(entry.getKey())
                                 >= entry.getValue().endSoFar())) {
             toldWaiting = true;
-            console.err().println("note: reached the end, waiting for more records; press Ctrl-C to stop");
+            console.note("reached the end, waiting for more records; press Ctrl-C to stop");
         }
     }
 

@@ -1,12 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.topic;
 
-import io.varve.cli.ConnectionOptions;
+import io.varve.cli.AdminCalls;
 import io.varve.cli.Console;
 import io.varve.cli.ItemFailures;
 import io.varve.cli.ProtoJson;
-import io.varve.client.VarveClient;
-import io.varve.client.internal.messages.AdminMessages;
 import io.varve.proto.v1.CreatePartitionsRequest;
 import io.varve.proto.v1.CreatePartitionsResponse;
 import io.varve.proto.v1.CreatePartitionsResult;
@@ -20,18 +18,13 @@ import java.util.List;
  */
 record MorePartitions(List<String> topics, int total, boolean dryRun) {
     /** Makes them, says what that means, and returns the exit code. */
-    int make(ConnectionOptions connection, VarveClient client, boolean json, Console console) {
+    int make(AdminCalls calls, boolean json, Console console) {
         CreatePartitionsRequest.Builder request =
                 CreatePartitionsRequest.newBuilder().setValidateOnly(dryRun);
         topics.stream()
                 .distinct()
                 .forEach(topic -> request.addTopicsBuilder().setName(topic).setPartitions(total));
-        CreatePartitionsResponse answer = connection.ask(
-                console,
-                () -> AdminMessages.of(client)
-                        .topicMessages()
-                        .createPartitions(request.build())
-                        .join());
+        CreatePartitionsResponse answer = calls.topics(admin -> admin.createPartitions(request.build()));
         ItemFailures failures = new ItemFailures();
         int made = 0;
         for (CreatePartitionsResult result : answer.getResultsList()) {
@@ -46,10 +39,9 @@ record MorePartitions(List<String> topics, int total, boolean dryRun) {
         if (json && (made > 0 || answer.getResultsCount() > 1)) {
             console.println(ProtoJson.of(answer));
         } else if (made > 0) {
-            console.err()
-                    .println("note: records with keys may go to other partitions from now on, so a key's new records"
-                            + " are not ordered after its old ones, and a compacted topic may keep an old value of a"
-                            + " key beside the new one");
+            console.note("records with keys may go to other partitions from now on, so a key's new records"
+                    + " are not ordered after its old ones, and a compacted topic may keep an old value of a"
+                    + " key beside the new one");
         }
         return failures.finish(json, console);
     }

@@ -1,16 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.topic;
 
+import io.varve.cli.AdminCalls;
 import io.varve.cli.CommandFailure;
-import io.varve.cli.ConnectionOptions;
-import io.varve.cli.Console;
-import io.varve.cli.OutputOptions;
+import io.varve.cli.ReportCommand;
 import io.varve.cli.config.ConfigChangeRequest;
-import io.varve.client.VarveClient;
 import java.util.List;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -21,21 +17,12 @@ import picocli.CommandLine.Parameters;
             "The change applies to all nodes and needs no restart. The config changes of one topic"
                     + " are atomic. Configs and partitions cannot be changed in the same command."
         },
-        footerHeading = "%nExamples:%n",
         footer = {
             "  varve topic alter orders --set retention.ms=86400000",
             "  varve topic alter orders --unset retention.ms",
             "  varve topic alter orders --partitions 12"
         })
-final class TopicAlter implements Callable<Integer> {
-    private final Console console;
-
-    @Mixin
-    private ConnectionOptions connection = new ConnectionOptions();
-
-    @Mixin
-    private OutputOptions output = new OutputOptions();
-
+final class TopicAlter extends ReportCommand {
     @Parameters(paramLabel = "TOPIC", arity = "1..*", description = "The topic names.")
     private List<String> names = List.of();
 
@@ -62,12 +49,8 @@ final class TopicAlter implements Callable<Integer> {
     @Option(names = "--dry-run", description = "Validate the change without applying it.")
     private boolean dryRun;
 
-    TopicAlter(Console console) {
-        this.console = console;
-    }
-
     @Override
-    public Integer call() {
+    protected int run() {
         boolean configs = !set.isEmpty() || !unset.isEmpty();
         if (configs == (partitions != 0)) {
             throw CommandFailure.usage(
@@ -82,10 +65,9 @@ final class TopicAlter implements Callable<Integer> {
                     "give a number that is larger than the topic's current number of partitions");
         }
         ConfigChangeRequest changes = ConfigChangeRequest.of(names, set, unset, dryRun);
-        try (VarveClient client = connection.client(console)) {
-            return configs
-                    ? changes.make(connection, client, output.json(), console)
-                    : new MorePartitions(names, partitions, dryRun).make(connection, client, output.json(), console);
-        }
+        AdminCalls calls = connect();
+        return configs
+                ? changes.make(calls, output.json(), console())
+                : new MorePartitions(names, partitions, dryRun).make(calls, output.json(), console());
     }
 }

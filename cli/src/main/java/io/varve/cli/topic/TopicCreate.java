@@ -2,46 +2,30 @@
 package io.varve.cli.topic;
 
 import io.varve.cli.CommandFailure;
-import io.varve.cli.ConnectionOptions;
-import io.varve.cli.Console;
 import io.varve.cli.ItemFailures;
-import io.varve.cli.OutputOptions;
-import io.varve.cli.ProtoJson;
+import io.varve.cli.ReportCommand;
 import io.varve.cli.Table;
-import io.varve.client.Admin;
 import io.varve.client.CreateTopicResult;
 import io.varve.client.NewTopic;
-import io.varve.client.VarveClient;
 import io.varve.client.VarveException;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 @Command(
         name = "create",
         description = "Create topics.",
-        footerHeading = "%nExamples:%n",
         footer = {
             "  varve topic create orders -p 6",
             "  varve topic create prices -p 3 -r 3 -c cleanup.policy=compact",
             "  varve topic create audit --assignment 1,2,3:2,3,1"
         })
-final class TopicCreate implements Callable<Integer> {
-    private final Console console;
-
-    @Mixin
-    private ConnectionOptions connection = new ConnectionOptions();
-
-    @Mixin
-    private OutputOptions output = new OutputOptions();
-
+final class TopicCreate extends ReportCommand {
     @Parameters(paramLabel = "TOPIC", arity = "1..*", description = "The topic names.")
     private List<String> names = List.of();
 
@@ -78,10 +62,6 @@ final class TopicCreate implements Callable<Integer> {
     @Option(names = "--dry-run", description = "Validate the request without creating the topics.")
     private boolean dryRun;
 
-    TopicCreate(Console console) {
-        this.console = console;
-    }
-
     private NewTopic topic(String name) {
         return assignment.isEmpty()
                 ? new NewTopic(name, partitions == null ? 1 : partitions, replicas == null ? 0 : replicas, configs)
@@ -89,21 +69,16 @@ final class TopicCreate implements Callable<Integer> {
     }
 
     @Override
-    public Integer call() {
+    protected int run() {
         if (!assignment.isEmpty() && (partitions != null || replicas != null)) {
             throw CommandFailure.usage(
                     "--assignment already sets the number of partitions and the replication factor", "omit -p and -r");
         }
         List<NewTopic> topics = names.stream().map(this::topic).toList();
-        List<CreateTopicResult> results;
-        try (VarveClient client = connection.client(console)) {
-            Admin admin = client.admin();
-            results = connection.ask(
-                    console, () -> (dryRun ? admin.validateTopics(topics) : admin.createTopics(topics)).join());
-        }
+        List<CreateTopicResult> results =
+                connect().admin(admin -> dryRun ? admin.validateTopics(topics) : admin.createTopics(topics));
         ItemFailures failures = new ItemFailures();
         Table table = new Table("TOPIC", ">PARTITIONS", ">REPLICAS", "STATUS");
-        int rows = 0;
         for (CreateTopicResult result : results) {
             boolean existed = ifNotExists && exists(result.error());
             if (failures.note(existed ? Optional.empty() : result.error())) {
@@ -113,15 +88,9 @@ final class TopicCreate implements Callable<Integer> {
                         existed ? "-" : result.partitions(),
                         existed ? "-" : result.replicationFactor(),
                         status);
-                rows++;
             }
         }
-        if (output.json() && (rows > 0 || results.size() > 1)) {
-            console.println(ProtoJson.of(TopicAnswers.create(results)));
-        } else if (rows > 0) {
-            console.print(table.render());
-        }
-        return failures.finish(output.json(), console);
+        return finish(failures, TopicAnswers.create(results), table.render());
     }
 
     private static boolean exists(Optional<VarveException> error) {

@@ -1,23 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.topic;
 
-import io.varve.cli.ConnectionOptions;
-import io.varve.cli.Console;
 import io.varve.cli.ItemFailures;
 import io.varve.cli.NodeIds;
-import io.varve.cli.OutputOptions;
-import io.varve.cli.ProtoJson;
+import io.varve.cli.ReportCommand;
 import io.varve.cli.Table;
 import io.varve.cli.Units;
 import io.varve.client.PartitionDescription;
 import io.varve.client.TopicDescription;
-import io.varve.client.VarveClient;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -25,48 +19,25 @@ import picocli.CommandLine.Parameters;
         name = "describe",
         aliases = "get",
         description = "Show the configs, partitions and offsets of topics.",
-        footerHeading = "%nExamples:%n",
         footer = {"  varve topic describe orders", "  varve topic describe orders --configs"})
-final class TopicDescribe implements Callable<Integer> {
-    private final Console console;
-
-    @Mixin
-    private ConnectionOptions connection = new ConnectionOptions();
-
-    @Mixin
-    private OutputOptions output = new OutputOptions();
-
+final class TopicDescribe extends ReportCommand {
     @Parameters(paramLabel = "TOPIC", arity = "1..*", description = "The topic names.")
     private List<String> names = List.of();
 
     @Option(names = "--configs", description = "Also show the configs that have their default values.")
     private boolean allConfigs;
 
-    TopicDescribe(Console console) {
-        this.console = console;
-    }
-
     @Override
-    public Integer call() {
-        List<TopicDescription> topics;
-        try (VarveClient client = connection.client(console)) {
-            topics = connection.ask(
-                    console, () -> client.admin().describeTopics(names).join());
-        }
+    protected int run() {
+        List<TopicDescription> topics = connect().admin(admin -> admin.describeTopics(names));
         ItemFailures failures = new ItemFailures();
-        StringBuilder text = new StringBuilder();
-        int described = 0;
+        List<String> reports = new ArrayList<>();
         for (TopicDescription topic : topics) {
             if (failures.note(topic.error())) {
-                text.append(described++ == 0 ? "" : "\n").append(render(topic));
+                reports.add(render(topic));
             }
         }
-        if (output.json() && (described > 0 || topics.size() > 1)) {
-            console.println(ProtoJson.of(TopicAnswers.describe(topics)));
-        } else {
-            console.print(text.toString());
-        }
-        return failures.finish(output.json(), console);
+        return finish(failures, TopicAnswers.describe(topics), String.join("\n", reports));
     }
 
     private String render(TopicDescription topic) {

@@ -2,37 +2,22 @@
 package io.varve.cli.topic;
 
 import io.varve.cli.CommandFailure;
-import io.varve.cli.ConnectionOptions;
-import io.varve.cli.Console;
 import io.varve.cli.ExitStatus;
-import io.varve.cli.OutputOptions;
-import io.varve.cli.ProtoJson;
+import io.varve.cli.ReportCommand;
 import io.varve.cli.Table;
 import io.varve.client.TopicListing;
-import io.varve.client.VarveClient;
 import java.util.List;
-import java.util.concurrent.Callable;
 import java.util.regex.Pattern;
 import java.util.regex.PatternSyntaxException;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 @Command(
         name = "list",
         aliases = "ls",
         description = "List topics.",
-        footerHeading = "%nExamples:%n",
         footer = {"  varve topic list", "  varve topic list --regex '^orders-'"})
-final class TopicList implements Callable<Integer> {
-    private final Console console;
-
-    @Mixin
-    private ConnectionOptions connection = new ConnectionOptions();
-
-    @Mixin
-    private OutputOptions output = new OutputOptions();
-
+final class TopicList extends ReportCommand {
     @Option(
             names = {"-r", "--regex"},
             paramLabel = "REGEX",
@@ -43,29 +28,17 @@ final class TopicList implements Callable<Integer> {
     @Option(names = "--internal", description = "Also list internal topics, such as __consumer_offsets.")
     private boolean internal;
 
-    TopicList(Console console) {
-        this.console = console;
-    }
-
     @Override
-    public Integer call() {
+    protected int run() {
         Pattern pattern = pattern();
-        List<TopicListing> topics;
-        try (VarveClient client = connection.client(console)) {
-            topics = connection.ask(
-                    console, () -> client.admin().listTopics(internal).join());
-        }
+        List<TopicListing> topics = connect().admin(admin -> admin.listTopics(internal));
         List<TopicListing> chosen = topics.stream()
                 .filter(topic -> pattern.matcher(topic.name()).find())
                 .toList();
-        if (output.json()) {
-            console.println(ProtoJson.of(TopicAnswers.list(chosen)));
-            return ExitStatus.OK.code();
-        }
         Table table = new Table("TOPIC", ">PARTITIONS", ">REPLICAS", "DURABILITY");
         chosen.forEach(
                 topic -> table.row(topic.name(), topic.partitions(), topic.replicationFactor(), topic.durability()));
-        console.print(table.render());
+        print(TopicAnswers.list(chosen), table::render);
         return ExitStatus.OK.code();
     }
 

@@ -1,28 +1,24 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.topic;
 
+import io.varve.cli.AdminCalls;
 import io.varve.cli.CommandFailure;
 import io.varve.cli.Confirmation;
-import io.varve.cli.ConnectionOptions;
-import io.varve.cli.Console;
 import io.varve.cli.ExitStatus;
 import io.varve.cli.ItemFailures;
-import io.varve.cli.OutputOptions;
 import io.varve.cli.PartitionName;
-import io.varve.cli.ProtoJson;
+import io.varve.cli.ReportCommand;
 import io.varve.cli.Table;
 import io.varve.cli.Units;
 import io.varve.cli.records.Position;
 import io.varve.client.DeleteRecordsResult;
 import io.varve.client.TopicPartition;
-import io.varve.client.VarveClient;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -34,17 +30,8 @@ import picocli.CommandLine.Parameters;
             "Permanently delete the records before an offset or a time.",
             "The command advances the log start offset on all replicas, as kafka-delete-records does."
         },
-        footerHeading = "%nExamples:%n",
         footer = {"  varve topic trim orders --before @-1h --dry-run", "  varve topic trim orders:0 --before 1500"})
-final class TopicTrim implements Callable<Integer> {
-    private final Console console;
-
-    @Mixin
-    private ConnectionOptions connection = new ConnectionOptions();
-
-    @Mixin
-    private OutputOptions output = new OutputOptions();
-
+final class TopicTrim extends ReportCommand {
     @Mixin
     private Confirmation confirmation = new Confirmation();
 
@@ -66,24 +53,18 @@ final class TopicTrim implements Callable<Integer> {
     @Option(names = "--dry-run", description = "Show what would be deleted without deleting it.")
     private boolean dryRun;
 
-    TopicTrim(Console console) {
-        this.console = console;
-    }
-
     @Override
-    public Integer call() throws IOException {
+    protected int run() throws IOException {
         Position position = position();
-        try (VarveClient client = connection.client(console)) {
-            TrimPlan plan = connection.ask(console, () -> TrimPlan.make(client, names, position));
-            if (dryRun || plan.records() == 0) {
-                return show(plan);
-            }
-            if (!confirmation.given(console, sentence(plan))) {
-                console.println("nothing was done");
-                return ExitStatus.OK.code();
-            }
-            return trim(client, plan);
+        AdminCalls calls = connect();
+        TrimPlan plan = calls.await(() -> TrimPlan.make(calls.client(), names, position));
+        if (dryRun || plan.records() == 0) {
+            return show(plan);
         }
+        if (!confirmation.given(console(), sentence(plan))) {
+            return declined();
+        }
+        return trim(calls, plan);
     }
 
     private Position position() {
@@ -96,43 +77,31 @@ final class TopicTrim implements Callable<Integer> {
 
     /** Nothing is deleted: what would be, or that there is nothing. */
     private int show(TrimPlan plan) {
-        if (output.json()) {
-            console.println(ProtoJson.of(TopicAnswers.deleteRecords(plan.unchanged())));
-            return ExitStatus.OK.code();
-        }
         Table table = new Table("PARTITION", ">START", ">WOULD BE", ">RECORDS");
         plan.cuts()
                 .forEach((partition, cut) ->
                         table.row(name(partition), cut.start(), cut.before(), Units.grouped(cut.records())));
-        console.print(table.render());
+        print(TopicAnswers.deleteRecords(plan.unchanged()), table::render);
         return ExitStatus.OK.code();
     }
 
-    private int trim(VarveClient client, TrimPlan plan) {
+    private int trim(AdminCalls calls, TrimPlan plan) {
         Map<TopicPartition, Long> before = new LinkedHashMap<>();
         plan.cuts().forEach((partition, cut) -> {
             if (cut.records() > 0) {
                 before.put(partition, cut.before());
             }
         });
-        List<DeleteRecordsResult> results = connection.ask(
-                console, () -> client.admin().deleteRecords(before).join());
+        List<DeleteRecordsResult> results = calls.admin(admin -> admin.deleteRecords(before));
         ItemFailures failures = new ItemFailures();
         Table table = new Table("PARTITION", ">STARTED AT", ">STARTS AT");
-        int trimmed = 0;
         for (DeleteRecordsResult result : results) {
             TrimPlan.Cut cut = Objects.requireNonNull(plan.cuts().get(result.partition()));
             if (failures.note(result.error())) {
                 table.row(name(result.partition()), cut.start(), result.logStartOffset());
-                trimmed++;
             }
         }
-        if (output.json() && (trimmed > 0 || results.size() > 1)) {
-            console.println(ProtoJson.of(TopicAnswers.deleteRecords(results)));
-        } else if (trimmed > 0) {
-            console.print(table.render());
-        }
-        return failures.finish(output.json(), console);
+        return finish(failures, TopicAnswers.deleteRecords(results), table.render());
     }
 
     private static String name(TopicPartition partition) {

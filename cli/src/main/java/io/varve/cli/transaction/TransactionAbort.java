@@ -1,21 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.transaction;
 
+import io.varve.cli.AdminCalls;
+import io.varve.cli.ClientCommand;
 import io.varve.cli.CommandFailure;
 import io.varve.cli.Confirmation;
-import io.varve.cli.ConnectionOptions;
-import io.varve.cli.Console;
 import io.varve.cli.ExitStatus;
 import io.varve.cli.PartitionName;
 import io.varve.cli.Units;
 import io.varve.client.TopicPartition;
-import io.varve.client.VarveClient;
-import io.varve.client.internal.messages.AdminMessages;
 import io.varve.client.internal.messages.TransactionMessages;
 import io.varve.proto.AclWords;
 import io.varve.proto.v1.OpenTransaction;
 import java.io.IOException;
-import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -31,19 +28,12 @@ import picocli.CommandLine.Parameters;
                     + " hanging transaction, which the coordinator has lost in an unclean recovery: any other transaction could still commit in its"
                     + " other partitions. It needs the alter permission on the cluster."
         },
-        footerHeading = "%nExamples:%n",
         footer = {
             "  varve transaction abort billing-7",
             "  # Abort a hanging transaction.",
             "  varve transaction abort --partition orders:3 --offset 812"
         })
-final class TransactionAbort implements Callable<Integer> {
-
-    private final Console console;
-
-    @Mixin
-    private ConnectionOptions connection = new ConnectionOptions();
-
+final class TransactionAbort extends ClientCommand {
     @Mixin
     private Confirmation confirmation = new Confirmation();
 
@@ -65,21 +55,17 @@ final class TransactionAbort implements Callable<Integer> {
                     "The first offset of the hanging transaction, as varve transaction list --partition shows it.")
     private @Nullable Long offset;
 
-    TransactionAbort(Console console) {
-        this.console = console;
-    }
-
     @Override
-    public Integer call() throws IOException {
+    protected int run() throws IOException {
         if (id != null && (partition != null || offset != null)) {
             throw CommandFailure.usage(
                     "a transactional id cannot be combined with --partition or --offset",
                     "use the id alone, unless the coordinator has lost the transaction");
         }
         if (id != null) {
-            console.println(abort(id));
+            println(abort(id));
         } else if (partition != null && offset != null) {
-            console.println(abortHanging(partition.single(), offset));
+            println(abortHanging(partition.single(), offset));
         } else {
             throw CommandFailure.usage(
                     "varve transaction abort needs a transactional id, or both --partition and --offset",
@@ -93,44 +79,34 @@ final class TransactionAbort implements Callable<Integer> {
     private String abort(String transactionalId) throws IOException {
         String shown = AclWords.shell(transactionalId);
         if (!confirmation.given(
-                console, "This aborts the open transaction of " + shown + " and discards its records and offsets.")) {
+                console(), "This aborts the open transaction of " + shown + " and discards its records and offsets.")) {
             return "nothing was done";
         }
-        try (VarveClient client = connection.client(console)) {
-            connection.ask(
-                    console,
-                    () -> AdminMessages.of(client)
-                            .transactionMessages()
-                            .abort(transactionalId)
-                            .join());
-        }
+        connect().transactions(admin -> admin.abort(transactionalId));
         return "aborted the transaction of " + shown;
     }
 
     /** T14. */
     private String abortHanging(TopicPartition in, long firstOffset) throws IOException {
-        try (VarveClient client = connection.client(console)) {
-            TransactionMessages calls = AdminMessages.of(client).transactionMessages();
-            PartitionTransactions found = connection.ask(
-                    console,
-                    () -> PartitionTransactions.withIds(
-                            calls, in, calls.listOpen(in).join()));
-            OpenTransaction hanging = found.at(firstOffset);
-            found.warning(hanging).ifPresent(warning -> console.err().println("warning: " + warning));
-            String subject = "the transaction of producer " + hanging.getProducerId() + " (epoch "
-                    + hanging.getProducerEpoch() + ") at offset " + firstOffset + " of " + found.label();
-            if (!confirmation.given(console, "This aborts " + subject + ", in that partition only.")) {
-                return "nothing was done";
-            }
-            connection.ask(console, () -> {
-                // The request names only the producer, whose next transaction may have begun while the command waited
-                // for confirmation.
-                OpenTransaction still =
-                        new PartitionTransactions(in, calls.listOpen(in).join(), found.ids()).at(firstOffset);
-                return calls.abortHanging(in, still.getProducerId(), still.getProducerEpoch())
-                        .join();
-            });
-            return "aborted " + subject;
+        AdminCalls calls = connect();
+        TransactionMessages messages = calls.messages().transactionMessages();
+        PartitionTransactions found = calls.await(() -> PartitionTransactions.withIds(
+                messages, in, messages.listOpen(in).join()));
+        OpenTransaction hanging = found.at(firstOffset);
+        found.warning(hanging).ifPresent(warning -> printlnToErr("warning: " + warning));
+        String subject = "the transaction of producer " + hanging.getProducerId() + " (epoch "
+                + hanging.getProducerEpoch() + ") at offset " + firstOffset + " of " + found.label();
+        if (!confirmation.given(console(), "This aborts " + subject + ", in that partition only.")) {
+            return "nothing was done";
         }
+        calls.await(() -> {
+            // The request names only the producer, whose next transaction may have begun while the command waited
+            // for confirmation.
+            OpenTransaction still =
+                    new PartitionTransactions(in, messages.listOpen(in).join(), found.ids()).at(firstOffset);
+            return messages.abortHanging(in, still.getProducerId(), still.getProducerEpoch())
+                    .join();
+        });
+        return "aborted " + subject;
     }
 }

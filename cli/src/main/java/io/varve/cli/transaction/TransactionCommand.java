@@ -1,13 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.transaction;
 
-import io.varve.cli.VarveCommand;
-import java.util.Objects;
-import java.util.concurrent.Callable;
-import org.jspecify.annotations.Nullable;
+import io.varve.cli.ParentCommand;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Spec;
 
 /** The parent of the transaction commands. Confined to one thread. */
 @Command(
@@ -15,13 +10,4 @@ import picocli.CommandLine.Spec;
         aliases = {"transactions", "txn"},
         description = "Inspect and abort transactions.",
         subcommands = {TransactionList.class, TransactionDescribe.class, TransactionAbort.class})
-public final class TransactionCommand implements Callable<Integer> {
-
-    @Spec
-    private @Nullable CommandSpec spec;
-
-    @Override
-    public Integer call() {
-        throw VarveCommand.missingVerb(Objects.requireNonNull(spec).commandLine());
-    }
-}
+public final class TransactionCommand extends ParentCommand {}

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.varve.cli.CommandFailure;
 import io.varve.cli.Console;
+import io.varve.cli.Consoles;
 import io.varve.cli.ExitStatus;
 import io.varve.proto.v1.CreateQueueRequest;
 import io.varve.proto.v1.QueueDescription;
@@ -15,8 +16,6 @@ import io.varve.proto.v1.QueueStall;
 import io.varve.proto.v1.RedrivePosition;
 import io.varve.proto.v1.RedriveRequest;
 import io.varve.proto.v1.RedriveResponse;
-import java.io.InputStream;
-import java.io.OutputStream;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -25,16 +24,15 @@ import org.junit.jupiter.api.Test;
 import picocli.CommandLine;
 
 class QueueCommandsTest {
-    private final Console console =
-            new Console(InputStream.nullInputStream(), OutputStream.nullOutputStream(), System.err, "", Map.of());
+    private final Console console = Consoles.silent();
 
     @Test
     void shouldTranslateTheOptionsOfCreateIntoConfigs() {
         String line = "mailers mails mails --from end --lock 2m --max-deliveries 9 --backoff 5s --max-backoff 1h"
                 + " --order KEY --dead-letter-topic failed -c queue.max.pending=7";
 
-        CreateQueueRequest request = CommandLine.populateCommand(new QueueCreate(console), line.split(" "))
-                .request();
+        CreateQueueRequest request =
+                CommandLine.populateCommand(new QueueCreate(), line.split(" ")).request();
 
         assertThat(request.getTopicsList()).containsExactly("mails");
         assertThat(request.getConfigsMap())
@@ -103,7 +101,7 @@ class QueueCommandsTest {
     void shouldRedriveUntilNothingRemainsAndAddUpTheCounts() {
         RedriveRequest request = RedriveRequest.newBuilder().setDryRun(true).build();
 
-        RedriveResponse total = new QueueRedrive(console).all(request, QueueCommandsTest::tenOfThirty);
+        RedriveResponse total = QueueRedrive.all(console, request, QueueCommandsTest::tenOfThirty);
 
         assertThat(QueueRedrive.report(total, request)).isEqualTo("""
                 would redrive 21 dead letters from dlq.mailers
@@ -116,7 +114,7 @@ class QueueCommandsTest {
     void shouldSayHowFarAFailedRedriveGot() {
         CommandFailure failure = new CommandFailure(ExitStatus.UNAVAILABLE, "REQUEST_TIMED_OUT", "no answer", "");
 
-        assertThatThrownBy(() -> new QueueRedrive(console).all(RedriveRequest.getDefaultInstance(), step -> {
+        assertThatThrownBy(() -> QueueRedrive.all(console, RedriveRequest.getDefaultInstance(), step -> {
                     if (step.getPositionsCount() > 0) {
                         throw new CompletionException(failure);
                     }

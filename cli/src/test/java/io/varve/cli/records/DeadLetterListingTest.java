@@ -4,11 +4,11 @@ package io.varve.cli.records;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.varve.cli.Console;
+import io.varve.cli.Consoles;
 import io.varve.client.ConsumerRecord;
 import io.varve.client.Header;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
 import java.util.stream.Stream;
@@ -47,7 +47,7 @@ class DeadLetterListingTest {
     }
 
     private RecordPrinter printer() throws IOException {
-        Console console = new Console(InputStream.nullInputStream(), out, System.err, "", Map.of());
+        Console console = Consoles.writingTo(out, System.err);
         var request =
                 new DeadLetterListing.Request("mailers", "dlq.mailers", new Position.Beginning(), Map.of(), 100, false);
         return new DeadLetterListing(console, request).printer();

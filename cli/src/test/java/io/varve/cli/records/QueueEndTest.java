@@ -4,17 +4,13 @@ package io.varve.cli.records;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.varve.cli.Console;
+import io.varve.cli.Consoles;
 import io.varve.proto.v1.QueueDescription;
 import io.varve.proto.v1.QueuePartitionDescription;
 import java.io.ByteArrayOutputStream;
-import java.io.InputStream;
-import java.io.OutputStream;
-import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
@@ -24,17 +20,8 @@ class QueueEndTest {
     private final ByteArrayOutputStream err = new ByteArrayOutputStream();
     private final QueueDescription.Builder queue = QueueDescription.newBuilder().setQueue("mailers");
     private final AtomicLong nanos = new AtomicLong();
-    private final QueueEnd end = new QueueEnd(
-            new Console(
-                    InputStream.nullInputStream(),
-                    OutputStream.nullOutputStream(),
-                    new PrintStream(err, true, StandardCharsets.UTF_8),
-                    "",
-                    Map.of()),
-            List.of("mails"),
-            queue::build,
-            TIMEOUT,
-            nanos::get);
+    private final QueueEnd end =
+            new QueueEnd(Consoles.withErrorsTo(err), List.of("mails"), queue::build, TIMEOUT, nanos::get);
 
     @Test
     void shouldEndOnlyWhenNoRecordOfItsTopicsIsReady() {

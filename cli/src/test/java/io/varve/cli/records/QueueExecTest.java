@@ -6,13 +6,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.varve.cli.Console;
+import io.varve.cli.Consoles;
 import io.varve.client.DeliveryHandler;
 import io.varve.client.Subscription;
 import io.varve.client.SubscriptionStats;
 import java.io.ByteArrayOutputStream;
-import java.io.InputStream;
-import java.io.OutputStream;
-import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -20,7 +18,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentLinkedDeque;
@@ -172,12 +169,7 @@ class QueueExecTest {
     }
 
     private QueueExec worker(RecordProcess command, List<FakeDelivery> all, long limit, int concurrency) {
-        Console console = new Console(
-                InputStream.nullInputStream(),
-                OutputStream.nullOutputStream(),
-                new PrintStream(err, true, StandardCharsets.UTF_8),
-                "",
-                Map.of());
+        Console console = Consoles.withErrorsTo(err);
         QueueWork work = new QueueWork(
                 console, "mailers", limit, () -> !FakeDelivery.decisions(all).contains("none"));
         return new QueueExec(console, command, work, concurrency, Duration.ofMillis(10));

@@ -6,21 +6,19 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.varve.cli.CommandFailure;
 import io.varve.cli.Console;
+import io.varve.cli.Consoles;
 import io.varve.cli.ExitStatus;
 import io.varve.client.Delivery;
 import io.varve.client.QueueConsumer;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.io.InputStream;
 import java.io.OutputStream;
-import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -77,8 +75,7 @@ class QueuePrintingTest {
 
     private void print(List<FakeDelivery> deliveries, long limit, OutputStream to) throws InterruptedException {
         queue.addAll(deliveries);
-        Console console = new Console(
-                InputStream.nullInputStream(), to, new PrintStream(err, true, StandardCharsets.UTF_8), "", Map.of());
+        Console console = Consoles.writingTo(to, err);
         QueueWork work = new QueueWork(console, "mailers", limit, queue::isEmpty);
         new QueuePrinting(console, RecordPrinter.formatted(RecordFormat.parse("%v %c\\n"), to), work)
                 .run(new QueueConsumer<>() {

@@ -1,0 +1,32 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.cli.group;
+
+import io.varve.cli.AdminCalls;
+import io.varve.cli.ItemFailures;
+import io.varve.cli.ReportCommand;
+import io.varve.proto.v1.DescribeGroupsRequest;
+import io.varve.proto.v1.DescribeGroupsResponse;
+import io.varve.proto.v1.GroupDescription;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Function;
+import picocli.CommandLine.Parameters;
+
+/** A command that shows each of several groups in the same way. Confined to one thread. */
+abstract class GroupView extends ReportCommand {
+    @Parameters(paramLabel = "GROUP", arity = "1..*", description = "The group ids.")
+    private List<String> names = List.of();
+
+    int show(AdminCalls calls, Function<GroupDescription, String> report) {
+        var request = DescribeGroupsRequest.newBuilder().addAllGroups(names).setIncludeLag(true);
+        DescribeGroupsResponse answer = calls.groups(admin -> admin.describe(request.build()));
+        ItemFailures failures = new ItemFailures();
+        List<String> reports = new ArrayList<>();
+        for (GroupDescription group : answer.getGroupsList()) {
+            if (failures.note(group.hasError(), group.getError())) {
+                reports.add(report.apply(group));
+            }
+        }
+        return finish(failures, answer, String.join("\n", reports));
+    }
+}
