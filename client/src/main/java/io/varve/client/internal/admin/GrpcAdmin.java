@@ -52,121 +52,89 @@ import java.util.concurrent.CompletableFuture;
 /** {@link Admin} over the topic and metadata services. <i>Thread-safe.</i> */
 public final class GrpcAdmin implements Admin, AdminMessages {
     private final ClientContext context;
-    private final AdminCluster cluster;
-    private final AdminConfigs configs;
-    private final AdminGroups groups;
-    private final AdminPlacement placement;
-    private final ClusterMessages clusterMessages;
-    private final ConfigMessages configMessages;
-    private final GroupMessages groupMessages;
-    private final PlacementMessages placementMessages;
-    private final AccessMessages securityMessages;
-    private final TopicMessages topicMessages;
-    private final TransactionMessages transactionMessages;
-    private final AdminTransactions transactions;
-    private final QueueMessages queueMessages;
-    private final AdminQueues queues;
-    private final MqttMessages mqttMessages;
-    private final AdminMqtt mqtt;
 
     public GrpcAdmin(ClientContext context) {
         this.context = context;
-        this.clusterMessages = new ClusterMessages(context);
-        this.configMessages = new ConfigMessages(context);
-        this.groupMessages = new GroupMessages(context);
-        this.placementMessages = new PlacementMessages(context);
-        this.securityMessages = new AccessMessages(context);
-        this.topicMessages = new TopicMessages(context);
-        this.transactionMessages = new TransactionMessages(context);
-        this.transactions = new GrpcTransactions(context, transactionMessages);
-        this.queueMessages = new QueueMessages(context);
-        this.queues = new GrpcQueues(context, queueMessages);
-        this.mqttMessages = new MqttMessages(context);
-        this.mqtt = new GrpcMqtt(context, mqttMessages);
-        this.cluster = new GrpcCluster(context, clusterMessages);
-        this.configs = new GrpcConfigs(context, configMessages);
-        this.groups = new GrpcGroups(context, groupMessages);
-        this.placement = new GrpcPlacement(context, placementMessages);
     }
 
     @Override
     public AdminCluster cluster() {
-        return cluster;
+        return new GrpcCluster(context);
     }
 
     @Override
     public AdminConfigs configs() {
-        return configs;
+        return new GrpcConfigs(context);
     }
 
     @Override
     public AdminGroups groups() {
-        return groups;
+        return new GrpcGroups(context);
     }
 
     @Override
     public AdminPlacement placement() {
-        return placement;
+        return new GrpcPlacement(context);
     }
 
     @Override
     public AdminTransactions transactions() {
-        return transactions;
+        return new GrpcTransactions(context);
     }
 
     @Override
     public AdminMqtt mqtt() {
-        return mqtt;
+        return new GrpcMqtt(context);
     }
 
     @Override
     public MqttMessages mqttMessages() {
-        return mqttMessages;
+        return new MqttMessages(context);
     }
 
     @Override
     public AdminQueues queues() {
-        return queues;
+        return new GrpcQueues(context);
     }
 
     @Override
     public QueueMessages queueMessages() {
-        return queueMessages;
+        return new QueueMessages(context);
     }
 
     @Override
     public TransactionMessages transactionMessages() {
-        return transactionMessages;
+        return new TransactionMessages(context);
     }
 
     @Override
     public PlacementMessages placementMessages() {
-        return placementMessages;
+        return new PlacementMessages(context);
     }
 
     @Override
     public AccessMessages securityMessages() {
-        return securityMessages;
+        return new AccessMessages(context);
     }
 
     @Override
     public TopicMessages topicMessages() {
-        return topicMessages;
+        return new TopicMessages(context);
     }
 
     @Override
     public ClusterMessages clusterMessages() {
-        return clusterMessages;
+        return new ClusterMessages(context);
     }
 
     @Override
     public ConfigMessages configMessages() {
-        return configMessages;
+        return new ConfigMessages(context);
     }
 
     @Override
     public GroupMessages groupMessages() {
-        return groupMessages;
+        return new GroupMessages(context);
     }
 
     @Override
@@ -189,7 +157,7 @@ public final class GrpcAdmin implements Admin, AdminMessages {
     public CompletableFuture<Void> createPartitions(String topic, int total) {
         CreatePartitionsRequest.Builder request = CreatePartitionsRequest.newBuilder();
         request.addTopicsBuilder().setName(topic).setPartitions(total);
-        return context.toUser(topicMessages.createPartitions(request.build()), answer -> {
+        return context.toUser(topicMessages().createPartitions(request.build()), answer -> {
             CreatePartitionsResult result = Answers.sized(answer.getResultsList(), 1, "CreatePartitions")
                     .get(0);
             Answers.error(result.hasError(), result.getError()).ifPresent(Answers::raise);

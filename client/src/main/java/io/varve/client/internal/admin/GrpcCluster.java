@@ -41,9 +41,9 @@ final class GrpcCluster implements AdminCluster {
     private final ClientContext context;
     private final ClusterMessages messages;
 
-    GrpcCluster(ClientContext context, ClusterMessages messages) {
+    GrpcCluster(ClientContext context) {
         this.context = context;
-        this.messages = messages;
+        this.messages = new ClusterMessages(context);
     }
 
     @Override

@@ -24,9 +24,9 @@ final class GrpcConfigs implements AdminConfigs {
     private final ClientContext context;
     private final ConfigMessages messages;
 
-    GrpcConfigs(ClientContext context, ConfigMessages messages) {
+    GrpcConfigs(ClientContext context) {
         this.context = context;
-        this.messages = messages;
+        this.messages = new ConfigMessages(context);
     }
 
     @Override

@@ -28,9 +28,9 @@ final class GrpcGroups implements AdminGroups {
     private final ClientContext context;
     private final GroupMessages messages;
 
-    GrpcGroups(ClientContext context, GroupMessages messages) {
+    GrpcGroups(ClientContext context) {
         this.context = context;
-        this.messages = messages;
+        this.messages = new GroupMessages(context);
     }
 
     @Override

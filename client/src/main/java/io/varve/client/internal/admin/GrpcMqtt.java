@@ -43,9 +43,9 @@ final class GrpcMqtt implements AdminMqtt {
     private final ClientContext context;
     private final MqttMessages messages;
 
-    GrpcMqtt(ClientContext context, MqttMessages messages) {
+    GrpcMqtt(ClientContext context) {
         this.context = context;
-        this.messages = messages;
+        this.messages = new MqttMessages(context);
     }
 
     @Override

@@ -25,9 +25,9 @@ final class GrpcPlacement implements AdminPlacement {
     private final ClientContext context;
     private final PlacementMessages messages;
 
-    GrpcPlacement(ClientContext context, PlacementMessages messages) {
+    GrpcPlacement(ClientContext context) {
         this.context = context;
-        this.messages = messages;
+        this.messages = new PlacementMessages(context);
     }
 
     @Override

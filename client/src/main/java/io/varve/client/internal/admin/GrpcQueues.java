@@ -36,9 +36,9 @@ final class GrpcQueues implements AdminQueues {
     private final ClientContext context;
     private final QueueMessages messages;
 
-    GrpcQueues(ClientContext context, QueueMessages messages) {
+    GrpcQueues(ClientContext context) {
         this.context = context;
-        this.messages = messages;
+        this.messages = new QueueMessages(context);
     }
 
     @Override

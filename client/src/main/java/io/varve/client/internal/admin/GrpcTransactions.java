@@ -25,9 +25,9 @@ final class GrpcTransactions implements AdminTransactions {
     private final ClientContext context;
     private final TransactionMessages messages;
 
-    GrpcTransactions(ClientContext context, TransactionMessages messages) {
+    GrpcTransactions(ClientContext context) {
         this.context = context;
-        this.messages = messages;
+        this.messages = new TransactionMessages(context);
     }
 
     @Override

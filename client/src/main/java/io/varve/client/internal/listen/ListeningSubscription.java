@@ -7,7 +7,6 @@ import io.varve.client.Listen;
 import io.varve.client.OffsetAndMetadata;
 import io.varve.client.Order;
 import io.varve.client.Producer;
-import io.varve.client.RebalanceListener;
 import io.varve.client.Retry;
 import io.varve.client.Serde;
 import io.varve.client.Subscription;
@@ -26,14 +25,10 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -44,14 +39,12 @@ import org.slf4j.LoggerFactory;
  * {@link Subscription} over a consumer of its own, which one thread polls: it hands out records, and commits what is done.
  * <i>Thread-safe</i>; fields without a word about it belong to that thread.
  */
-public final class ListeningSubscription implements Subscription, RebalanceListener, ListenerInvoker.Owner {
+public final class ListeningSubscription extends PollingSubscription implements ListenerInvoker.Owner {
     private static final Logger log = LoggerFactory.getLogger(ListeningSubscription.class);
     private static final long LONGEST_POLL_MS = 1_000;
 
     /** How long a partition that goes away waits for listeners that have begun with its records. */
     private static final Duration LISTENER_PATIENCE = Duration.ofSeconds(10);
-
-    private static final Duration CLOSE_PATIENCE = Duration.ofSeconds(30);
 
     private final ClientContext context;
     private final String group;
@@ -74,12 +67,6 @@ public final class ListeningSubscription implements Subscription, RebalanceListe
 
     // Of any thread.
     private final AtomicInteger inFlight = new AtomicInteger();
-    private final Queue<CompletableFuture<Void>> drains = new ConcurrentLinkedQueue<>();
-    private final CompletableFuture<Void> ended = new CompletableFuture<>();
-    private volatile boolean held;
-    private volatile boolean paused;
-    private volatile boolean closing;
-    private volatile @Nullable Throwable failure;
 
     /** A thread that runs the program's listener. No daemon of the client: what it sends may wait for room. */
     private static final class Worker extends Thread {
@@ -100,6 +87,7 @@ public final class ListeningSubscription implements Subscription, RebalanceListe
             Listen how,
             ListenerInvoker<?, ?> handler,
             Supplier<Producer<byte[], byte[]>> producers) {
+        super("listener");
         MembershipSettings member = settings.group();
         if (member == null) {
             throw new IllegalArgumentException("a subscription requires a consumer group");
@@ -198,19 +186,13 @@ public final class ListeningSubscription implements Subscription, RebalanceListe
         held = true;
         // Read after the write: else the last one to be released might wake nobody.
         held = paused || inFlight.get() > enoughInFlight;
-        if (held && !before) {
-            consumer.pause(consumer.assignment());
-        } else if (before && !held) {
-            consumer.resume(consumer.paused());
-        }
+        applyHold(before);
     }
 
     private void commit() {
         if (paused && inFlight.get() == 0 && !drains.isEmpty()) {
             if (commitNow(progress.keySet())) {
-                for (CompletableFuture<Void> drain = drains.poll(); drain != null; drain = drains.poll()) {
-                    drain.complete(null);
-                }
+                completeDrains();
             }
         } else if (System.nanoTime() - commitAtNanos >= 0 && committing.isDone()) {
             if (committing.isCompletedExceptionally()) {
@@ -262,13 +244,6 @@ public final class ListeningSubscription implements Subscription, RebalanceListe
             }
         }
         return positions;
-    }
-
-    @Override
-    public void onAssigned(Collection<TopicPartition> partitions) {
-        if (held) {
-            consumer.pause(partitions);
-        }
     }
 
     /** Drops what no listener has begun with, and waits for the rest. */
@@ -326,13 +301,7 @@ public final class ListeningSubscription implements Subscription, RebalanceListe
             deadLetters.close();
         }
         context.closed(this);
-        Throwable why = failure;
-        if (why == null) {
-            ended.complete(null);
-        } else {
-            log.error("group {}: the subscription to {} failed and has ended", group, topics, why);
-            ended.completeExceptionally(why);
-        }
+        complete(log, "group " + group + ": the subscription to " + topics);
     }
 
     // ---- any thread ----
@@ -355,62 +324,22 @@ public final class ListeningSubscription implements Subscription, RebalanceListe
     }
 
     @Override
-    public void pause() {
-        paused = true;
-        consumer.wakeup();
-    }
-
-    @Override
-    public void resume() {
-        paused = false;
-        consumer.wakeup();
-    }
-
-    @Override
-    public boolean drain(Duration timeout) {
-        if (isInside()) {
-            throw new IllegalStateException("drain would deadlock inside the listener: call it from another thread");
-        }
-        CompletableFuture<Void> drained = new CompletableFuture<>();
-        paused = true;
-        drains.add(drained);
-        consumer.wakeup();
-        try {
-            CompletableFuture.anyOf(drained, ended).get(timeout.toNanos(), TimeUnit.NANOSECONDS);
-            return drained.isDone();
-        } catch (InterruptedException e) {
-            throw ClientContext.interrupted("draining a subscription");
-        } catch (ExecutionException | TimeoutException e) {
-            drains.remove(drained);
-            return false;
-        }
-    }
-
-    @Override
     public SubscriptionStats stats() {
         return handler.stats(inFlight.get());
     }
 
     @Override
-    public CompletableFuture<Void> ended() {
-        return ended.copy();
+    boolean isInside() {
+        return super.isInside() || (Thread.currentThread() instanceof Worker worker && worker.owner == this);
     }
 
     @Override
-    public void close() {
-        closing = true;
-        consumer.wakeup();
-        if (!isInside()) {
-            try {
-                thread.join(CLOSE_PATIENCE.toMillis());
-            } catch (InterruptedException e) {
-                Thread.currentThread().interrupt();
-            }
-        }
+    Consumer<?, ?> consumer() {
+        return consumer;
     }
 
-    private boolean isInside() {
-        return Thread.currentThread() == thread
-                || (Thread.currentThread() instanceof Worker worker && worker.owner == this);
+    @Override
+    Thread thread() {
+        return thread;
     }
 }

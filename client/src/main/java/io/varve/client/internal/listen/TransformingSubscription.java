@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.client.internal.listen;
 
+import io.varve.client.Consumer;
 import io.varve.client.ConsumerRecord;
 import io.varve.client.ConsumerRecords;
 import io.varve.client.ErrorCode;
@@ -8,8 +9,6 @@ import io.varve.client.ErrorDetails;
 import io.varve.client.OffsetAndMetadata;
 import io.varve.client.Outcome;
 import io.varve.client.Producer;
-import io.varve.client.RebalanceListener;
-import io.varve.client.Subscription;
 import io.varve.client.SubscriptionStats;
 import io.varve.client.TopicPartition;
 import io.varve.client.Transaction;
@@ -25,13 +24,8 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Queue;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
@@ -44,12 +38,11 @@ import org.slf4j.LoggerFactory;
  * polls, every record before the consumer's positions is either committed or has its output in the open transaction.
  * <i>Thread-safe</i>; fields without a comment belong to that thread.
  */
-public final class TransformingSubscription<K, V, OK, OV> implements Subscription, RebalanceListener {
+public final class TransformingSubscription<K, V, OK, OV> extends PollingSubscription {
     private static final Logger log = LoggerFactory.getLogger(TransformingSubscription.class);
 
     private static final Backoff PAUSES = Backoff.upToMillis(1000);
     private static final Duration IDLE_POLL = Duration.ofMillis(500);
-    private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(30);
 
     /** Reasons that are not retriable within a transaction, but do not affect the next one. */
     private static final Set<String> NEXT_MAY_SUCCEED = Set.of(
@@ -74,7 +67,6 @@ public final class TransformingSubscription<K, V, OK, OV> implements Subscriptio
     private @Nullable Transaction<OK, OV> transaction;
     private long commitAtNanos = System.nanoTime();
     private int failuresInARow;
-    private boolean held;
     private long beganNanos; // of the open transaction
 
     /** After a timeout, this many records get a transaction each. */
@@ -92,11 +84,6 @@ public final class TransformingSubscription<K, V, OK, OV> implements Subscriptio
     private final AtomicInteger uncommitted = new AtomicInteger();
     private final AtomicLong done = new AtomicLong();
     private final AtomicLong retries = new AtomicLong();
-    private final Queue<CompletableFuture<Void>> drains = new ConcurrentLinkedQueue<>();
-    private final CompletableFuture<Void> ended = new CompletableFuture<>();
-    private volatile boolean paused;
-    private volatile boolean closing;
-    private volatile @Nullable Throwable failure;
 
     /** Starts at once, and takes over the consumer and the producer. */
     public TransformingSubscription(
@@ -108,6 +95,7 @@ public final class TransformingSubscription<K, V, OK, OV> implements Subscriptio
             Transformer<K, V, OK, OV> transformer,
             Duration commitInterval,
             Duration transactionTimeout) {
+        super("transformer");
         this.timeoutNanos = transactionTimeout.toNanos();
         this.context = context;
         this.group = group;
@@ -158,20 +146,14 @@ public final class TransformingSubscription<K, V, OK, OV> implements Subscriptio
         if (!commit(Map.of())) {
             pauseAfterFailure();
         } else if (draining) {
-            for (CompletableFuture<Void> drain = drains.poll(); drain != null; drain = drains.poll()) {
-                drain.complete(null);
-            }
+            completeDrains();
         }
     }
 
     private void hold() {
         boolean before = held;
         held = paused;
-        if (held && !before) {
-            consumer.pause(consumer.assignment());
-        } else if (before && !held) {
-            consumer.resume(consumer.paused());
-        }
+        applyHold(before);
     }
 
     private ConsumerRecords<K, V> poll() {
@@ -360,13 +342,6 @@ public final class TransformingSubscription<K, V, OK, OV> implements Subscriptio
         }
     }
 
-    @Override
-    public void onAssigned(Collection<TopicPartition> partitions) {
-        if (held) {
-            consumer.pause(partitions);
-        }
-    }
-
     /** The next owner resumes at the committed offsets, so the transaction ends first. */
     @Override
     public void onRevoked(Collection<TopicPartition> partitions) {
@@ -394,48 +369,11 @@ public final class TransformingSubscription<K, V, OK, OV> implements Subscriptio
             producer.close();
             context.closed(this);
             uncommitted.set(0);
-            Throwable why = failure;
-            if (why == null) {
-                ended.complete(null);
-            } else {
-                log.error("group {}: the transformation of {} failed and has ended", group, topics, why);
-                ended.completeExceptionally(why);
-            }
+            complete(log, "group " + group + ": the transformation of " + topics);
         }
     }
 
     // ---- any thread
-
-    @Override
-    public void pause() {
-        paused = true;
-        consumer.wakeup();
-    }
-
-    @Override
-    public void resume() {
-        paused = false;
-        consumer.wakeup();
-    }
-
-    @Override
-    public boolean drain(Duration timeout) {
-        if (Thread.currentThread() == thread) {
-            throw new IllegalStateException("drain would deadlock inside the transformer: call it from another thread");
-        }
-        CompletableFuture<Void> drained = new CompletableFuture<>();
-        drains.add(drained);
-        pause();
-        try {
-            CompletableFuture.anyOf(drained, ended).get(timeout.toNanos(), TimeUnit.NANOSECONDS);
-            return drained.isDone();
-        } catch (InterruptedException e) {
-            throw ClientContext.interrupted("draining a subscription");
-        } catch (ExecutionException | TimeoutException e) {
-            drains.remove(drained);
-            return false;
-        }
-    }
 
     @Override
     public SubscriptionStats stats() {
@@ -443,20 +381,12 @@ public final class TransformingSubscription<K, V, OK, OV> implements Subscriptio
     }
 
     @Override
-    public CompletableFuture<Void> ended() {
-        return ended.copy();
+    Consumer<?, ?> consumer() {
+        return consumer;
     }
 
     @Override
-    public void close() {
-        closing = true;
-        consumer.wakeup();
-        if (Thread.currentThread() != thread) {
-            try {
-                thread.join(CLOSE_TIMEOUT.toMillis());
-            } catch (InterruptedException e) {
-                Thread.currentThread().interrupt();
-            }
-        }
+    Thread thread() {
+        return thread;
     }
 }
