@@ -8,39 +8,25 @@ import static org.assertj.core.api.Assertions.tuple;
 import io.varve.client.PartitionQuery.Condition;
 import io.varve.client.errors.LeaderNotAvailableException;
 import io.varve.client.errors.UnknownTopicOrPartitionException;
-import io.varve.client.fake.FakeNode;
 import io.varve.proto.v1.ElectLeadersRequest;
 import io.varve.proto.v1.ListPartitionsRequest;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 @Timeout(30)
-class AdminClusterTest {
+class AdminClusterTest extends NodeFixture {
     private static final TopicPartition T0 = TopicPartition.of("t", 0);
     private static final TopicPartition T1 = TopicPartition.of("t", 1);
-    private FakeNode node;
-    private VarveClient client;
-    private AdminCluster admin;
+    private final AdminCluster admin = client.admin().cluster();
 
     @BeforeEach
     void start() {
-        node = FakeNode.start();
         node.createTopic("t", 2);
-        client =
-                VarveClient.builder().bootstrap(node.address()).clientId("test").build();
-        admin = client.admin().cluster();
-    }
-
-    @AfterEach
-    void stop() {
-        client.close();
-        node.close();
     }
 
     @Test

@@ -5,35 +5,21 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.varve.client.errors.UnknownTopicOrPartitionException;
-import io.varve.client.fake.FakeNode;
 import io.varve.proto.v1.AlterTopicConfigsRequest;
 import java.util.List;
 import java.util.Map;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 @Timeout(30)
-class AdminConfigsTest {
+class AdminConfigsTest extends NodeFixture {
     private static final String RETENTION = "retention.ms";
-    private FakeNode node;
-    private VarveClient client;
-    private AdminConfigs admin;
+    private final AdminConfigs admin = client.admin().configs();
 
     @BeforeEach
     void start() {
-        node = FakeNode.start();
         node.createTopic("t", 1);
-        client =
-                VarveClient.builder().bootstrap(node.address()).clientId("test").build();
-        admin = client.admin().configs();
-    }
-
-    @AfterEach
-    void stop() {
-        client.close();
-        node.close();
     }
 
     @Test

@@ -3,7 +3,6 @@ package io.varve.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.varve.client.fake.FakeNode;
 import io.varve.proto.v1.Error;
 import io.varve.proto.v1.ErrorReason;
 import io.varve.proto.v1.ListMqttRetainedResponse;
@@ -13,21 +12,11 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Map;
 import java.util.Optional;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 @Timeout(30)
-class AdminMqttTest {
-    private final FakeNode node = FakeNode.start();
-    private final VarveClient client =
-            VarveClient.builder().bootstrap(node.address()).build();
-
-    @AfterEach
-    void close() {
-        client.close();
-        node.close();
-    }
+class AdminMqttTest extends NodeFixture {
 
     @Test
     void shouldJoinThePagesOfSessionsAndReportEachUnavailableShardOnce() {

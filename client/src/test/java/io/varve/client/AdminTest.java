@@ -12,29 +12,11 @@ import io.varve.client.fake.FakeNode;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 @Timeout(30)
-class AdminTest {
-    private FakeNode node;
-    private VarveClient client;
-
-    @BeforeEach
-    void start() {
-        node = FakeNode.start();
-        client =
-                VarveClient.builder().bootstrap(node.address()).clientId("test").build();
-    }
-
-    @AfterEach
-    void stop() {
-        client.close();
-        node.close();
-    }
-
+class AdminTest extends NodeFixture {
     @Test
     void shouldCreateListDescribeAndDeleteTopics() {
         Admin admin = client.admin();

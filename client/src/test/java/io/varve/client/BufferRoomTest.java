@@ -7,7 +7,6 @@ import static org.awaitility.Awaitility.await;
 
 import io.varve.client.errors.BufferExhaustedException;
 import io.varve.client.errors.InterruptException;
-import io.varve.client.fake.FakeNode;
 import io.varve.client.fake.FakeNode.Fault;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -16,33 +15,17 @@ import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** What a send does when the buffer memory is taken. */
 @Timeout(50)
-class BufferRoomTest {
+class BufferRoomTest extends NodeFixture {
     private static final ProducerRecord<String, String> RECORD = ProducerRecord.of("t", "x".repeat(100));
 
-    private FakeNode node;
-    private VarveClient client;
-
-    @BeforeEach
-    void start() {
-        node = FakeNode.start();
-        client = VarveClient.builder()
-                .bootstrap(node.address())
-                .requestTimeout(Duration.ofSeconds(40))
-                .build();
-    }
-
-    @AfterEach
-    void stop() {
-        client.close();
-        node.close();
+    BufferRoomTest() {
+        super(builder -> builder.requestTimeout(Duration.ofSeconds(40)));
     }
 
     private ProducerBuilder<String, String> producer() {

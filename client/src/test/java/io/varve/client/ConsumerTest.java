@@ -14,7 +14,6 @@ import io.varve.client.errors.SerializationException;
 import io.varve.client.errors.UnknownTopicOrPartitionException;
 import io.varve.client.errors.WakeupException;
 import io.varve.client.fake.FakeLog;
-import io.varve.client.fake.FakeNode;
 import io.varve.record.BatchBuilder;
 import io.varve.record.BatchCodec;
 import java.nio.ByteBuffer;
@@ -30,30 +29,18 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 @Timeout(30)
-class ConsumerTest {
+class ConsumerTest extends NodeFixture {
     private static final TopicPartition T0 = TopicPartition.of("t", 0);
     private static final Duration LONG = Duration.ofSeconds(10);
-    private FakeNode node;
-    private VarveClient client;
 
     @BeforeEach
     void start() {
-        node = FakeNode.start();
         node.createTopic("t", 2);
-        client =
-                VarveClient.builder().bootstrap(node.address()).clientId("test").build();
-    }
-
-    @AfterEach
-    void stop() {
-        client.close();
-        node.close();
     }
 
     private ConsumerBuilder<String, String> consumer() {

@@ -24,29 +24,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 @Timeout(30)
-class ProducerTest {
-    private FakeNode node;
-    private VarveClient client;
-
-    @BeforeEach
-    void start() {
-        node = FakeNode.start();
-        client =
-                VarveClient.builder().bootstrap(node.address()).clientId("test").build();
-    }
-
-    @AfterEach
-    void stop() {
-        client.close();
-        node.close();
-    }
-
+class ProducerTest extends NodeFixture {
     private ProducerBuilder<String, String> producer() {
         return client.producer(Serde.string(), Serde.string());
     }

@@ -17,30 +17,14 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** What is refused for one record's sake. */
 @Timeout(50)
-class RefusedRecordTest {
-    private FakeNode node;
-    private VarveClient client;
-
-    @BeforeEach
-    void start() {
-        node = FakeNode.start();
-        client = VarveClient.builder()
-                .bootstrap(node.address())
-                .requestTimeout(Duration.ofSeconds(40))
-                .build();
-    }
-
-    @AfterEach
-    void stop() {
-        client.close();
-        node.close();
+class RefusedRecordTest extends NodeFixture {
+    RefusedRecordTest() {
+        super(builder -> builder.requestTimeout(Duration.ofSeconds(40)));
     }
 
     private ProducerBuilder<String, String> producer() {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.client.fake;
 
+import io.varve.proto.ErrorReasons;
 import io.varve.proto.Uuids;
 import io.varve.proto.v1.ClusterMetadata;
 import io.varve.proto.v1.Error;
@@ -198,7 +199,7 @@ public final class FakeCluster implements AutoCloseable {
 
     Error notLeader(FakeTopic topic, int partition) {
         FakeLog log = topic.log(partition);
-        return FakeLog.error(ErrorReason.ERROR_REASON_NOT_LEADER_OR_FOLLOWER, "leader is node " + log.leader)
+        return ErrorReasons.error(ErrorReason.ERROR_REASON_NOT_LEADER_OR_FOLLOWER, "leader is node " + log.leader)
                 .toBuilder()
                 .putMetadata("topic", topic.name)
                 .putMetadata("topicId", Uuids.toText(topic.id))

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.client.fake;
 
+import static io.varve.client.fake.Replies.reply;
+import static io.varve.client.fake.Replies.unknownTopic;
+
 import io.grpc.stub.StreamObserver;
 import io.varve.proto.v1.AlterTopicConfigsRequest;
 import io.varve.proto.v1.AlterTopicConfigsResponse;
@@ -11,8 +14,6 @@ import io.varve.proto.v1.DescribeNodeConfigsRequest;
 import io.varve.proto.v1.DescribeNodeConfigsResponse;
 import io.varve.proto.v1.DescribeTopicConfigsRequest;
 import io.varve.proto.v1.DescribeTopicConfigsResponse;
-import io.varve.proto.v1.Error;
-import io.varve.proto.v1.ErrorReason;
 import io.varve.proto.v1.ListConfigKeysRequest;
 import io.varve.proto.v1.ListConfigKeysResponse;
 import io.varve.proto.v1.TopicConfigChange;
@@ -42,14 +43,13 @@ final class FakeConfigs extends ConfigServiceGrpc.ConfigServiceImplBase {
             for (String topic : request.getTopicsList()) {
                 TopicConfigs.Builder configs = response.addTopicsBuilder().setTopic(topic);
                 if (node.topic(topic) == null) {
-                    configs.setError(unknown(topic));
+                    configs.setError(unknownTopic(topic));
                 } else {
                     configs.addConfigs(value(retention.get(topic)));
                 }
             }
         }
-        answer.onNext(response.build());
-        answer.onCompleted();
+        reply(answer, response.build());
     }
 
     @Override
@@ -59,7 +59,7 @@ final class FakeConfigs extends ConfigServiceGrpc.ConfigServiceImplBase {
             for (TopicConfigChange change : request.getChangesList()) {
                 TopicConfigResult.Builder result = response.addResultsBuilder().setTopic(change.getTopic());
                 if (node.topic(change.getTopic()) == null) {
-                    result.setError(unknown(change.getTopic()));
+                    result.setError(unknownTopic(change.getTopic()));
                     continue;
                 }
                 ConfigValue before = value(retention.get(change.getTopic()));
@@ -74,23 +74,23 @@ final class FakeConfigs extends ConfigServiceGrpc.ConfigServiceImplBase {
                 }
             }
         }
-        answer.onNext(response.build());
-        answer.onCompleted();
+        reply(answer, response.build());
     }
 
     @Override
     public void describeNodeConfigs(
             DescribeNodeConfigsRequest request, StreamObserver<DescribeNodeConfigsResponse> answer) {
-        answer.onNext(DescribeNodeConfigsResponse.newBuilder()
-                .setNodeId(request.getNodeId())
-                .addConfigs(ConfigValue.newBuilder()
-                        .setName("node.id")
-                        .setValue(Integer.toString(request.getNodeId()))
-                        .setSource(ConfigSource.CONFIG_SOURCE_NODE_FILE)
-                        .setOrigin("node.yaml:1")
-                        .setFixed(true))
-                .build());
-        answer.onCompleted();
+        reply(
+                answer,
+                DescribeNodeConfigsResponse.newBuilder()
+                        .setNodeId(request.getNodeId())
+                        .addConfigs(ConfigValue.newBuilder()
+                                .setName("node.id")
+                                .setValue(Integer.toString(request.getNodeId()))
+                                .setSource(ConfigSource.CONFIG_SOURCE_NODE_FILE)
+                                .setOrigin("node.yaml:1")
+                                .setFixed(true))
+                        .build());
     }
 
     @Override
@@ -101,8 +101,7 @@ final class FakeConfigs extends ConfigServiceGrpc.ConfigServiceImplBase {
                 .setDefaultValue(DEFAULT)
                 .setUnit("ms");
         response.addNodeKeysBuilder().setName("node.id");
-        answer.onNext(response.build());
-        answer.onCompleted();
+        reply(answer, response.build());
     }
 
     private static ConfigValue value(@Nullable String set) {
@@ -113,9 +112,5 @@ final class FakeConfigs extends ConfigServiceGrpc.ConfigServiceImplBase {
                 .setSource(set == null ? ConfigSource.CONFIG_SOURCE_DEFAULT : ConfigSource.CONFIG_SOURCE_TOPIC)
                 .setUnit("ms")
                 .build();
-    }
-
-    private static Error unknown(String topic) {
-        return FakeLog.error(ErrorReason.ERROR_REASON_UNKNOWN_TOPIC_OR_PARTITION, "no topic " + topic);
     }
 }

@@ -23,6 +23,8 @@ import org.jspecify.annotations.Nullable;
 
 /** All groups of a fake cluster, whichever node looks after them. All state is guarded by the cluster. */
 public final class FakeCoordinator {
+    private static final int HEARTBEAT_INTERVAL_MS = 50;
+
     private final FakeCluster cluster;
     final Map<String, FakeGroup> groups = new TreeMap<>();
     private final Map<String, StreamObserver<SessionResponse>> sessions = new LinkedHashMap<>();
@@ -31,7 +33,6 @@ public final class FakeCoordinator {
     private final List<HeartbeatRequest> heartbeats = new ArrayList<>();
     final List<CommitOffsetsRequest> commits = new ArrayList<>();
     private int node = 1;
-    private int heartbeatIntervalMs = 50;
     private boolean silent;
 
     FakeCoordinator(FakeCluster cluster) {
@@ -43,13 +44,8 @@ public final class FakeCoordinator {
     /** Made if it is not there. */
     public FakeGroup group(String id) {
         synchronized (cluster) {
-            return groups.computeIfAbsent(id, i -> new FakeGroup(i, heartbeatIntervalMs, this::topics));
+            return groups.computeIfAbsent(id, i -> new FakeGroup(i, HEARTBEAT_INTERVAL_MS, this::topics));
         }
-    }
-
-    /** For groups that are made later. */
-    public void heartbeatInterval(int milliseconds) {
-        heartbeatIntervalMs = milliseconds;
     }
 
     /** Another node looks after all groups from now on; 0 for none. */
@@ -152,18 +148,18 @@ public final class FakeCoordinator {
     @Nullable
     Error refusal(int asked) {
         if (node == 0) {
-            return FakeLog.error(ErrorReason.ERROR_REASON_COORDINATOR_NOT_AVAILABLE, "there is no coordinator");
+            return ErrorReasons.error(ErrorReason.ERROR_REASON_COORDINATOR_NOT_AVAILABLE, "there is no coordinator");
         }
         return asked == node
                 ? null
-                : FakeLog.error(ErrorReason.ERROR_REASON_NOT_COORDINATOR, "node " + node + " is").toBuilder()
+                : ErrorReasons.error(ErrorReason.ERROR_REASON_NOT_COORDINATOR, "node " + node + " is").toBuilder()
                         .putMetadata("coordinator", Integer.toString(node))
                         .build();
     }
 
     @Nullable
     Error commitRefusal() {
-        return commitRefusals.isEmpty() ? null : FakeLog.error(commitRefusals.remove(0), "as the test wants");
+        return commitRefusals.isEmpty() ? null : ErrorReasons.error(commitRefusals.remove(0), "as the test wants");
     }
 
     void heartbeat(int asked, HeartbeatRequest request, StreamObserver<SessionResponse> session) {
@@ -173,7 +169,7 @@ public final class FakeCoordinator {
         }
         Error refusal = refusal(asked);
         if (refusal == null && !refusals.isEmpty()) {
-            refusal = FakeLog.error(refusals.remove(0), "as the test wants");
+            refusal = ErrorReasons.error(refusals.remove(0), "as the test wants");
         }
         if (refusal == null && sessions.get(request.getMemberId()) != session) {
             group(request.getGroup()).opened(request.getMemberId());

@@ -3,6 +3,7 @@ package io.varve.client.fake;
 
 import com.google.protobuf.ByteString;
 import io.varve.client.TopicPartition;
+import io.varve.proto.ErrorReasons;
 import io.varve.proto.v1.CommitOffsetsRequest;
 import io.varve.proto.v1.CommittedOffset;
 import io.varve.proto.v1.Error;
@@ -275,6 +276,6 @@ public final class FakeGroup {
     }
 
     private Error error(ErrorReason reason, String message) {
-        return FakeLog.error(reason, "group " + id + ": " + message);
+        return ErrorReasons.error(reason, "group " + id + ": " + message);
     }
 }

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.client.fake;
 
+import static io.varve.client.fake.Replies.reply;
+
 import io.grpc.stub.StreamObserver;
 import io.varve.client.TopicPartition;
 import io.varve.proto.ErrorReasons;
@@ -79,8 +81,7 @@ final class FakeGroups extends GroupServiceGrpc.GroupServiceImplBase {
                 answer.onError(ErrorReasons.toStatus(error));
                 return;
             }
-            answer.onNext((HeartbeatResponse) said);
-            answer.onCompleted();
+            reply(answer, (HeartbeatResponse) said);
             coordinator.tellNews();
         }
     }
@@ -104,7 +105,7 @@ final class FakeGroups extends GroupServiceGrpc.GroupServiceImplBase {
                     response.addResults(CommittedOffset.newBuilder()
                             .setTopic(o.getTopic())
                             .setPartition(o.getPartition())
-                            .setError(FakeLog.error(
+                            .setError(ErrorReasons.error(
                                     ErrorReason.ERROR_REASON_OFFSET_METADATA_TOO_LARGE, "the metadata is too long")));
                     return;
                 }
@@ -123,8 +124,7 @@ final class FakeGroups extends GroupServiceGrpc.GroupServiceImplBase {
                 }
                 response.addResults(stored);
             });
-            answer.onNext(response.build());
-            answer.onCompleted();
+            reply(answer, response.build());
         }
     }
 
@@ -145,8 +145,7 @@ final class FakeGroups extends GroupServiceGrpc.GroupServiceImplBase {
                                 .setOffset(-1)
                                 .build()));
             }
-            answer.onNext(response.build());
-            answer.onCompleted();
+            reply(answer, response.build());
         }
     }
 
@@ -167,8 +166,7 @@ final class FakeGroups extends GroupServiceGrpc.GroupServiceImplBase {
                 response.addErrors(refusal);
             }
         }
-        answer.onNext(response.build());
-        answer.onCompleted();
+        reply(answer, response.build());
     }
 
     @Override
@@ -193,8 +191,7 @@ final class FakeGroups extends GroupServiceGrpc.GroupServiceImplBase {
                         .setLag(request.getIncludeLag() ? lag(partition, offset) : -1));
             }
         }
-        answer.onNext(response.build());
-        answer.onCompleted();
+        reply(answer, response.build());
     }
 
     private long lag(TopicPartition partition, CommittedOffset offset) {
@@ -220,8 +217,7 @@ final class FakeGroups extends GroupServiceGrpc.GroupServiceImplBase {
                 }
             }
         }
-        answer.onNext(response.build());
-        answer.onCompleted();
+        reply(answer, response.build());
     }
 
     @Override
@@ -236,8 +232,7 @@ final class FakeGroups extends GroupServiceGrpc.GroupServiceImplBase {
                 response.addResultsBuilder().setTopic(p.getTopic()).setPartition(p.getPartition());
             }
         }
-        answer.onNext(response.build());
-        answer.onCompleted();
+        reply(answer, response.build());
     }
 
     @Override
@@ -250,15 +245,14 @@ final class FakeGroups extends GroupServiceGrpc.GroupServiceImplBase {
                 if (group == null) {
                     result.setError(unknown(id));
                 } else if (!group.memberIds().isEmpty()) {
-                    result.setError(
-                            FakeLog.error(ErrorReason.ERROR_REASON_NON_EMPTY_GROUP, "group " + id + " has members"));
+                    result.setError(ErrorReasons.error(
+                            ErrorReason.ERROR_REASON_NON_EMPTY_GROUP, "group " + id + " has members"));
                 } else {
                     coordinator.groups.remove(id);
                 }
             }
         }
-        answer.onNext(response.build());
-        answer.onCompleted();
+        reply(answer, response.build());
     }
 
     @Override
@@ -272,8 +266,7 @@ final class FakeGroups extends GroupServiceGrpc.GroupServiceImplBase {
                 response.addResultsBuilder().setMember(member);
             }
         }
-        answer.onNext(response.build());
-        answer.onCompleted();
+        reply(answer, response.build());
     }
 
     private static GroupState state(FakeGroup group) {
@@ -281,6 +274,6 @@ final class FakeGroups extends GroupServiceGrpc.GroupServiceImplBase {
     }
 
     private static Error unknown(String group) {
-        return FakeLog.error(ErrorReason.ERROR_REASON_GROUP_ID_NOT_FOUND, "no group " + group);
+        return ErrorReasons.error(ErrorReason.ERROR_REASON_GROUP_ID_NOT_FOUND, "no group " + group);
     }
 }

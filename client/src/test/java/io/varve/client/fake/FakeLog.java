@@ -2,7 +2,6 @@
 package io.varve.client.fake;
 
 import io.varve.proto.ErrorReasons;
-import io.varve.proto.v1.Error;
 import io.varve.proto.v1.ErrorReason;
 import io.varve.record.BatchCheck;
 import io.varve.record.BatchHeader;
@@ -30,7 +29,7 @@ public final class FakeLog {
         ByteBuffer b = ByteBuffer.wrap(bytes);
         BatchCheck check = BatchCheck.check(b, 0, bytes.length, Integer.MAX_VALUE);
         if (!check.isValid() || BatchHeader.sizeInBytes(b, 0) != bytes.length) {
-            return error(ErrorReason.ERROR_REASON_CORRUPT_MESSAGE, "bad batch: " + check);
+            return ErrorReasons.error(ErrorReason.ERROR_REASON_CORRUPT_MESSAGE, "bad batch: " + check);
         }
         long id = BatchHeader.producerId(b, 0);
         int sequence = BatchHeader.baseSequence(b, 0);
@@ -40,7 +39,7 @@ public final class FakeLog {
                     producers.stream().filter(p -> p.id == id).toList();
             ProducerBatch last = mine.isEmpty() ? null : mine.get(mine.size() - 1);
             if (last != null && epoch < last.epoch) {
-                return error(ErrorReason.ERROR_REASON_INVALID_PRODUCER_EPOCH, "epoch " + epoch);
+                return ErrorReasons.error(ErrorReason.ERROR_REASON_INVALID_PRODUCER_EPOCH, "epoch " + epoch);
             }
             for (ProducerBatch p : mine.subList(Math.max(0, mine.size() - 5), mine.size())) {
                 if (p.epoch == epoch && p.sequence == sequence && p.count == BatchHeader.recordCount(b, 0)) {
@@ -49,7 +48,7 @@ public final class FakeLog {
             }
             int expected = last == null || epoch > last.epoch ? 0 : last.sequence + last.count;
             if (sequence != expected) {
-                return error(
+                return ErrorReasons.error(
                         last == null
                                 ? ErrorReason.ERROR_REASON_UNKNOWN_PRODUCER_ID
                                 : ErrorReason.ERROR_REASON_OUT_OF_ORDER_SEQUENCE_NUMBER,
@@ -145,10 +144,6 @@ public final class FakeLog {
                         .decode(Objects.requireNonNull(r.value()).duplicate())
                         .toString())
                 .toList();
-    }
-
-    static Error error(ErrorReason reason, String message) {
-        return ErrorReasons.error(reason, message);
     }
 
     private record ProducerBatch(long id, short epoch, int sequence, int count, long baseOffset) {}

@@ -1,8 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.client.fake;
 
+import static io.varve.client.fake.Replies.reply;
+import static io.varve.client.fake.Replies.unknownTopic;
+
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+import io.varve.proto.ErrorReasons;
 import io.varve.proto.v1.ClusterMetadata;
 import io.varve.proto.v1.ErrorReason;
 import io.varve.proto.v1.GetMetadataRequest;
@@ -34,10 +38,11 @@ final class FakeMetadata extends MetadataServiceGrpc.MetadataServiceImplBase {
         if (node.still) {
             return;
         }
-        answer.onNext(GetMetadataResponse.newBuilder()
-                .setMetadata(some(node.metadata(), request.getTopicsList()))
-                .build());
-        answer.onCompleted();
+        reply(
+                answer,
+                GetMetadataResponse.newBuilder()
+                        .setMetadata(some(node.metadata(), request.getTopicsList()))
+                        .build());
     }
 
     @Override
@@ -54,8 +59,7 @@ final class FakeMetadata extends MetadataServiceGrpc.MetadataServiceImplBase {
                     .findFirst()
                     .orElseGet(() -> TopicMetadata.newBuilder()
                             .setName(name)
-                            .setError(FakeLog.error(
-                                    ErrorReason.ERROR_REASON_UNKNOWN_TOPIC_OR_PARTITION, "no topic " + name))
+                            .setError(unknownTopic(name))
                             .build()));
         }
         return some.build();
@@ -66,7 +70,8 @@ final class FakeMetadata extends MetadataServiceGrpc.MetadataServiceImplBase {
                 OffsetResult.newBuilder().setTopic(query.getTopic()).setPartition(query.getPartition());
         FakeCluster.FakeTopic topic = node.topic(query.getTopic());
         if (topic == null) {
-            return result.setError(FakeLog.error(ErrorReason.ERROR_REASON_UNKNOWN_TOPIC_OR_PARTITION, "no such topic"))
+            return result.setError(
+                            ErrorReasons.error(ErrorReason.ERROR_REASON_UNKNOWN_TOPIC_OR_PARTITION, "no such topic"))
                     .build();
         }
         FakeLog log = topic.log(query.getPartition());
@@ -94,12 +99,13 @@ final class FakeMetadata extends MetadataServiceGrpc.MetadataServiceImplBase {
         if (node.still) {
             return;
         }
-        answer.onNext(GetServerInfoResponse.newBuilder()
-                .setVersion("fake")
-                .setNodeId(node.id)
-                .setClusterId("fake-cluster")
-                .setLimits(Limits.newBuilder().setMaxBatchBytes(FakeNode.MAX_BATCH_BYTES))
-                .build());
-        answer.onCompleted();
+        reply(
+                answer,
+                GetServerInfoResponse.newBuilder()
+                        .setVersion("fake")
+                        .setNodeId(node.id)
+                        .setClusterId("fake-cluster")
+                        .setLimits(Limits.newBuilder().setMaxBatchBytes(FakeNode.MAX_BATCH_BYTES))
+                        .build());
     }
 }

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.client.fake;
 
+import static io.varve.client.fake.Replies.reply;
+
 import io.grpc.stub.StreamObserver;
 import io.varve.proto.v1.ListMqttRetainedRequest;
 import io.varve.proto.v1.ListMqttRetainedResponse;
@@ -17,13 +19,11 @@ public final class FakeMqtt extends MqttServiceGrpc.MqttServiceImplBase {
 
     @Override
     public void listMqttSessions(ListMqttSessionsRequest request, StreamObserver<ListMqttSessionsResponse> answer) {
-        answer.onNext(sessions.get(request.getPageToken()));
-        answer.onCompleted();
+        reply(answer, sessions.get(request.getPageToken()));
     }
 
     @Override
     public void listMqttRetained(ListMqttRetainedRequest request, StreamObserver<ListMqttRetainedResponse> answer) {
-        answer.onNext(retained.get(request.getPageToken()));
-        answer.onCompleted();
+        reply(answer, retained.get(request.getPageToken()));
     }
 }

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.client.fake;
 
+import static io.varve.client.fake.Replies.reply;
+
 import io.grpc.Server;
 import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
@@ -221,8 +223,7 @@ public final class FakeNode implements AutoCloseable {
     }
 
     private void redrive(RedriveRequest request, StreamObserver<RedriveResponse> answer) {
-        answer.onNext(redrives.apply(request));
-        answer.onCompleted();
+        reply(answer, redrives.apply(request));
     }
 
     /** Ends all Subscribe streams as a node does that goes away. */
@@ -243,10 +244,11 @@ public final class FakeNode implements AutoCloseable {
         if (still) {
             return;
         }
-        answer.onNext(InitProducerResponse.newBuilder()
-                .setProducerId(1_000L * id + producerIds.incrementAndGet())
-                .build());
-        answer.onCompleted();
+        reply(
+                answer,
+                InitProducerResponse.newBuilder()
+                        .setProducerId(1_000L * id + producerIds.incrementAndGet())
+                        .build());
     }
 
     private void listOffsets(ListOffsetsRequest request, StreamObserver<ListOffsetsResponse> answer) {
@@ -257,8 +259,7 @@ public final class FakeNode implements AutoCloseable {
         synchronized (cluster) {
             request.getQueriesList().forEach(q -> response.addResults(FakeMetadata.offset(this, q)));
         }
-        answer.onNext(response.build());
-        answer.onCompleted();
+        reply(answer, response.build());
     }
 
     @Override

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.client.fake;
 
+import static io.varve.client.fake.Replies.reply;
+import static io.varve.client.fake.Replies.unknownTopic;
+
 import io.grpc.stub.StreamObserver;
 import io.varve.client.fake.FakeCluster.FakeTopic;
 import io.varve.proto.ErrorReasons;
@@ -15,7 +18,6 @@ import io.varve.proto.v1.ElectLeadersRequest;
 import io.varve.proto.v1.ElectLeadersResponse;
 import io.varve.proto.v1.ElectionResult;
 import io.varve.proto.v1.ElectionType;
-import io.varve.proto.v1.Error;
 import io.varve.proto.v1.ErrorReason;
 import io.varve.proto.v1.ExplainRequest;
 import io.varve.proto.v1.ExplainResponse;
@@ -103,7 +105,7 @@ final class FakeOperations extends ClusterServiceGrpc.ClusterServiceImplBase {
         ListPartitionsResponse.Builder response = ListPartitionsResponse.newBuilder();
         request.getTopicsList().stream()
                 .filter(topic -> node.topic(topic) == null)
-                .forEach(topic -> response.addErrors(unknown(topic)));
+                .forEach(topic -> response.addErrors(unknownTopic(topic)));
         List<PartitionListing> found = partitions().stream()
                 .filter(p ->
                         request.getTopicsCount() == 0 || request.getTopicsList().contains(p.getTopic()))
@@ -128,7 +130,7 @@ final class FakeOperations extends ClusterServiceGrpc.ClusterServiceImplBase {
                 .filter(p -> p.getTopic().equals(request.getTopic()) && p.getPartition() == request.getPartition())
                 .forEach(response::setMetadata);
         if (!response.hasMetadata()) {
-            reply(answer, response.setError(unknown(request.getTopic())).build());
+            reply(answer, response.setError(unknownTopic(request.getTopic())).build());
             return;
         }
         response.addReplicasBuilder()
@@ -138,7 +140,7 @@ final class FakeOperations extends ClusterServiceGrpc.ClusterServiceImplBase {
                 .setLagMs(-1)
                 .setLogEndOffset(7);
         if (response.getMetadata().getLeader() == 0) {
-            response.setError(FakeLog.error(ErrorReason.ERROR_REASON_LEADER_NOT_AVAILABLE, "nobody leads"));
+            response.setError(ErrorReasons.error(ErrorReason.ERROR_REASON_LEADER_NOT_AVAILABLE, "nobody leads"));
         } else {
             response.getLeaderViewBuilder()
                     .setHighWatermark(7)
@@ -166,7 +168,7 @@ final class FakeOperations extends ClusterServiceGrpc.ClusterServiceImplBase {
             ElectionResult.Builder result =
                     response.addResultsBuilder().setTopic(election.getTopic()).setPartition(election.getPartition());
             if (node.topic(election.getTopic()) == null) {
-                result.setError(unknown(election.getTopic()));
+                result.setError(unknownTopic(election.getTopic()));
             } else {
                 node.cluster.elect(election.getTopic(), election.getPartition(), leader);
                 result.setLeader(leader);
@@ -179,7 +181,7 @@ final class FakeOperations extends ClusterServiceGrpc.ClusterServiceImplBase {
     @Override
     public void explain(ExplainRequest request, StreamObserver<ExplainResponse> answer) {
         if (node.topic(request.getTopic()) == null) {
-            answer.onError(ErrorReasons.toStatus(unknown(request.getTopic())));
+            answer.onError(ErrorReasons.toStatus(unknownTopic(request.getTopic())));
         } else {
             reply(answer, ExplainResponse.getDefaultInstance());
         }
@@ -203,14 +205,5 @@ final class FakeOperations extends ClusterServiceGrpc.ClusterServiceImplBase {
             }
         }
         return partitions;
-    }
-
-    private static Error unknown(String topic) {
-        return FakeLog.error(ErrorReason.ERROR_REASON_UNKNOWN_TOPIC_OR_PARTITION, "no topic " + topic);
-    }
-
-    private static <T> void reply(StreamObserver<T> answer, T response) {
-        answer.onNext(response);
-        answer.onCompleted();
     }
 }

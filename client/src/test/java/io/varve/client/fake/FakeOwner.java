@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.client.fake;
 
+import static io.varve.client.fake.Replies.reply;
+
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
@@ -25,11 +27,12 @@ public final class FakeOwner extends OwnerServiceGrpc.OwnerServiceImplBase imple
             super.delegateOwner(request, client);
             return;
         }
-        client.onNext(DelegateOwnerResponse.newBuilder()
-                .setToken("for-" + request.getNodeId())
-                .setLifetimeMs(3_600_000)
-                .build());
-        client.onCompleted();
+        reply(
+                client,
+                DelegateOwnerResponse.newBuilder()
+                        .setToken("for-" + request.getNodeId())
+                        .setLifetimeMs(3_600_000)
+                        .build());
     }
 
     @Override

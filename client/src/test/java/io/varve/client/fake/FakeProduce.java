@@ -4,6 +4,7 @@ package io.varve.client.fake;
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
 import io.netty.buffer.ByteBufUtil;
+import io.varve.proto.ErrorReasons;
 import io.varve.proto.v1.Acks;
 import io.varve.proto.v1.BatchResult;
 import io.varve.proto.v1.Error;
@@ -42,13 +43,13 @@ final class FakeProduce implements StreamObserver<ProduceBatch> {
             switch (fault) {
                 case BREAK_BEFORE -> breakOff();
                 case NOT_LEADER ->
-                    refuse(request, FakeLog.error(ErrorReason.ERROR_REASON_NOT_LEADER_OR_FOLLOWER, "not me"));
+                    refuse(request, ErrorReasons.error(ErrorReason.ERROR_REASON_NOT_LEADER_OR_FOLLOWER, "not me"));
                 case DISK_FULL ->
-                    refuse(request, FakeLog.error(ErrorReason.ERROR_REASON_DISK_FULL, "node 1: 3 bytes are free"));
+                    refuse(request, ErrorReasons.error(ErrorReason.ERROR_REASON_DISK_FULL, "node 1: 3 bytes are free"));
                 case TIMESTAMP_77 ->
                     refuse(
                             request,
-                            FakeLog.error(ErrorReason.ERROR_REASON_INVALID_TIMESTAMP, "timestamp 77 is too old")
+                            ErrorReasons.error(ErrorReason.ERROR_REASON_INVALID_TIMESTAMP, "timestamp 77 is too old")
                                     .toBuilder()
                                     .putMetadata("timestampMs", "77")
                                     .build());
@@ -69,7 +70,7 @@ final class FakeProduce implements StreamObserver<ProduceBatch> {
             return node.cluster.notLeader(topic, request.partition());
         }
         return topic == null
-                ? FakeLog.error(ErrorReason.ERROR_REASON_UNKNOWN_TOPIC_ID, "no topic " + request.topicId())
+                ? ErrorReasons.error(ErrorReason.ERROR_REASON_UNKNOWN_TOPIC_ID, "no topic " + request.topicId())
                 : topic.log(request.partition()).append(bytes);
     }
 

@@ -4,6 +4,7 @@ package io.varve.client.fake;
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
 import io.netty.buffer.Unpooled;
+import io.varve.proto.ErrorReasons;
 import io.varve.proto.Uuids;
 import io.varve.proto.v1.AddPartition;
 import io.varve.proto.v1.Error;
@@ -76,9 +77,10 @@ final class FakeSubscribe implements StreamObserver<SubscribeRequest> {
         }
         long end = log.endOfEpoch(add.getLastReadEpoch());
         if (end < add.getOffset()) {
-            Error truncated = FakeLog.error(ErrorReason.ERROR_REASON_LOG_TRUNCATED, "epoch ends at " + end).toBuilder()
-                    .putMetadata("endOffset", Long.toString(end))
-                    .build();
+            Error truncated =
+                    ErrorReasons.error(ErrorReason.ERROR_REASON_LOG_TRUNCATED, "epoch ends at " + end).toBuilder()
+                            .putMetadata("endOffset", Long.toString(end))
+                            .build();
             send(add.getSubscription(), log, truncated, new byte[0]);
             return;
         }
@@ -86,7 +88,7 @@ final class FakeSubscribe implements StreamObserver<SubscribeRequest> {
             send(
                     add.getSubscription(),
                     log,
-                    FakeLog.error(
+                    ErrorReasons.error(
                             ErrorReason.ERROR_REASON_OFFSET_OUT_OF_RANGE,
                             "offset " + add.getOffset() + " of " + log.startOffset() + ".." + log.endOffset()),
                     new byte[0]);
@@ -115,7 +117,7 @@ final class FakeSubscribe implements StreamObserver<SubscribeRequest> {
 
     private void end(int subscription, ErrorReason reason, String message) {
         answers.onNext(new SubscribeBatches(
-                subscription, FakeLog.error(reason, message), 0, 0, 0, 0, 0, Unpooled.EMPTY_BUFFER));
+                subscription, ErrorReasons.error(reason, message), 0, 0, 0, 0, 0, Unpooled.EMPTY_BUFFER));
     }
 
     private void send(int subscription, FakeLog log, @Nullable Error error, byte[] batch) {

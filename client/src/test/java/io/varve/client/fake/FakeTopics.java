@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.client.fake;
 
+import static io.varve.client.fake.Replies.reply;
+import static io.varve.client.fake.Replies.unknownTopic;
+
 import io.grpc.stub.StreamObserver;
 import io.varve.proto.ErrorReasons;
 import io.varve.proto.Uuids;
@@ -35,14 +38,13 @@ final class FakeTopics extends TopicServiceGrpc.TopicServiceImplBase {
         synchronized (node.cluster) {
             request.getTopicsList().forEach(t -> response.addResults(create(t, request.getValidateOnly())));
         }
-        answer.onNext(response.build());
-        answer.onCompleted();
+        reply(answer, response.build());
     }
 
     private CreateTopicResult create(NewTopic topic, boolean validateOnly) {
         CreateTopicResult.Builder result = CreateTopicResult.newBuilder().setName(topic.getName());
         if (node.topic(topic.getName()) != null) {
-            return result.setError(FakeLog.error(
+            return result.setError(ErrorReasons.error(
                             ErrorReason.ERROR_REASON_TOPIC_ALREADY_EXISTS, "topic " + topic.getName() + " exists"))
                     .build();
         }
@@ -56,21 +58,20 @@ final class FakeTopics extends TopicServiceGrpc.TopicServiceImplBase {
     @Override
     public void deleteTopics(DeleteTopicsRequest request, StreamObserver<DeleteTopicsResponse> answer) {
         if (request.getNamesList().contains("forbidden")) {
-            answer.onError(ErrorReasons.toStatus(
-                    FakeLog.error(ErrorReason.ERROR_REASON_INVALID_TOPIC_EXCEPTION, "topic forbidden is not yours")));
+            answer.onError(ErrorReasons.toStatus(ErrorReasons.error(
+                    ErrorReason.ERROR_REASON_INVALID_TOPIC_EXCEPTION, "topic forbidden is not yours")));
             return;
         }
         DeleteTopicsResponse.Builder response = DeleteTopicsResponse.newBuilder();
         for (String name : request.getNamesList()) {
             DeleteTopicResult.Builder result = DeleteTopicResult.newBuilder().setName(name);
             if (node.topic(name) == null) {
-                result.setError(FakeLog.error(ErrorReason.ERROR_REASON_UNKNOWN_TOPIC_OR_PARTITION, "no topic " + name));
+                result.setError(unknownTopic(name));
             }
             node.deleteTopic(name);
             response.addResults(result);
         }
-        answer.onNext(response.build());
-        answer.onCompleted();
+        reply(answer, response.build());
     }
 
     @Override
@@ -83,8 +84,7 @@ final class FakeTopics extends TopicServiceGrpc.TopicServiceImplBase {
                         .setPartitions(t.logs.size())
                         .setReplicationFactor(1)
                         .setDurability("flushed")));
-        answer.onNext(response.build());
-        answer.onCompleted();
+        reply(answer, response.build());
     }
 
     @Override
@@ -94,15 +94,13 @@ final class FakeTopics extends TopicServiceGrpc.TopicServiceImplBase {
             FakeCluster.FakeTopic topic = node.topic(name);
             TopicDescription.Builder description = TopicDescription.newBuilder().setName(name);
             if (topic == null) {
-                description.setError(
-                        FakeLog.error(ErrorReason.ERROR_REASON_UNKNOWN_TOPIC_OR_PARTITION, "no topic " + name));
+                description.setError(unknownTopic(name));
             } else {
                 topic.logs.forEach(l -> description.addPartitions(
                         PartitionDescription.newBuilder().setHighWatermark(l.endOffset())));
             }
             response.addTopics(description);
         }
-        answer.onNext(response.build());
-        answer.onCompleted();
+        reply(answer, response.build());
     }
 }

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.client.fake;
 
+import static io.varve.client.fake.Replies.reply;
+
 import io.grpc.stub.StreamObserver;
 import io.varve.proto.ErrorReasons;
 import io.varve.proto.v1.EndTransactionRequest;
@@ -69,10 +71,11 @@ public final class FakeTransactions extends TransactionServiceGrpc.TransactionSe
     @Override
     public void initTransactions(InitTransactionsRequest request, StreamObserver<InitTransactionsResponse> answer) {
         synchronized (cluster) {
-            answer.onNext(InitTransactionsResponse.newBuilder()
-                    .setProducerId(nextProducerId++)
-                    .build());
-            answer.onCompleted();
+            reply(
+                    answer,
+                    InitTransactionsResponse.newBuilder()
+                            .setProducerId(nextProducerId++)
+                            .build());
         }
     }
 
@@ -89,11 +92,12 @@ public final class FakeTransactions extends TransactionServiceGrpc.TransactionSe
             if (request.getCommit() && committed.add(identity)) {
                 pending.getOrDefault(identity, List.of()).forEach(Runnable::run);
             }
-            answer.onNext(EndTransactionResponse.newBuilder()
-                    .setProducerId(identity.producerId())
-                    .setProducerEpoch(identity.epoch() + 1)
-                    .build());
-            answer.onCompleted();
+            reply(
+                    answer,
+                    EndTransactionResponse.newBuilder()
+                            .setProducerId(identity.producerId())
+                            .setProducerEpoch(identity.epoch() + 1)
+                            .build());
         }
     }
 }
