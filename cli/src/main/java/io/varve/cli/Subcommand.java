@@ -29,6 +29,10 @@ public abstract class Subcommand implements Callable<Integer> {
         console().err().println(line);
     }
 
+    protected final void note(String text) {
+        console().note(text);
+    }
+
     /** Ends a command that the user did not confirm. */
     protected final int declined() {
         println("nothing was done");

@@ -28,8 +28,9 @@ class BufferRoomTest extends NodeFixture {
         super(builder -> builder.requestTimeout(Duration.ofSeconds(40)));
     }
 
-    private ProducerBuilder<String, String> producer() {
-        return client.producer(Serde.string(), Serde.string()).batchSize(1_000).bufferMemory(4_000);
+    @Override
+    ProducerBuilder<String, String> producer() {
+        return super.producer().batchSize(1_000).bufferMemory(4_000);
     }
 
     /** Sends until a record fails at once; returns its failure. */

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.client;
 
+import static io.varve.client.NumberedValues.read;
+import static io.varve.client.NumberedValues.values;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
@@ -71,27 +73,13 @@ class ConsumerTest extends NodeFixture {
         return log;
     }
 
-    private static List<String> read(Consumer<String, String> consumer, int count) {
-        List<String> values = new ArrayList<>();
-        while (values.size() < count) {
-            ConsumerRecords<String, String> records = consumer.poll(LONG);
-            assertThat(records.isEmpty()).as("after %s records", values.size()).isFalse();
-            records.forEach(r -> values.add(r.value()));
-        }
-        return values;
-    }
-
-    private static List<String> expected(int from, int to) {
-        return IntStream.range(from, to).mapToObj(i -> "v" + i).toList();
-    }
-
     @Test
     void shouldReadEverythingInOrderWithinLittleMemory() {
         fill(0, 5_000, 7);
         try (Consumer<String, String> c =
                 consumer().prefetch(500).maxPollRecords(50).build()) {
             c.assign(List.of(T0));
-            assertThat(read(c, 5_000)).isEqualTo(expected(0, 5_000));
+            assertThat(read(c, 5_000)).isEqualTo(values(0, 5_000));
             assertThat(c.position(T0)).isEqualTo(5_000);
             assertThat(c.metrics().recordsConsumed()).isEqualTo(5_000);
             assertThat(c.metrics().bufferedBytes()).isZero();
@@ -118,7 +106,7 @@ class ConsumerTest extends NodeFixture {
         try (Consumer<String, String> c = consumer().build()) {
             c.assign(List.of(T0));
             c.seek(T0, 37);
-            assertThat(read(c, 63)).isEqualTo(expected(37, 100));
+            assertThat(read(c, 63)).isEqualTo(values(37, 100));
         }
     }
 
@@ -146,7 +134,7 @@ class ConsumerTest extends NodeFixture {
             c.seekToEnd(List.of(T0));
             assertThat(c.position(T0)).isEqualTo(100);
             c.seek(T0, Start.at(Instant.ofEpochMilli(1_055)));
-            assertThat(read(c, 45)).isEqualTo(expected(55, 100));
+            assertThat(read(c, 45)).isEqualTo(values(55, 100));
             assertThat(c.beginningOffsets(List.of(T0))).containsEntry(T0, 20L);
             assertThat(c.endOffsets(List.of(T0))).containsEntry(T0, 100L);
             Map<TopicPartition, Optional<OffsetAndTimestamp>> found = c.offsetsForTimes(
@@ -168,7 +156,7 @@ class ConsumerTest extends NodeFixture {
                     node.breakSubscriptions();
                 }
             }
-            assertThat(values).isEqualTo(expected(0, 2_000));
+            assertThat(values).isEqualTo(values(0, 2_000));
             assertThat(c.metrics().reconnects()).isPositive();
         }
     }
@@ -224,14 +212,14 @@ class ConsumerTest extends NodeFixture {
         fill(0, 3, 3);
         try (Consumer<String, String> c = consumer().build()) {
             c.assign(List.of(T0));
-            assertThat(read(c, 20)).isEqualTo(expected(0, 20));
+            assertThat(read(c, 20)).isEqualTo(values(0, 20));
             for (int i = 0; i < 2; i++) {
                 assertThatThrownBy(() -> c.poll(LONG))
                         .isInstanceOf(CorruptRecordException.class)
                         .hasMessageContaining("offset 20");
             }
             c.seek(T0, 21);
-            assertThat(read(c, 3)).isEqualTo(expected(0, 3));
+            assertThat(read(c, 3)).isEqualTo(values(0, 3));
         }
     }
 
@@ -241,7 +229,7 @@ class ConsumerTest extends NodeFixture {
         try (Consumer<String, String> c = consumer().build()) {
             c.assign(List.of(T0));
             c.seek(T0, 10);
-            assertThat(read(c, 50)).isEqualTo(expected(50, 100));
+            assertThat(read(c, 50)).isEqualTo(values(50, 100));
             c.seek(T0, 500);
             assertThat(c.poll(Duration.ofMillis(200)).isEmpty()).isTrue();
             assertThat(c.position(T0)).isEqualTo(100);
@@ -252,7 +240,7 @@ class ConsumerTest extends NodeFixture {
             c.seek(T0, 10);
             assertThatThrownBy(() -> c.poll(LONG)).isInstanceOf(OffsetOutOfRangeException.class);
             c.seek(T0, 60);
-            assertThat(read(c, 40)).isEqualTo(expected(60, 100));
+            assertThat(read(c, 40)).isEqualTo(values(60, 100));
         }
     }
 
@@ -272,7 +260,7 @@ class ConsumerTest extends NodeFixture {
                 zero += records.count();
             }
             c.resume(List.of(t1));
-            assertThat(read(c, 50)).isEqualTo(expected(0, 50));
+            assertThat(read(c, 50)).isEqualTo(values(0, 50));
         }
     }
 
@@ -290,7 +278,7 @@ class ConsumerTest extends NodeFixture {
             assertThat(c.position(T0)).isEqualTo(position);
             c.assign(List.of(t1));
             assertThat(c.assignment()).containsExactly(t1);
-            assertThat(read(c, 50)).isEqualTo(expected(0, 50));
+            assertThat(read(c, 50)).isEqualTo(values(0, 50));
             assertThatThrownBy(() -> c.seek(T0, 0)).hasMessageContaining("not assigned");
         }
     }
@@ -320,22 +308,9 @@ class ConsumerTest extends NodeFixture {
     @Test
     void shouldNotLoseARecordThatItsSerdeCannotRead() {
         fill(0, 3, 3);
-        Serde<String> picky = new Serde<>() {
-            @Override
-            public byte[] serialize(String topic, String value) {
-                throw new IllegalArgumentException("no");
-            }
-
-            @Override
-            public String deserialize(String topic, byte[] bytes) {
-                if (bytes[1] == '1') {
-                    throw new IllegalArgumentException("I do not like ones");
-                }
-                return new String(bytes, StandardCharsets.UTF_8);
-            }
-        };
-        try (Consumer<String, String> c =
-                client.consumer(Serde.string(), picky).startFrom(Start.EARLIEST).build()) {
+        try (Consumer<String, String> c = client.consumer(Serde.string(), NumberedValues.PICKY)
+                .startFrom(Start.EARLIEST)
+                .build()) {
             c.assign(List.of(T0));
             assertThat(read(c, 1)).containsExactly("v0");
             assertThatThrownBy(() -> c.poll(LONG))
@@ -377,12 +352,12 @@ class ConsumerTest extends NodeFixture {
         fill(0, 10, 5);
         try (Consumer<String, String> c = consumer().build()) {
             c.assign(List.of(T0));
-            assertThat(read(c, 10)).isEqualTo(expected(0, 10));
+            assertThat(read(c, 10)).isEqualTo(values(0, 10));
             node.close();
             assertThat(c.poll(Duration.ofMillis(100)).isEmpty()).isTrue();
             node = node.cluster.startNode(1);
             fill(0, 5, 5);
-            assertThat(read(c, 5)).isEqualTo(expected(0, 5));
+            assertThat(read(c, 5)).isEqualTo(values(0, 5));
         }
     }
 

@@ -175,21 +175,7 @@ class ListenTest extends GroupFixture {
     @Test
     void shouldSkipWhatTheSerdeCannotRead() {
         send(0, 0, 3);
-        Serde<String> picky = new Serde<>() {
-            @Override
-            public byte[] serialize(String topic, String value) {
-                throw new IllegalArgumentException("no");
-            }
-
-            @Override
-            public String deserialize(String topic, byte[] bytes) {
-                if (bytes[1] == '1') {
-                    throw new IllegalArgumentException("I do not like ones");
-                }
-                return "fine";
-            }
-        };
-        try (Subscription s = client.consumer(Serde.string(), picky)
+        try (Subscription s = client.consumer(Serde.string(), NumberedValues.PICKY)
                 .group("g")
                 .startFrom(Start.EARLIEST)
                 .listen(

@@ -19,6 +19,10 @@ abstract class NodeFixture {
                 .build();
     }
 
+    ProducerBuilder<String, String> producer() {
+        return client.producer(Serde.string(), Serde.string());
+    }
+
     @AfterEach
     void stop() {
         client.close();

@@ -29,10 +29,6 @@ import org.junit.jupiter.api.Timeout;
 
 @Timeout(30)
 class ProducerTest extends NodeFixture {
-    private ProducerBuilder<String, String> producer() {
-        return client.producer(Serde.string(), Serde.string());
-    }
-
     @Test
     void shouldStoreWhatIsSentAndSayWhere() {
         node.createTopic("t", 1);

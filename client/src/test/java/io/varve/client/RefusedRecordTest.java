@@ -27,10 +27,6 @@ class RefusedRecordTest extends NodeFixture {
         super(builder -> builder.requestTimeout(Duration.ofSeconds(40)));
     }
 
-    private ProducerBuilder<String, String> producer() {
-        return client.producer(Serde.string(), Serde.string());
-    }
-
     @Test
     void shouldNameTheRecordThatABatchWasRefusedForAndMakeItTheOthersCause() {
         node.createTopic("t", 1);

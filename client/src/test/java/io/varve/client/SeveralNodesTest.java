@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.client;
 
+import static io.varve.client.NumberedValues.read;
+import static io.varve.client.NumberedValues.values;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -68,20 +70,6 @@ class SeveralNodesTest {
 
     private static ProducerRecord<String, String> record(int partition, String value) {
         return ProducerRecord.<String, String>of("t", value).partition(partition);
-    }
-
-    private static List<String> read(Consumer<String, String> consumer, int count) {
-        List<String> values = new ArrayList<>();
-        while (values.size() < count) {
-            ConsumerRecords<String, String> records = consumer.poll(LONG);
-            assertThat(records.isEmpty()).as("after %s records", values.size()).isFalse();
-            records.forEach(r -> values.add(r.value()));
-        }
-        return values;
-    }
-
-    private static List<String> values(int from, int to) {
-        return IntStream.range(from, to).mapToObj(i -> "v" + i).toList();
     }
 
     @Test
@@ -218,9 +206,7 @@ class SeveralNodesTest {
             await().atMost(LONG).until(() -> watched() != 0);
             int first = watched();
             cluster.node(first).standStill();
-            await().atMost(LONG)
-                    .until(() -> IntStream.rangeClosed(1, 3)
-                            .anyMatch(id -> id != first && cluster.node(id).watchesSeen > 0));
+            awaitWatchOfAnotherThan(first);
         }
     }
 
@@ -235,11 +221,15 @@ class SeveralNodesTest {
             cluster.elect("t", 0, first == 1 ? 2 : 1);
             cluster.elect("t", 0, first == 3 ? 2 : 3);
             p.sendSync(record(0, "b"));
-            await().atMost(LONG)
-                    .until(() -> IntStream.rangeClosed(1, 3)
-                            .anyMatch(id -> id != first && cluster.node(id).watchesSeen > 0));
+            awaitWatchOfAnotherThan(first);
         }
         assertThat(stored(0)).containsExactly("a", "b");
+    }
+
+    private void awaitWatchOfAnotherThan(int first) {
+        await().atMost(LONG)
+                .until(() ->
+                        IntStream.rangeClosed(1, 3).anyMatch(id -> id != first && cluster.node(id).watchesSeen > 0));
     }
 
     private int watched() {

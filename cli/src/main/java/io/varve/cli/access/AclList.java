@@ -29,9 +29,8 @@ final class AclList extends ReportCommand {
         rules.getRulesList().forEach(rule -> println(AclSyntax.of(rule)));
         for (AccessRule acl : rules.getRulesList()) {
             input.problem(acl)
-                    .ifPresent(cause -> console()
-                            .note("an ACL can never match, because " + cause + "; remove it: "
-                                    + AclWords.removal(acl)));
+                    .ifPresent(cause ->
+                            note("an ACL can never match, because " + cause + "; remove it: " + AclWords.removal(acl)));
         }
         printlnToErr(AclMode.describe(rules.getMode()));
         return ExitStatus.OK.code();

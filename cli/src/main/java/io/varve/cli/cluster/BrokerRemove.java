@@ -89,7 +89,7 @@ final class BrokerRemove extends ClientCommand {
             calls.placement(admin -> admin.removeNode(id));
         }
         println("node " + id + " was removed from the cluster");
-        revocation.ifPresent(console()::note);
+        revocation.ifPresent(this::note);
         return ExitStatus.OK.code();
     }
 

@@ -76,7 +76,7 @@ final class GroupReset extends ReportCommand {
                             "omit --topic, or give --to another position");
                 }
                 request.addAllResets(OffsetsFile.read(
-                        UserPath.of(to.substring(FILE.length()), console().environment()), group, console()::note));
+                        UserPath.of(to.substring(FILE.length()), console().environment()), group, this::note));
             }
             OffsetReset position = to.startsWith(FILE)
                     ? OffsetReset.getDefaultInstance()
@@ -127,7 +127,7 @@ final class GroupReset extends ReportCommand {
             String name = one.getTopic() + ":" + one.getPartition();
             long offset = offsets.getOrDefault(name, offsets.getOrDefault(one.getTopic(), one.getNewOffset()));
             if (!one.hasError() && offset != one.getNewOffset() && !output.json()) {
-                console().note("%s has no offset %d; the nearest is %d".formatted(name, offset, one.getNewOffset()));
+                note("%s has no offset %d; the nearest is %d".formatted(name, offset, one.getNewOffset()));
             }
         }
     }

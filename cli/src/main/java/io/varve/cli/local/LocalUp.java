@@ -93,9 +93,8 @@ final class LocalUp extends Subcommand {
             Optional<Path> former = Relocation.formerPlace(local, there);
             if (former.isPresent()) {
                 Relocation.adopt(local, there, former.get());
-                console()
-                        .note("this cluster was moved or copied from " + former.get()
-                                + "; it now uses the files in this directory");
+                note("this cluster was moved or copied from " + former.get()
+                        + "; it now uses the files in this directory");
             }
             secure(local);
             up = new ClusterStart(there, local, launcher, console())
@@ -123,9 +122,8 @@ final class LocalUp extends Subcommand {
         }
         profiles.inUse()
                 .filter(name -> !name.equals(own))
-                .ifPresent(name -> console()
-                        .note("commands connect to the cluster of the profile " + name
-                                + ", not to this one, until you run varve profile use --none"));
+                .ifPresent(name -> note("commands connect to the cluster of the profile " + name
+                        + ", not to this one, until you run varve profile use --none"));
     }
 
     /** Prints the addresses of the nodes that have this listener, if any has. */

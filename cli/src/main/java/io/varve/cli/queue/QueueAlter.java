@@ -63,7 +63,7 @@ final class QueueAlter extends ReportCommand {
                             .filter(config -> request.containsSet(config.getName()) || unset.contains(config.getName()))
                             .toList()));
             if (dryRun) {
-                console().note("nothing was done; omit --dry-run to change the configs");
+                note("nothing was done; omit --dry-run to change the configs");
             }
         }
         return ExitStatus.OK.code();

@@ -72,7 +72,7 @@ final class QueueDead extends ReportCommand {
                 output.json());
         long listed = list(request, calls);
         if (listed == limit) {
-            console().note("stopped after " + Units.grouped(limit) + "; raise -n to list more");
+            note("stopped after " + Units.grouped(limit) + "; raise -n to list more");
         } else if (listed == 0 && !output.json()) {
             println("queue " + AclWords.shell(name) + " has no dead letters" + (all ? "" : " to redrive")
                     + (since == null ? "" : " since that time"));
@@ -117,7 +117,7 @@ final class QueueDead extends ReportCommand {
         } catch (CompletionException e) {
             CommandFailure failure = Failures.of(e);
             if (failure.status() == ExitStatus.DENIED) {
-                console().note("the list includes redriven dead letters: " + failure.message());
+                note("the list includes redriven dead letters: " + failure.message());
             } else if (failure.status() != ExitStatus.NOT_FOUND) {
                 throw failure;
             }

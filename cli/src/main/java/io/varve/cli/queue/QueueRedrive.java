@@ -66,7 +66,7 @@ final class QueueRedrive extends ReportCommand {
         RedriveResponse total = all(console(), request, step -> calls.queues(queues -> queues.redrive(step)));
         print(total, () -> report(total, request));
         if (!execute && total.getRedriven() + total.getProduced() > 0) {
-            console().note("nothing was done; add --execute to redrive the dead letters");
+            note("nothing was done; add --execute to redrive the dead letters");
         }
         return ExitStatus.OK.code();
     }

@@ -222,7 +222,7 @@ public final class ConsumeCommand extends ClientCommand {
             ReadPlan plan = tail == null
                     ? whole
                     : TailSearch.narrow(client, whole, Math.toIntExact(tail), connection.timeout(console()));
-            plan.notices().forEach(console()::note);
+            plan.notices().forEach(this::note);
             new Reading(
                             console(),
                             plan,
@@ -275,11 +275,8 @@ public final class ConsumeCommand extends ClientCommand {
                 .sorted()
                 .toList();
         if (!racks.contains(rack.strip())) {
-            console()
-                    .note("no node is in rack '" + rack + "', so the records come from the leaders; "
-                            + (racks.isEmpty()
-                                    ? "set node.rack on the nodes"
-                                    : "the racks are " + String.join(", ", racks)));
+            note("no node is in rack '" + rack + "', so the records come from the leaders; "
+                    + (racks.isEmpty() ? "set node.rack on the nodes" : "the racks are " + String.join(", ", racks)));
         }
     }
 

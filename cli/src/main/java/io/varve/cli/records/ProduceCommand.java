@@ -152,7 +152,7 @@ public final class ProduceCommand extends ClientCommand {
             }
             RecordSource source = isJson()
                     ? new JsonInput(input.stream())
-                    : lines.read(input.stream(), notice -> console().note(input.name() + ": " + notice));
+                    : lines.read(input.stream(), notice -> note(input.name() + ": " + notice));
             new BulkProduce(console(), producer, template, acks).run(source, input);
             return ExitStatus.OK.code();
         }
