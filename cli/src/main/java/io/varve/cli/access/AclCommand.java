@@ -1,13 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.access;
 
-import io.varve.cli.VarveCommand;
-import java.util.Objects;
-import java.util.concurrent.Callable;
-import org.jspecify.annotations.Nullable;
+import io.varve.cli.ParentCommand;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Spec;
 
 @Command(
         name = "acl",
@@ -34,18 +29,10 @@ import picocli.CommandLine.Spec;
             "The ACLs of a queue are those of the group with its name, so queue:NAME means group:NAME.",
             "A deny ACL overrides every allow ACL.",
         })
-public final class AclCommand implements Callable<Integer> {
+public final class AclCommand extends ParentCommand {
     static final String OPERATIONS = "read, write, create, delete, alter, describe, describe-configs, alter-configs,"
             + " cluster-action, idempotent-write or all";
     static final String RESOURCE_HELP =
             "The resource: topic:NAME, group:NAME, transactional-id:NAME, mqtt:FILTER or cluster."
                     + " A final * in NAME matches a prefix, as in 'topic:orders-*'.";
-
-    @Spec
-    private @Nullable CommandSpec spec;
-
-    @Override
-    public Integer call() {
-        throw VarveCommand.missingVerb(Objects.requireNonNull(spec).commandLine());
-    }
 }
