@@ -19,9 +19,16 @@ public abstract class Audit {
 
     protected final VarveClient client;
     protected final int nodes;
+    private final Duration timeout;
 
     /** The cluster must have one node for each of the addresses. */
     protected Audit(String bootstrap) {
+        this(bootstrap, TIMEOUT);
+    }
+
+    /** @param timeout how long {@link #require} waits */
+    protected Audit(String bootstrap, Duration timeout) {
+        this.timeout = timeout;
         client = VarveClient.builder().bootstrap(bootstrap).build();
         nodes = bootstrap.split(",").length;
     }
@@ -62,8 +69,8 @@ public abstract class Audit {
     protected abstract String status();
 
     protected final void require(String otherwise, Callable<Boolean> condition) throws Exception {
-        if (!await(TIMEOUT, condition)) {
-            throw new IllegalStateException(otherwise + " within " + TIMEOUT.toSeconds() + " s; " + status());
+        if (!await(timeout, condition)) {
+            throw new IllegalStateException(otherwise + " within " + timeout.toSeconds() + " s; " + status());
         }
     }
 

@@ -110,6 +110,36 @@ public final class Ledger {
         item.firstConfirmed = Math.min(item.firstConfirmed, nanos);
     }
 
+    /**
+     * Notes a delivery and its end at once, throws if the delivery is a fault, and returns what {@link #finished} does.
+     * The number of deliveries serves as the time, so a run that uses this method must not report times of its own.
+     */
+    public synchronized int process(int number) {
+        Item item = item(number);
+        if (item.due == Due.NO) {
+            throw new IllegalStateException("record " + number + " was delivered, but never sent");
+        }
+        requireInOrder(number);
+        item.latestAcquired = ++deliveries;
+        if (item.firstFinished != NEVER) {
+            return 0;
+        }
+        item.firstFinished = deliveries;
+        return ++finished;
+    }
+
+    /** Like {@link #confirmed}, for a run that uses {@link #process}. */
+    public synchronized void confirm(int number) {
+        confirmed(number, deliveries);
+    }
+
+    /** Throws unless the previous item of the same key is finished. */
+    public synchronized void requireInOrder(int number) {
+        if (keys > 0 && number >= keys && item(number - keys).firstFinished == NEVER) {
+            throw new IllegalStateException("record " + number + " overtook record " + (number - keys) + " of its key");
+        }
+    }
+
     public synchronized Totals totals() {
         return new Totals(deliveries, finished, confirmed, seen);
     }

@@ -13,7 +13,7 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.Deserializer;
 import org.apache.kafka.common.serialization.StringDeserializer;
 
-/** Reads all partitions of a topic from the beginning with Kafka's consumer. It throws if a log loses what it has read. */
+/** Reads all partitions of a topic from offset 0 with Kafka's consumer. It throws if a log has lost records. */
 public final class TopicReader<T> implements AutoCloseable {
     public static final Map<String, String> COMMITTED = Map.of("isolation.level", "read_committed");
 
@@ -46,6 +46,11 @@ public final class TopicReader<T> implements AutoCloseable {
                     .map(found -> new TopicPartition(topic, found.partition()))
                     .toList());
         }
+        consumer.assignment().forEach(partition -> consumer.seek(partition, 0));
+    }
+
+    /** Continues at the start of each log, even if that is no longer offset 0. */
+    public void seekToLogStart() {
         consumer.seekToBeginning(consumer.assignment());
     }
 

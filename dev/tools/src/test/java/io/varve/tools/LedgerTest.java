@@ -47,6 +47,19 @@ class LedgerTest {
     }
 
     @Test
+    void shouldFindTheFaultsOfAQueueWithoutAClock() {
+        ledger.acknowledgedBelow(3);
+        assertThatThrownBy(() -> ledger.process(3)).hasMessageContaining("never sent");
+        assertThatThrownBy(() -> ledger.process(2)).hasMessageContaining("overtook record 0");
+        assertThat(IntStream.of(0, 1, 0, 2).map(ledger::process).toArray()).containsExactly(1, 2, 0, 3);
+        ledger.confirm(0);
+        ledger.confirm(2);
+        ledger.requireNoFaults("jobs");
+        ledger.process(2);
+        assertOnly(Fault.REDELIVERED, 2);
+    }
+
+    @Test
     void shouldFindADuplicate() {
         ledger.acknowledgedBelow(2);
         IntStream.of(0, 1, 1).forEach(ledger::seen);

@@ -51,10 +51,7 @@ final class KafkaCommands {
     private static String run(String[] args) throws Exception {
         switch (args[0]) {
             case "produce" -> produce(args);
-            case "consume" -> {
-                consume(args[1], args[2], Long.parseLong(args[4]));
-                System.out.println(Program.json(consume(args[1], args[2], Long.parseLong(args[3]))));
-            }
+            case "consume" -> consume(args[1], args[2], Long.parseLong(args[3]), Long.parseLong(args[4]));
             case "committed" ->
                 System.out.println(TopicReader.readText(args[1], args[2], TopicReader.COMMITTED, record -> {}));
             case "follow" -> follow(args[1], args[2], args[3]);
@@ -233,13 +230,18 @@ final class KafkaCommands {
         }
     }
 
-    private static Map<String, Object> consume(String servers, String topic, long records) {
+    private static void consume(String servers, String topic, long records, long warmUp) {
         LongAdder bytes = new LongAdder();
         try (var reader = new TopicReader<>(
                 servers, topic, Map.of(), new ByteArrayDeserializer(), record -> bytes.add(record.value().length))) {
+            reader.seekToLogStart();
+            reader.readUntil(() -> reader.records() >= warmUp);
+            long end = reader.records() + records;
+            bytes.reset();
             long began = System.nanoTime();
-            reader.readUntil(() -> reader.records() >= records);
-            return throughput(records, bytes.sum(), began);
+            reader.seekToLogStart();
+            reader.readUntil(() -> reader.records() >= end);
+            System.out.println(Program.json(throughput(records, bytes.sum(), began)));
         }
     }
 
@@ -256,6 +258,7 @@ final class KafkaCommands {
                 Map.of("client.rack", rack),
                 new StringDeserializer(),
                 record -> System.out.println(record.partition() + " " + record.offset() + " " + record.key()));
+        reader.seekToLogStart();
         while (true) {
             reader.poll();
         }

@@ -19,6 +19,7 @@ import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.consumer.KafkaShareConsumer;
 import org.apache.kafka.clients.producer.Callback;
 import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerConfig;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.ConfigResource;
@@ -37,7 +38,7 @@ record KafkaDriver(String servers) implements Driver {
     public LogWriter writer(String topic, Options options, Outcome bulk) {
         Map<String, Object> configs = new HashMap<>(Map.of("bootstrap.servers", servers, "acks", "all"));
         options.values().forEach((name, value) -> {
-            if (name.contains(".")) { // one of Kafka's own settings
+            if (name.contains(".") || ProducerConfig.configNames().contains(name)) { // one of Kafka's own settings
                 configs.put(name, value);
             }
         });

@@ -216,7 +216,7 @@ final class QueueLoad {
             }
             if (options.number("confirm") == 1) {
                 worker.acceptAndConfirm(index ->
-                        ledger.confirmed(ByteBuffer.wrap(values.get(index)).getInt(), System.nanoTime()));
+                        ledger.confirm(ByteBuffer.wrap(values.get(index)).getInt()));
             } else {
                 worker.accept();
             }
@@ -238,18 +238,12 @@ final class QueueLoad {
         if (latency < 0) {
             throw new IllegalStateException("record " + number + " was delivered " + -latency + " microseconds early");
         }
-        long now = System.nanoTime();
-        ledger.delivered(number, now, now);
-        if (ledger.has(number, Ledger.Fault.UNEXPECTED)) {
-            throw new IllegalStateException("record " + number + " was delivered, but only " + total + " were sent");
-        } else if (ledger.has(number, Ledger.Fault.REORDERED)) {
-            throw new IllegalStateException("record " + number + " overtook record " + (number - keys) + " of its key");
-        }
         // Every partition has the same share of slow records, at different offsets.
         if (slowMillis > 0 && number / PARTITIONS % SLOW_ONE_IN == number % PARTITIONS * SLOW_ONE_IN / PARTITIONS) {
+            ledger.requireInOrder(number); // The previous record could finish during the wait.
             over.await(slowMillis, TimeUnit.MILLISECONDS);
         }
-        int count = ledger.finished(number, System.nanoTime());
+        int count = ledger.process(number);
         if (count > 0) {
             latencyMicros[number] = latency;
         }

@@ -20,7 +20,7 @@ public final class MqttAudit extends Audit {
     private final Fleet fleet;
 
     public MqttAudit(List<String> args) throws IOException {
-        super(args.get(0));
+        super(args.get(0), Duration.ofSeconds(120));
         List<InetSocketAddress> servers = Connection.addresses(args.get(1));
         int size = Integer.parseInt(args.get(2));
         fleet = new Fleet(reactor, servers, size, args.contains("--rolling"), args.contains("--sabotage"));
