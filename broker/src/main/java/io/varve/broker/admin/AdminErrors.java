@@ -2,11 +2,11 @@
 package io.varve.broker.admin;
 
 import io.varve.broker.error.BrokerException;
+import io.varve.broker.error.Refusals;
 import io.varve.metadata.image.BrokerImage;
 import io.varve.metadata.image.MetadataError;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.TopicImage;
-import io.varve.proto.ErrorReasons;
 import io.varve.proto.v1.Error;
 import io.varve.proto.v1.ErrorReason;
 import io.varve.proto.v1.Outcome;
@@ -37,11 +37,10 @@ public final class AdminErrors {
     }
 
     static Error unknownTopic(String name) {
-        return ErrorReasons.error(
+        return Refusals.of(
                 ErrorReason.ERROR_REASON_UNKNOWN_TOPIC_OR_PARTITION,
                 "there is no topic " + name,
                 "create it with: varve topic create " + name,
-                Outcome.OUTCOME_NOT_APPLIED,
                 Map.of("topic", name));
     }
 
@@ -49,12 +48,11 @@ public final class AdminErrors {
         if (topic.isEmpty()) {
             return unknownTopic(name);
         }
-        return ErrorReasons.error(
+        return Refusals.of(
                 ErrorReason.ERROR_REASON_UNKNOWN_TOPIC_OR_PARTITION,
                 "topic %s has partitions 0 to %d, not %d"
                         .formatted(name, topic.get().partitions().size() - 1, partition),
                 "list its partitions with varve topic describe " + name,
-                Outcome.OUTCOME_NOT_APPLIED,
                 Map.of("topic", name, "partition", Integer.toString(partition)));
     }
 
@@ -68,11 +66,10 @@ public final class AdminErrors {
     /** Returns the node, or throws a {@link BrokerException} whose message ends with the consequence, which may be empty. */
     public static BrokerImage requireNode(MetadataImage image, int id, String consequence) {
         return image.broker(id)
-                .orElseThrow(() -> new BrokerException(ErrorReasons.error(
+                .orElseThrow(() -> new BrokerException(Refusals.of(
                         ErrorReason.ERROR_REASON_BROKER_ID_NOT_REGISTERED,
                         "node " + id + " is not registered" + consequence,
                         "list the nodes with varve broker list",
-                        Outcome.OUTCOME_NOT_APPLIED,
                         Map.of("broker", Integer.toString(id)))));
     }
 }

@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.broker.admin;
 
+import io.varve.broker.error.Refusals;
 import io.varve.metadata.topic.TopicConfigCatalog;
-import io.varve.proto.ErrorReasons;
 import io.varve.proto.v1.Error;
 import io.varve.proto.v1.ErrorReason;
-import io.varve.proto.v1.Outcome;
 import java.util.Map;
 import java.util.Optional;
 
@@ -22,12 +21,11 @@ final class BatchLimit {
                 || Long.parseLong(wanted) <= maxBatchBytes) {
             return Optional.empty(); // The controller reports a value that is not a number.
         }
-        return Optional.of(ErrorReasons.error(
+        return Optional.of(Refusals.of(
                 ErrorReason.ERROR_REASON_INVALID_CONFIG,
                 "topic %s: %s = %s exceeds this node's limit of %d bytes per batch"
                         .formatted(topic, TopicConfigCatalog.MAX_MESSAGE_BYTES, wanted, maxBatchBytes),
                 "raise max.batch.bytes on all nodes first",
-                Outcome.OUTCOME_NOT_APPLIED,
                 Map.of("topic", topic, "limit", Integer.toString(maxBatchBytes))));
     }
 }

@@ -8,14 +8,11 @@ import io.varve.broker.security.Authentication;
 import io.varve.broker.security.Caller;
 import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.MetadataImage;
-import io.varve.proto.ErrorReasons;
 import io.varve.proto.internal.v1.IssueOwnerTokenRequest;
 import io.varve.proto.internal.v1.IssueOwnerTokenResponse;
 import io.varve.proto.v1.DelegateOwnerRequest;
 import io.varve.proto.v1.DelegateOwnerResponse;
 import io.varve.proto.v1.ErrorReason;
-import io.varve.proto.v1.Outcome;
-import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
@@ -73,13 +70,11 @@ public final class OwnerDelegation {
                         IssueOwnerTokenResponse.class,
                         caller.timeLeft())
                 .exceptionally(failure -> {
-                    throw new BrokerException(ErrorReasons.error(
+                    throw new BrokerException(
                             ErrorReason.ERROR_REASON_NETWORK_EXCEPTION,
                             "node " + peers.self() + " could not get an owner's token from node " + nodeId + ": "
                                     + BrokerException.unwrap(failure).getMessage(),
-                            "try again soon",
-                            Outcome.OUTCOME_NOT_APPLIED,
-                            Map.of()));
+                            "try again soon");
                 });
     }
 }

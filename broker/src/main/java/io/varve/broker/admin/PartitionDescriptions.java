@@ -1,18 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.broker.admin;
 
+import io.varve.broker.error.Refusals;
 import io.varve.broker.inspection.LeaderDescriptions;
 import io.varve.broker.inspection.LeaderQueries;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.PartitionImage;
 import io.varve.metadata.image.TopicImage;
-import io.varve.proto.ErrorReasons;
 import io.varve.proto.Uuids;
 import io.varve.proto.internal.v1.InspectPartitionResponse;
 import io.varve.proto.v1.DescribePartitionResponse;
 import io.varve.proto.v1.Error;
 import io.varve.proto.v1.ErrorReason;
-import io.varve.proto.v1.Outcome;
 import io.varve.proto.v1.ReplicaState;
 import java.util.Map;
 import java.util.Optional;
@@ -39,13 +38,12 @@ public record PartitionDescriptions(LeaderQueries leaders) {
     }
 
     private static Error noLeader(String topic, PartitionImage partition) {
-        return ErrorReasons.error(
+        return Refusals.of(
                 ErrorReason.ERROR_REASON_LEADER_NOT_AVAILABLE,
                 "partition %s:%d has no leader since epoch %d"
                         .formatted(topic, partition.partition(), partition.leaderEpoch()),
                 "start a node that hosts a replica: one of "
                         + (partition.elr().isEmpty() ? partition.replicas() : partition.elr()),
-                Outcome.OUTCOME_NOT_APPLIED,
                 Map.of("topic", topic, "partition", Integer.toString(partition.partition())));
     }
 

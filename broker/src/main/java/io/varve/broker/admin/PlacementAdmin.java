@@ -3,12 +3,12 @@ package io.varve.broker.admin;
 
 import io.varve.broker.error.BrokerException;
 import io.varve.broker.error.Futures;
+import io.varve.broker.error.Refusals;
 import io.varve.broker.security.Caller;
 import io.varve.metadata.command.BrokerRef;
 import io.varve.metadata.image.BrokerImage;
 import io.varve.metadata.image.BrokerImage.Duty;
 import io.varve.metadata.image.TopicImage;
-import io.varve.proto.ErrorReasons;
 import io.varve.proto.v1.AlterReassignmentsRequest;
 import io.varve.proto.v1.AlterReassignmentsResponse;
 import io.varve.proto.v1.ElectLeadersRequest;
@@ -18,7 +18,6 @@ import io.varve.proto.v1.ElectionType;
 import io.varve.proto.v1.ErrorReason;
 import io.varve.proto.v1.ListReassignmentsRequest;
 import io.varve.proto.v1.ListReassignmentsResponse;
-import io.varve.proto.v1.Outcome;
 import io.varve.proto.v1.PartitionElection;
 import io.varve.proto.v1.PlanReassignmentsRequest;
 import io.varve.proto.v1.PlanReassignmentsResponse;
@@ -119,11 +118,10 @@ public final class PlacementAdmin {
             if (quorum.getMembersList().stream()
                     .anyMatch(member ->
                             member.getNodeId() == id && member.getRole() != QuorumRole.QUORUM_ROLE_OBSERVER)) {
-                throw new BrokerException(ErrorReasons.error(
+                throw new BrokerException(Refusals.of(
                         ErrorReason.ERROR_REASON_INVALID_REQUEST,
                         "node " + id + " is a voter in the metadata quorum",
                         "make another node a voter in its place first: varve quorum replace " + id + " OTHER_ID",
-                        Outcome.OUTCOME_NOT_APPLIED,
                         Map.of("broker", Integer.toString(id))));
             }
             return Futures.withBrokerErrors(context.controllerFor(caller).unregister(new BrokerRef(id, node.epoch())))

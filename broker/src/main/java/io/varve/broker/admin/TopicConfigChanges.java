@@ -2,15 +2,14 @@
 package io.varve.broker.admin;
 
 import io.varve.broker.error.BrokerException;
+import io.varve.broker.error.Refusals;
 import io.varve.broker.security.Caller;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.TopicImage;
 import io.varve.metadata.machine.FeatureLevels;
 import io.varve.metadata.topic.TopicConfigCatalog;
-import io.varve.proto.ErrorReasons;
 import io.varve.proto.v1.Error;
 import io.varve.proto.v1.ErrorReason;
-import io.varve.proto.v1.Outcome;
 import io.varve.proto.v1.TopicConfigChange;
 import io.varve.proto.v1.TopicConfigResult;
 import java.util.Map;
@@ -103,11 +102,6 @@ final class TopicConfigChanges {
     }
 
     private static Error invalid(TopicConfigChange change, String message) {
-        return ErrorReasons.error(
-                ErrorReason.ERROR_REASON_INVALID_REQUEST,
-                message,
-                "",
-                Outcome.OUTCOME_NOT_APPLIED,
-                Map.of("topic", change.getTopic()));
+        return Refusals.of(ErrorReason.ERROR_REASON_INVALID_REQUEST, message, "", Map.of("topic", change.getTopic()));
     }
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.broker.coordinator;
 
+import io.varve.broker.error.Refusals;
 import io.varve.coordinator.Coordinator;
 import io.varve.coordinator.CoordinatorLog;
 import io.varve.coordinator.CoordinatorObserver;
@@ -12,7 +13,6 @@ import io.varve.metadata.image.TopicImage;
 import io.varve.proto.ErrorReasons;
 import io.varve.proto.v1.Error;
 import io.varve.proto.v1.ErrorReason;
-import io.varve.proto.v1.Outcome;
 import io.varve.replication.Partition;
 import java.util.HashMap;
 import java.util.Map;
@@ -121,12 +121,7 @@ public final class InternalTopic {
     }
 
     public static Error notAvailable(String message, String hint) {
-        return ErrorReasons.error(
-                ErrorReason.ERROR_REASON_COORDINATOR_NOT_AVAILABLE,
-                message,
-                hint,
-                Outcome.OUTCOME_NOT_APPLIED,
-                Map.of());
+        return Refusals.of(ErrorReason.ERROR_REASON_COORDINATOR_NOT_AVAILABLE, message, hint);
     }
 
     // ---- events from the node

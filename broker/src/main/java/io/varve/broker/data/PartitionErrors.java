@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.broker.data;
 
+import io.varve.broker.error.Refusals;
 import io.varve.proto.ErrorReasons;
 import io.varve.proto.v1.Error;
 import io.varve.proto.v1.ErrorReason;
@@ -78,12 +79,10 @@ final class PartitionErrors {
         String message = "partition " + partition + ": " + detail;
         return switch (kind) {
             case TOO_LARGE ->
-                ErrorReasons.error(
+                Refusals.of(
                         ErrorReason.ERROR_REASON_MESSAGE_TOO_LARGE,
                         message,
-                        "send smaller batches, or raise max.message.bytes of the topic",
-                        Outcome.OUTCOME_NOT_APPLIED,
-                        Map.of());
+                        "send smaller batches, or raise max.message.bytes of the topic");
             case BAD_CRC, TOO_SHORT, BAD_LENGTH, NOT_ONE_BATCH ->
                 ErrorReasons.error(ErrorReason.ERROR_REASON_CORRUPT_MESSAGE, message);
             case BAD_CODEC -> ErrorReasons.error(ErrorReason.ERROR_REASON_UNSUPPORTED_COMPRESSION_TYPE, message);

@@ -2,6 +2,7 @@
 package io.varve.broker.data;
 
 import io.varve.broker.error.BrokerException;
+import io.varve.broker.error.Refusals;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.PartitionImage;
 import io.varve.metadata.image.TopicImage;
@@ -10,7 +11,6 @@ import io.varve.proto.ErrorReasons;
 import io.varve.proto.Uuids;
 import io.varve.proto.v1.Error;
 import io.varve.proto.v1.ErrorReason;
-import io.varve.proto.v1.Outcome;
 import io.varve.replication.Partition;
 import java.util.EnumSet;
 import java.util.Map;
@@ -162,6 +162,6 @@ public final class PartitionLookup {
     }
 
     private static Error error(ErrorReason reason, String message, String hint, Map<String, String> metadata) {
-        return ErrorReasons.error(reason, message, hint, Outcome.OUTCOME_NOT_APPLIED, metadata);
+        return Refusals.of(reason, message, hint, metadata);
     }
 }

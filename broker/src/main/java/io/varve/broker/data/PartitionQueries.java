@@ -77,12 +77,7 @@ public final class PartitionQueries {
                         }));
     }
 
-    /** The first record that is at least this new; the end, without a timestamp, if there is none. */
-    public CompletableFuture<OffsetAnswer.Found> offset(Caller caller, Target target, long timestampMillis) {
-        return offset(caller, target, timestampMillis, ReadIsolation.UNCOMMITTED);
-    }
-
-    /** As above, among the records that a reader with this isolation may see. */
+    /** Finds the first record that is at least this new and visible with this isolation; the end, without a timestamp, if there is none. */
     public CompletableFuture<OffsetAnswer.Found> offset(
             Caller caller, Target target, long timestampMillis, ReadIsolation isolation) {
         return ask(

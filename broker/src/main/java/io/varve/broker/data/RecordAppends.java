@@ -4,13 +4,13 @@ package io.varve.broker.data;
 import com.google.protobuf.ByteString;
 import io.netty.buffer.ByteBuf;
 import io.varve.broker.error.BrokerException;
+import io.varve.broker.error.Refusals;
 import io.varve.broker.peer.LeaderRouter.Effect;
 import io.varve.broker.peer.LeaderRouter.Route;
 import io.varve.broker.security.Caller;
 import io.varve.broker.transaction.TransactionAccess;
 import io.varve.metadata.image.TopicImage;
 import io.varve.metadata.topic.TopicConfigCatalog;
-import io.varve.proto.ErrorReasons;
 import io.varve.proto.internal.v1.ForwardAppendRequest;
 import io.varve.proto.internal.v1.ForwardAppendResponse;
 import io.varve.proto.v1.Acks;
@@ -21,7 +21,6 @@ import io.varve.proto.v1.AppendResponse;
 import io.varve.proto.v1.Error;
 import io.varve.proto.v1.ErrorReason;
 import io.varve.proto.v1.NewRecord;
-import io.varve.proto.v1.Outcome;
 import io.varve.record.BatchBuilder;
 import io.varve.record.BatchCodec;
 import io.varve.record.Murmur2;
@@ -156,11 +155,10 @@ public final class RecordAppends {
     private static void requireKeys(TopicImage topic, AppendRequest request) {
         for (int i = 0; i < request.getRecordsCount(); i++) {
             if (key(request.getRecords(i)) == null) {
-                throw new BrokerException(ErrorReasons.error(
+                throw new BrokerException(Refusals.of(
                         ErrorReason.ERROR_REASON_INVALID_RECORD,
                         "topic " + topic.name() + " is compacted, so every record needs a key: " + label(request, i),
                         "give every record a key, or set cleanup.policy=delete",
-                        Outcome.OUTCOME_NOT_APPLIED,
                         Map.of("topic", topic.name(), RECORD, Integer.toString(i))));
             }
         }
@@ -291,13 +289,12 @@ public final class RecordAppends {
             NewRecord record = request.getRecords(i);
             long timestamp = record.hasTimestampMs() ? record.getTimestampMs() : now;
             if (!builder.tryAppend(timestamp, buffer(key(record)), buffer(value(record)), headers(record))) {
-                throw new BrokerException(ErrorReasons.error(
+                throw new BrokerException(Refusals.of(
                         ErrorReason.ERROR_REASON_MESSAGE_TOO_LARGE,
                         "partition " + partition.name() + ": the batch reaches at least "
                                 + (builder.estimatedSizeBytes() + record.getSerializedSize()) + " bytes with "
                                 + label(request, i) + ", and the limit is " + partition.maxBatchBytes(),
                         "send fewer or smaller records per call, or raise max.message.bytes of the topic",
-                        Outcome.OUTCOME_NOT_APPLIED,
                         Map.of("limit", Integer.toString(partition.maxBatchBytes()), RECORD, Integer.toString(i))));
             }
         }

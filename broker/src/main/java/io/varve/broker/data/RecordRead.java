@@ -3,15 +3,14 @@ package io.varve.broker.data;
 
 import com.google.common.util.concurrent.MoreExecutors;
 import io.varve.broker.error.BrokerException;
+import io.varve.broker.error.Refusals;
 import io.varve.broker.peer.LeaderRouter.Effect;
 import io.varve.broker.peer.LeaderRouter.Route;
 import io.varve.broker.security.Caller;
-import io.varve.proto.ErrorReasons;
 import io.varve.proto.internal.v1.ForwardReadRequest;
 import io.varve.proto.internal.v1.ForwardReadResponse;
 import io.varve.proto.v1.Error;
 import io.varve.proto.v1.ErrorReason;
-import io.varve.proto.v1.Outcome;
 import io.varve.proto.v1.ReadRequest;
 import io.varve.proto.v1.ReadResponse;
 import io.varve.proto.v1.StoredRecord;
@@ -158,12 +157,11 @@ final class RecordRead implements ReadHandle.Listener {
                     decode(delivery);
                 }
             } catch (InvalidBatchException e) { // The producer's records are malformed, although the CRC is right.
-                response.completeExceptionally(new BrokerException(ErrorReasons.error(
+                response.completeExceptionally(new BrokerException(Refusals.of(
                         ErrorReason.ERROR_REASON_CORRUPT_MESSAGE,
                         "partition " + partition + ": a batch at or after offset " + offset + " is corrupt: "
                                 + e.getMessage(),
                         "",
-                        Outcome.OUTCOME_NOT_APPLIED,
                         Map.of(ReadSession.BATCH_END_OFFSET, Long.toString(batchEnd)))));
             } catch (RuntimeException | java.lang.Error e) { // The client must get a response in every case.
                 response.completeExceptionally(e);

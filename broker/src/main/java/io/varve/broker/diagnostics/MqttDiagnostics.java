@@ -46,7 +46,13 @@ import java.util.stream.IntStream;
  * Asks the shards and the routed partitions for what the health check and the explanations of MQTT need. The caller must be allowed to describe the
  * cluster. <i>Thread-safe</i>; no method blocks.
  */
-final class MqttDiagnostics {
+record MqttDiagnostics(
+        Shards shards,
+        PartitionQueries offsets,
+        TransactionExplanations transactions,
+        AccessControl access,
+        Executor calls,
+        LongSupplier nowMillis) {
     private static final int ASKED_TOPICS_MAX = 100;
     private static final int ASKED_PARTITIONS_MAX = 1_000;
 
@@ -54,28 +60,6 @@ final class MqttDiagnostics {
     record Shards(
             BiFunction<Caller, DescribeMqttShardsRequest, CompletableFuture<DescribeMqttShardsResponse>> describe,
             BiFunction<Caller, DescribeMqttSessionRequest, CompletableFuture<DescribeMqttSessionResponse>> session) {}
-
-    private final Shards shards;
-    private final PartitionQueries offsets;
-    private final TransactionExplanations transactions;
-    private final AccessControl access;
-    private final Executor calls;
-    private final LongSupplier nowMillis;
-
-    MqttDiagnostics(
-            Shards shards,
-            PartitionQueries offsets,
-            TransactionExplanations transactions,
-            AccessControl access,
-            Executor calls,
-            LongSupplier nowMillis) {
-        this.shards = shards;
-        this.offsets = offsets;
-        this.transactions = transactions;
-        this.access = access;
-        this.calls = calls;
-        this.nowMillis = nowMillis;
-    }
 
     /**
      * Returns the findings for the health check. They are only notices, because a rolling restart waits for a healthy cluster. The future never

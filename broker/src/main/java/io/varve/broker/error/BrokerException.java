@@ -30,7 +30,7 @@ public final class BrokerException extends RuntimeException {
 
     /** For a request that changed nothing. */
     public BrokerException(ErrorReason reason, String message, String hint) {
-        this(ErrorReasons.error(reason, message, hint, Outcome.OUTCOME_NOT_APPLIED, Map.of()));
+        this(Refusals.of(reason, message, hint));
     }
 
     /** For a request that changed nothing. */

@@ -8,12 +8,12 @@ import io.varve.broker.coordinator.InternalTopic;
 import io.varve.broker.coordinator.InternalTopicCreator;
 import io.varve.broker.error.BrokerException;
 import io.varve.broker.error.Futures;
+import io.varve.broker.error.Refusals;
 import io.varve.broker.peer.LeaderRouter;
 import io.varve.broker.peer.LeaderRouter.Effect;
 import io.varve.broker.peer.LeaderRouter.Route;
 import io.varve.broker.security.Caller;
 import io.varve.group.GroupSettings;
-import io.varve.proto.ErrorReasons;
 import io.varve.proto.internal.v1.ForwardGroupCallRequest;
 import io.varve.proto.internal.v1.ForwardGroupCallResponse;
 import io.varve.proto.v1.CommitOffsetsRequest;
@@ -26,7 +26,6 @@ import io.varve.proto.v1.ErrorReason;
 import io.varve.proto.v1.GroupDescription;
 import io.varve.proto.v1.ListGroupsRequest;
 import io.varve.proto.v1.ListGroupsResponse;
-import io.varve.proto.v1.Outcome;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -184,11 +183,10 @@ final class GroupCalls {
 
     /** The error while the offsets topic does not exist. */
     private static Error unknown(String group) {
-        return ErrorReasons.error(
+        return Refusals.of(
                 ErrorReason.ERROR_REASON_GROUP_ID_NOT_FOUND,
                 "there is no group " + group,
                 "list the groups with varve group list",
-                Outcome.OUTCOME_NOT_APPLIED,
                 Map.of("group", group));
     }
 }

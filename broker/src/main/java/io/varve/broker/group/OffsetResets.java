@@ -5,8 +5,8 @@ import io.varve.broker.data.PartitionLookup;
 import io.varve.broker.data.PartitionQueries;
 import io.varve.broker.data.ResetPositions;
 import io.varve.broker.error.BrokerException;
+import io.varve.broker.error.Refusals;
 import io.varve.broker.security.Caller;
-import io.varve.proto.ErrorReasons;
 import io.varve.proto.v1.CommitOffsetsRequest;
 import io.varve.proto.v1.CommittedOffset;
 import io.varve.proto.v1.DescribeGroupsRequest;
@@ -17,7 +17,6 @@ import io.varve.proto.v1.GroupOffset;
 import io.varve.proto.v1.OffsetReset;
 import io.varve.proto.v1.OffsetResetResult;
 import io.varve.proto.v1.OffsetToCommit;
-import io.varve.proto.v1.Outcome;
 import io.varve.proto.v1.ResetOffsetsRequest;
 import io.varve.proto.v1.ResetOffsetsResponse;
 import java.util.List;
@@ -50,13 +49,12 @@ record OffsetResets(GroupCalls groups, PartitionLookup lookup, PartitionQueries 
     }
 
     private static Error hasMembers(GroupDescription group) {
-        return ErrorReasons.error(
+        return Refusals.of(
                 ErrorReason.ERROR_REASON_NON_EMPTY_GROUP,
                 "group " + group.getGroup() + " has " + group.getMembersCount()
                         + (group.getMembersCount() == 1 ? " member" : " members")
                         + ", whose next commit would overwrite the reset offsets",
                 "stop the consumers first, or remove them: varve group remove-member " + group.getGroup(),
-                Outcome.OUTCOME_NOT_APPLIED,
                 Map.of("group", group.getGroup(), "members", Integer.toString(group.getMembersCount())));
     }
 

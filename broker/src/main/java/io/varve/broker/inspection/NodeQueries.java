@@ -4,11 +4,11 @@ package io.varve.broker.inspection;
 import com.google.protobuf.Message;
 import io.varve.broker.error.BrokerException;
 import io.varve.broker.error.Futures;
+import io.varve.broker.error.Refusals;
 import io.varve.broker.peer.PeerCalls;
 import io.varve.metadata.image.BrokerImage;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.PartitionImage;
-import io.varve.proto.ErrorReasons;
 import io.varve.proto.Uuids;
 import io.varve.proto.internal.v1.InspectDiskRequest;
 import io.varve.proto.internal.v1.InspectDiskResponse;
@@ -22,7 +22,6 @@ import io.varve.proto.v1.ConfigValue;
 import io.varve.proto.v1.DescribeQuorumResponse;
 import io.varve.proto.v1.Error;
 import io.varve.proto.v1.ErrorReason;
-import io.varve.proto.v1.Outcome;
 import io.varve.proto.v1.QuorumMemberState;
 import io.varve.transport.CallFailure;
 import java.time.Duration;
@@ -219,11 +218,10 @@ public final class NodeQueries implements LeaderQueries {
     }
 
     private static Error silent(int node, String message, Throwable failure) {
-        return ErrorReasons.error(
+        return Refusals.of(
                 ErrorReason.ERROR_REASON_NETWORK_EXCEPTION,
                 message + ": " + text(failure),
                 "check whether the node is alive with varve broker list",
-                Outcome.OUTCOME_NOT_APPLIED,
                 Map.of("broker", Integer.toString(node)));
     }
 }

@@ -3,14 +3,13 @@ package io.varve.broker.security;
 
 import com.google.protobuf.Message;
 import io.varve.broker.error.BrokerException;
+import io.varve.broker.error.Refusals;
 import io.varve.group.GroupClient;
 import io.varve.metadata.access.ClientPrincipal;
 import io.varve.proto.AclWords;
-import io.varve.proto.ErrorReasons;
 import io.varve.proto.v1.Error;
 import io.varve.proto.v1.ErrorReason;
 import io.varve.proto.v1.Operation;
-import io.varve.proto.v1.Outcome;
 import io.varve.proto.v1.Resource;
 import java.net.InetAddress;
 import java.time.Duration;
@@ -240,11 +239,10 @@ public final class Caller {
         String missing = operation == Operation.OPERATION_IDEMPOTENT_WRITE
                 ? "write topic:TOPIC"
                 : AclText.of(operation) + " " + AclWords.shell(thing);
-        return ErrorReasons.error(
+        return Refusals.of(
                 reason(resource),
                 principal() + " may not " + AclText.of(operation) + " " + subject,
                 "varve acl allow " + user + " " + missing,
-                Outcome.OUTCOME_NOT_APPLIED,
                 Map.of("principal", principal(), "operation", AclText.of(operation), "resource", thing));
     }
 

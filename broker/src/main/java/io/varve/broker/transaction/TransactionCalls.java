@@ -5,11 +5,11 @@ import io.varve.broker.coordinator.InternalTopic;
 import io.varve.broker.coordinator.InternalTopicCreator;
 import io.varve.broker.error.BrokerException;
 import io.varve.broker.error.Futures;
+import io.varve.broker.error.Refusals;
 import io.varve.broker.peer.LeaderRouter;
 import io.varve.broker.peer.LeaderRouter.Effect;
 import io.varve.broker.peer.LeaderRouter.Route;
 import io.varve.broker.security.Caller;
-import io.varve.proto.ErrorReasons;
 import io.varve.proto.internal.v1.ForwardTransactionCallRequest;
 import io.varve.proto.internal.v1.ForwardTransactionCallResponse;
 import io.varve.proto.v1.DescribeTransactionsRequest;
@@ -17,7 +17,6 @@ import io.varve.proto.v1.Error;
 import io.varve.proto.v1.ErrorReason;
 import io.varve.proto.v1.ListTransactionsRequest;
 import io.varve.proto.v1.ListTransactionsResponse;
-import io.varve.proto.v1.Outcome;
 import io.varve.proto.v1.TransactionDescription;
 import io.varve.transaction.TransactionCoordinator;
 import io.varve.transaction.machine.PartitionId;
@@ -141,11 +140,10 @@ final class TransactionCalls {
 
     /** The error while the coordinators' topic does not exist. */
     static Error notFound(String id) {
-        return ErrorReasons.error(
+        return Refusals.of(
                 ErrorReason.ERROR_REASON_TRANSACTIONAL_ID_NOT_FOUND,
                 "there is no transactional id " + id,
                 "list the ids with varve transaction list",
-                Outcome.OUTCOME_NOT_APPLIED,
                 Map.of("transactionalId", id));
     }
 }

@@ -19,17 +19,14 @@ import io.varve.proto.v1.Operation;
 import io.varve.proto.v1.Resource;
 import io.varve.proto.v1.TestAccessRequest;
 import io.varve.proto.v1.TestAccessResponse;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
 class AclAdminTest {
+    @AutoClose
     private final TestBroker node = new TestBroker();
-    private final SecurityAdmin admin = node.broker.admin().security();
 
-    @AfterEach
-    void close() {
-        node.close();
-    }
+    private final SecurityAdmin admin = node.broker.admin().security();
 
     @Test
     void shouldStoreAnAclThatCannotMatchAsItIsWritten() {

@@ -40,20 +40,17 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
 /** Authorization and limits, including the points in which the whole requests of gRPC and the item batches of Kafka differ. */
 class AdminOperationsTest {
 
+    @AutoClose
     private final TestBroker node = new TestBroker(new TestImage().nodes(1, 2, 3), false, 3);
+
     private final AdminOperations admin = node.broker.admin();
     private final Caller app = node.security.user("app");
-
-    @AfterEach
-    void close() {
-        node.close();
-    }
 
     @Test
     void shouldRefuseAWholeRequestIfOneOfItsTopicsIsDenied() {

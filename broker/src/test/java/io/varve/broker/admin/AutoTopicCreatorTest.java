@@ -16,7 +16,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeoutException;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -25,12 +25,8 @@ class AutoTopicCreatorTest {
 
     private static final ErrorReason RETRY = ErrorReason.ERROR_REASON_LEADER_NOT_AVAILABLE;
 
+    @AutoClose
     private TestBroker node = cluster(3, 3);
-
-    @AfterEach
-    void close() {
-        node.close();
-    }
 
     @Test
     void shouldCreateATopicOnceThoughManyClientsAskForIt() {

@@ -20,21 +20,18 @@ import io.varve.proto.v1.Resource;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
 class GroupConfigAdminTest {
     private static final Map<String, String> ORDERED = Map.of("queue.order", "KEY");
     private static final Map<String, String> DEAD_LETTERS = Map.of(GroupConfigCatalog.DEAD_LETTER_TOPIC, "dlq");
 
+    @AutoClose
     private final TestBroker node = new TestBroker();
+
     private final GroupConfigAdmin admin = node.broker.admin().groupConfigs();
     private final Caller cluster = Caller.cluster();
-
-    @AfterEach
-    void stop() {
-        node.close();
-    }
 
     @Test
     void shouldStoreNothingWhenItOnlyValidates() {

@@ -22,18 +22,15 @@ import io.varve.proto.v1.Resource;
 import io.varve.proto.v1.TestAccessRequest;
 import java.util.List;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
 class MqttAclAdminTest {
+    @AutoClose
     private final TestBroker node = new TestBroker();
+
     private final SecurityAdmin admin = node.broker.admin().security();
     private final Caller ann = node.security.user("ann");
-
-    @AfterEach
-    void close() {
-        node.close();
-    }
 
     @Test
     void shouldListAclsAndDenialsOfMqttTopicsOnlyOnRequest() {

@@ -10,19 +10,15 @@ import io.varve.proto.v1.AlterReassignmentsRequest;
 import io.varve.proto.v1.PlanReassignmentsRequest;
 import io.varve.proto.v1.ReassignmentResult;
 import java.util.List;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
 class ReassignmentOutcomeTest {
     private static final List<Integer> ALL = List.of(1, 2, 3);
 
+    @AutoClose
     private final TestBroker node =
             new TestBroker(new TestImage().nodes(1, 2, 3).topic("t").partition("t", 1, ALL, ALL), false, 1);
-
-    @AfterEach
-    void close() {
-        node.close();
-    }
 
     @Test
     void shouldAcceptAFinishedReassignmentAgain() {

@@ -29,7 +29,7 @@ import io.varve.proto.v1.RecoveryReplica;
 import io.varve.proto.v1.RecoveryReplicaState;
 import io.varve.proto.v1.RecoveryResult;
 import java.util.List;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -44,7 +44,10 @@ class RecoveryAdminTest {
             .partition("orders", 3, ALL, List.of(3))
             .partition("orders", 3, ALL, List.of(3))
             .partition("orders", 1, ALL, List.of(1, 2));
+
+    @AutoClose
     private final TestBroker node = new TestBroker(image, false, 1);
+
     private final RecoveryAdmin admin = node.broker.admin().recovery();
 
     @BeforeEach
@@ -52,11 +55,6 @@ class RecoveryAdminTest {
         image.apply(MetadataCommand.unfenced(new FenceBrokers(List.of(new BrokerRef(3, 103)), "silent")));
         has(1, 100, 90);
         has(2, 150, 140);
-    }
-
-    @AfterEach
-    void close() {
-        node.close();
     }
 
     @Test

@@ -13,7 +13,7 @@ import io.varve.proto.v1.Error;
 import io.varve.proto.v1.ErrorReason;
 import java.util.List;
 import java.util.Objects;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
 /** The keys "c", "a" and "b" hash to shards 0, 1 and 2, which are led by this node, node 2 and no node. */
@@ -26,6 +26,8 @@ class InternalTopicTest {
             .partition("__locks", 1, NODES, NODES)
             .partition("__locks", 2, NODES, NODES)
             .partition("__locks", 0, NODES, List.of());
+
+    @AutoClose
     private final Coordinator<StateMachine> coordinator = new Coordinator<>(
             new CoordinatorTopic("__locks", 3, "lock"),
             (shard, timers) -> unused(),
@@ -33,12 +35,8 @@ class InternalTopicTest {
             () -> {},
             error -> {},
             (doing, cause) -> {});
-    private final InternalTopic topic = new InternalTopic(coordinator, 1, image, partition -> unused());
 
-    @AfterEach
-    void close() {
-        coordinator.close();
-    }
+    private final InternalTopic topic = new InternalTopic(coordinator, 1, image, partition -> unused());
 
     @Test
     void shouldAcceptAKeyWhoseShardItLeads() {

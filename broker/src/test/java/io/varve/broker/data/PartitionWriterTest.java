@@ -29,7 +29,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -48,7 +48,9 @@ class PartitionWriterTest {
         MQTT
     }
 
+    @AutoClose
     private TestDataPlane node;
+
     private PartitionLogs mqtt;
 
     @BeforeEach
@@ -56,11 +58,6 @@ class PartitionWriterTest {
         node = new TestDataPlane(directory);
         mqtt = new PartitionLogs(
                 (topic, number) -> node.partition(number), node.image, node.plane.writer(), node.codecs, Runnable::run);
-    }
-
-    @AfterEach
-    void close() {
-        node.close();
     }
 
     @ParameterizedTest

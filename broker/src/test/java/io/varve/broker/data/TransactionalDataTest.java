@@ -27,7 +27,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -37,15 +37,11 @@ import org.junit.jupiter.api.io.TempDir;
 class TransactionalDataTest {
     private static final AppendOptions V2 = AppendOptions.DEFAULT.inTransaction("billing", true);
 
+    @AutoClose
     private final TestDataPlane node;
 
     TransactionalDataTest(@TempDir Path path) {
         node = new TestDataPlane(path);
-    }
-
-    @AfterEach
-    void close() {
-        node.close();
     }
 
     private long append(Caller caller, byte[] batch, Acks acks, AppendOptions options, @Nullable Long expected) {

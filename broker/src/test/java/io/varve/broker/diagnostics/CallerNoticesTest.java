@@ -23,7 +23,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
 class CallerNoticesTest {
@@ -32,15 +32,13 @@ class CallerNoticesTest {
     private static final TopicPurpose OFFSETS = new TopicPurpose(GroupCoordinator.TOPIC, "FEW", "groups", "offsets");
 
     private final TestImage image = new TestImage().nodes(1, 2, 3);
+
+    @AutoClose
     private final TestSecurity security = new TestSecurity(image);
+
     private final List<Finding> beyondEnd = new ArrayList<>();
     private final CallerNotices notices =
             new CallerNotices(image, List.of(OFFSETS), caller -> CompletableFuture.completedFuture(beyondEnd));
-
-    @AfterEach
-    void close() {
-        security.close();
-    }
 
     @Test
     void shouldNameAnAclThatCannotMatchWithTheCommandThatRemovesIt() {

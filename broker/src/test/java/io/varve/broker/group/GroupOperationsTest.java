@@ -34,24 +34,21 @@ import io.varve.proto.v1.Resource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
 /** Node 1 coordinates the group {@code here}, and node 2 the group {@code there}. */
 class GroupOperationsTest {
 
+    @AutoClose
     private final TestBroker node = new TestBroker(new TestImage().nodes(1, 2), false, 1)
             .topics("orders", "payments")
             .withGroups();
+
     private final GroupOperations groups = node.broker.groups();
     private final Caller app = node.security.user("app").during("test", "client-7", Caller.DEFAULT_TIMEOUT);
     private final String here = groupOf(1);
     private final String there = groupOf(2);
-
-    @AfterEach
-    void close() {
-        node.close();
-    }
 
     @Test
     void shouldRefuseAWholeCommitIfOneOfItsTopicsIsDenied() {

@@ -20,18 +20,15 @@ import io.varve.proto.v1.ErrorReason;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
 /** Queues and consumer groups share one namespace, whichever node coordinates a name. */
 class QueueNamesTest {
+    @AutoClose
     private final TestBroker node = new TestBroker(new TestImage().nodes(1, 2), false, 1).topics("mails");
-    private final GroupOperations groups = node.broker.groups();
 
-    @AfterEach
-    void close() {
-        node.close();
-    }
+    private final GroupOperations groups = node.broker.groups();
 
     @Test
     void shouldNotCreateTheOffsetsTopicToCheckAName() {

@@ -18,7 +18,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -29,7 +29,10 @@ class PartitionLogsTest {
     private final Queue<Runnable> parsing = new ConcurrentLinkedQueue<>();
     private final List<Long> parsedEnds = new ArrayList<>();
     private final AtomicInteger endedReads = new AtomicInteger();
+
+    @AutoClose
     private TestDataPlane node;
+
     private PartitionLogs logs;
 
     @BeforeEach
@@ -37,11 +40,6 @@ class PartitionLogsTest {
         node = new TestDataPlane(directory);
         logs = new PartitionLogs(
                 (topic, number) -> node.partition(number), node.image, node.plane.writer(), node.codecs, parsing::add);
-    }
-
-    @AfterEach
-    void close() {
-        node.close();
     }
 
     @Test

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.broker.queue;
 
+import static io.varve.broker.fixture.Polling.soon;
 import static io.varve.metadata.image.GroupConfigCatalog.AUTO_OFFSET_RESET;
 import static io.varve.metadata.image.GroupConfigCatalog.DEAD_LETTER_TOPIC;
 import static io.varve.metadata.image.GroupConfigCatalog.ISOLATION_LEVEL;
 import static io.varve.metadata.image.GroupConfigCatalog.ORDER;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import io.varve.broker.fixture.TestDataPlane;
 import io.varve.broker.fixture.TestProducer;
@@ -47,7 +47,7 @@ class CorePortTest extends QueueFixture {
     }
 
     private static void until(Callable<Boolean> condition) {
-        await().pollDelay(Duration.ZERO).pollInterval(Duration.ofMillis(2)).until(condition);
+        soon().until(condition);
     }
 
     private TestWorker openWorker() {

@@ -94,10 +94,10 @@ public final class ClusterNode implements AutoCloseable {
         var push = new PushStep(base);
         var features = new Features(new FeatureContext(base, disk, metrics, health), furtherFeatures);
         this.partitions = new PartitionsStep(base, push, features, changes, () -> stopWanted, this::metadataLost);
-        var upkeep = new UpkeepStep(config, data, partitions, disk, health, threads.stateMemory(), tasks);
+        var upkeep = new UpkeepStep(base, partitions, disk, health);
         var scrub = new ScrubStep(config.storage().scrub(), data, metrics, tasks);
-        var services = new ServicesStep(base, partitions, features, changes, disk, health, metrics, loaded.settings());
-        this.listeners = new ListenersStep(config, addresses, threads, services, certificate, access, calls);
+        var services = new ServicesStep(partitions, features, changes, disk, loaded.settings());
+        this.listeners = new ListenersStep(base, addresses, services, calls);
         List<NodeStep> sequence = new ArrayList<>(List.of(certificate, http, addresses, threads, data, peers));
         sequence.addAll(List.of(new StatusStep(base, push, health), quorum, metadata, controller, broker, push));
         sequence.addAll(features.all);
@@ -166,7 +166,7 @@ public final class ClusterNode implements AutoCloseable {
 
     /** A partition without a leader does not count, because there is nothing to catch up with. Nor does a dispensable slow replica (P53). */
     private long replicasBehind() {
-        MetadataImage image = base.metadata().source().image();
+        MetadataImage image = base.image();
         return image.topics().all().stream()
                 .flatMap(topic -> topic.partitions().stream())
                 .filter(partition -> partition.hasLeader()
@@ -239,12 +239,13 @@ public final class ClusterNode implements AutoCloseable {
         replication.bindCounts(metrics.registry());
         metrics.collect(replication);
 
-        NodeGauges.bindTasks(metrics.registry(), tasks);
-        NodeGauges.bindDisk(metrics.registry(), disk, config.storage().directory());
-        NodeGauges.bindMetadata(metrics.registry(), partitions.partitions().follower());
-        NodeGauges.bindChunks(metrics.registry());
+        var gauges = new NodeGauges(metrics.registry());
+        gauges.bindTasks(tasks);
+        gauges.bindDisk(disk, config.storage().directory());
+        gauges.bindMetadata(partitions.partitions().follower());
+        gauges.bindChunks();
         PushMetrics.bind(metrics.registry(), base.threads().push());
-        NodeGauges.bindAccess(metrics.registry(), listeners::refusedConnections, base.access()::unchecked);
+        gauges.bindAccess(listeners::refusedConnections, base.access()::unchecked);
         Runnable follower = metrics.refusals()
                 .follower(
                         RecentRefusals.Kind.CONNECTIONS_PER_ADDRESS,

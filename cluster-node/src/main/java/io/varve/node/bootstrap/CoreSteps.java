@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.bootstrap;
 
+import io.grpc.BindableService;
+import io.varve.metadata.image.MetadataImage;
 import io.varve.node.config.NodeConfig;
 
 /** The steps that everything above them stands on. What they hand out is there once they have started. */
@@ -12,4 +14,19 @@ record CoreSteps(
         MetadataStep metadata,
         ControllerStep controller,
         BrokerStep broker,
-        AccessStep access) {}
+        AccessStep access) {
+
+    int nodeId() {
+        return config.identity().id();
+    }
+
+    /** Returns the newest metadata of this node. */
+    MetadataImage image() {
+        return metadata.source().image();
+    }
+
+    /** Serves a service on the peer port. */
+    void serve(BindableService service) {
+        peers.listener().add(service);
+    }
+}

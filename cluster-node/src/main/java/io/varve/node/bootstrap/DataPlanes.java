@@ -47,8 +47,8 @@ final class DataPlanes {
                 admissions);
         plane.budget(MemoryBudget.Kind.READ).lendTo(threads.backlogReads().cache());
         metrics.collect(new BudgetMetrics(plane.budgets()));
-        base.peers().listener().add(ForwardGrpcService.of(plane));
-        base.peers().listener().add(ForwardGrpcService.ofConditionalAppends(plane));
+        base.serve(ForwardGrpcService.of(plane));
+        base.serve(ForwardGrpcService.ofConditionalAppends(plane));
         metrics.collect(new ProducerMetrics(threads.producerMemory()));
         metrics.collect(new RackMetrics(plane.rackTraffic()));
         return plane;

@@ -56,9 +56,9 @@ public final class FeatureContext {
         this.health = health;
         this.writer =
                 new PartitionWriter(disk, base.config().memory().maxBatchBytes(), BufferPool.DEFAULT, System::nanoTime);
-        this.peers = new GrpcPeerCalls(
-                base.config().identity().id(), node -> base.peers().channels().channel(node, PeerChannels.Use.CALLS));
-        this.router = new LeaderRouter(peers, () -> base.metadata().source().image());
+        this.peers =
+                new GrpcPeerCalls(base.nodeId(), node -> base.peers().channels().channel(node, PeerChannels.Use.CALLS));
+        this.router = new LeaderRouter(peers, base::image);
         this.producerIds = new ProducerIdBlocks(() -> {
             BrokerRef self = base.broker().broker();
             return base.controller().controller().allocateProducerIds(self.nodeId(), self.brokerEpoch());
@@ -70,7 +70,7 @@ public final class FeatureContext {
     }
 
     public int nodeId() {
-        return base.config().identity().id();
+        return base.nodeId();
     }
 
     /** Returns the newest metadata of this node. */
@@ -108,7 +108,7 @@ public final class FeatureContext {
 
     /** Serves a service on the peer port. */
     public void serve(BindableService service) {
-        base.peers().listener().add(service);
+        base.serve(service);
     }
 
     /** Connects a coordinator to the partitions of its topic. */

@@ -54,9 +54,9 @@ final class LatencyStep implements NodeStep {
                 push.timedPeers().sampler(System::nanoTime, () -> CompletableFuture.runAsync(this::flush, diskThread));
         base.broker().session().reportLatencies(sampler::report);
         timer.every("measuring latencies", LatencySampler.INTERVAL, () -> {
-            MetadataImage image = base.metadata().source().image();
+            MetadataImage image = base.image();
             sampler.sample(image);
-            image.broker(base.config().identity().id()).ifPresent(this::logChange);
+            image.broker(base.nodeId()).ifPresent(this::logChange);
         });
     }
 

@@ -44,21 +44,14 @@ final class ListenersStep implements NodeStep {
     private final List<ConnectionLimit> listenerLimits = new CopyOnWriteArrayList<>();
     private final Map<ListenerConfig, ClientListener> listeners = new LinkedHashMap<>();
 
-    ListenersStep(
-            NodeConfig config,
-            AddressesStep addresses,
-            ThreadsStep threads,
-            ServicesStep services,
-            CertificateStep certificate,
-            AccessStep access,
-            CallObserver observer) {
+    ListenersStep(CoreSteps base, AddressesStep addresses, ServicesStep services, CallObserver observer) {
         this.observer = observer;
-        this.config = config;
+        this.config = base.config();
         this.addresses = addresses;
-        this.threads = threads;
+        this.threads = base.threads();
         this.services = services;
-        this.certificate = certificate;
-        this.access = access;
+        this.certificate = base.access().certificate();
+        this.access = base.access();
         this.limit = new ConnectionLimit(config.network().security().connectionsPerAddress());
     }
 

@@ -4,6 +4,7 @@ package io.varve.node.bootstrap;
 import io.varve.broker.admin.StaleMetadata;
 import io.varve.broker.data.MemoryBudget;
 import io.varve.broker.diagnostics.NodeProblems;
+import io.varve.broker.error.Refusals;
 import io.varve.broker.inspection.LeaderDescriptions;
 import io.varve.broker.inspection.LocalNodeState;
 import io.varve.broker.inspection.QuorumDescriptions;
@@ -16,7 +17,6 @@ import io.varve.node.inspection.SettingDescriptions;
 import io.varve.node.metrics.NodeMetrics;
 import io.varve.node.partition.NodePartitions;
 import io.varve.node.upkeep.DiskWatch;
-import io.varve.proto.ErrorReasons;
 import io.varve.proto.Uuids;
 import io.varve.proto.internal.v1.InspectDiskResponse;
 import io.varve.proto.internal.v1.InspectPartitionResponse;
@@ -30,12 +30,10 @@ import io.varve.proto.v1.ErrorReason;
 import io.varve.proto.v1.NodeCertificate;
 import io.varve.proto.v1.NodeDisk;
 import io.varve.proto.v1.NodeDiskStatus;
-import io.varve.proto.v1.Outcome;
 import io.varve.replication.Partition;
 import io.varve.replication.Role;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
@@ -56,23 +54,21 @@ final class NodeInspector implements LocalNodeState {
     private final MemoryWatch memory;
 
     NodeInspector(
-            CoreSteps base,
+            FeatureContext node,
             NodePartitions partitions,
             DiskWatch disk,
-            NodeHealth health,
-            NodeMetrics metrics,
             List<NodeSetting> settings,
             List<MemoryBudget> budgets,
             MemoryWatch memory) {
         this.memory = memory;
         this.budgets = budgets;
-        this.base = base;
+        this.base = node.base;
         this.config = base.config();
         this.nodeId = config.identity().id();
         this.partitions = partitions;
         this.disk = disk;
-        this.health = health;
-        this.metrics = metrics;
+        this.health = node.health();
+        this.metrics = node.metrics();
         this.settings = SettingDescriptions.values(settings);
     }
 
@@ -132,12 +128,10 @@ final class NodeInspector implements LocalNodeState {
     }
 
     private Error notLed(String what) {
-        return ErrorReasons.error(
+        return Refusals.of(
                 ErrorReason.ERROR_REASON_NOT_LEADER_OR_FOLLOWER,
                 "node %d is not currently the leader of %s".formatted(nodeId, what),
-                "try again",
-                Outcome.OUTCOME_NOT_APPLIED,
-                Map.of());
+                "try again");
     }
 
     @Override

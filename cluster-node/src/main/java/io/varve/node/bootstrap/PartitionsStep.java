@@ -111,7 +111,7 @@ final class PartitionsStep implements NodeStep {
                 ReplicaProbe.NONE,
                 base.threads().backlogReads());
         NodePartitions made = new NodePartitions(
-                base.config().identity().id(),
+                base.nodeId(),
                 base.data().directory(),
                 runtime,
                 damaged,
@@ -133,7 +133,7 @@ final class PartitionsStep implements NodeStep {
                 base.data().directory(),
                 made.table(),
                 () -> base.broker().broker().brokerEpoch());
-        base.peers().listener().add(new ReplicaGrpcService(reports::report));
+        base.serve(new ReplicaGrpcService(reports::report));
         // What the image does not know is set aside: one that has this registration knows all that came before it.
         awaited(base.controller().client().reached(base.broker().broker().brokerEpoch()), "send it the metadata");
         chargePartitions(session);
@@ -150,7 +150,7 @@ final class PartitionsStep implements NodeStep {
 
     /** Ends the start before any replica is opened if they cannot all fit. */
     private void chargePartitions(BrokerSession session) throws StartFailure {
-        int nodeId = base.config().identity().id();
+        int nodeId = base.nodeId();
         StateMemory pool = base.threads().stateMemory();
         PartitionMemory memory = new PartitionMemory(nodeId, pool);
         Runnable update = () -> memory.update(image(), partitions().table());
@@ -162,7 +162,7 @@ final class PartitionsStep implements NodeStep {
     }
 
     MetadataImage image() {
-        return base.metadata().source().image();
+        return base.image();
     }
 
     NodePartitions partitions() {
@@ -179,7 +179,7 @@ final class PartitionsStep implements NodeStep {
 
     /** As long as it takes: a voter that gave up would be missed by the quorum that it waits for. */
     private void awaited(CompletableFuture<Void> step, String what) throws Exception {
-        int nodeId = base.config().identity().id();
+        int nodeId = base.nodeId();
         for (long looks = 1; ; looks++) {
             try {
                 step.get(LOOK_MILLIS, TimeUnit.MILLISECONDS);

@@ -39,7 +39,7 @@ final class PushStep implements NodeStep {
 
     @Override
     public void start() {
-        int nodeId = base.config().identity().id();
+        int nodeId = base.nodeId();
         NodeIdentity self = new NodeIdentity(
                 base.data().directory().identity().clusterId(), nodeId, UUID.randomUUID(), ProtocolRange.CURRENT);
         PushSettings settings =
@@ -58,7 +58,7 @@ final class PushStep implements NodeStep {
                 timedPeers);
         push = made;
         made.registered(base.broker().broker().brokerEpoch());
-        base.peers().listener().add(transport.service());
+        base.serve(transport.service());
     }
 
     TimedPeers timedPeers() {

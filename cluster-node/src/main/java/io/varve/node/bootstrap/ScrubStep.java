@@ -34,7 +34,7 @@ final class ScrubStep implements NodeStep {
     @Override
     public void start() {
         Scrubber scrubber = new Scrubber(data.directory(), config);
-        NodeGauges.bindScrub(metrics.registry(), scrubber);
+        new NodeGauges(metrics.registry()).bindScrub(scrubber);
         scrubber.start(timer);
     }
 

@@ -19,9 +19,7 @@ import io.varve.node.bootstrap.PartitionsStep.ChangeBell;
 import io.varve.node.config.NodeConfig;
 import io.varve.node.config.NodeSetting;
 import io.varve.node.health.MemoryWatch;
-import io.varve.node.health.NodeHealth;
 import io.varve.node.inspection.InspectionServices;
-import io.varve.node.metrics.NodeMetrics;
 import io.varve.node.upkeep.DiskWatch;
 import io.varve.proto.Release;
 import io.varve.transport.DirectMemory;
@@ -34,14 +32,13 @@ import org.jspecify.annotations.Nullable;
 /** Assembles the broker, and the services that the listeners and the peer port serve. */
 final class ServicesStep implements NodeStep {
 
+    private final FeatureContext node;
     private final CoreSteps base;
     private final NodeConfig config;
     private final PartitionsStep partitions;
     private final Features features;
     private final ChangeBell changes;
     private final DiskWatch disk;
-    private final NodeHealth health;
-    private final NodeMetrics metrics;
     private final List<NodeSetting> settings;
     private final MemoryWatch memory;
     private @Nullable PublicServices set;
@@ -52,22 +49,18 @@ final class ServicesStep implements NodeStep {
 
     /** @param settings what the node was started with, for people */
     ServicesStep(
-            CoreSteps base,
             PartitionsStep partitions,
             Features features,
             ChangeBell changes,
             DiskWatch disk,
-            NodeHealth health,
-            NodeMetrics metrics,
             List<NodeSetting> settings) {
-        this.base = base;
+        this.node = features.node;
+        this.base = node.base;
         this.config = base.config();
         this.partitions = partitions;
         this.features = features;
         this.changes = changes;
         this.disk = disk;
-        this.health = health;
-        this.metrics = metrics;
         this.settings = settings;
         this.memory = new MemoryWatch(
                 config.identity().id(), base.threads().stateMemory(), DirectMemory::failures, System::nanoTime);
@@ -84,14 +77,13 @@ final class ServicesStep implements NodeStep {
         int self = config.identity().id();
         Executor calls = base.threads().calls();
         AccessStep access = base.access();
-        FeatureContext node = features.node;
+
         PartitionLookup lookup = new PartitionLookup(
                 self, node::replica, image, base.config().identity().replicaSelector());
         WriteAdmissions admissions = features.transactions.transactions().admissions();
         DataPlane data = DataPlanes.create(node, lookup, admissions);
-        stopMemoryReports = MemoryReports.start(memory, base, data.budgets(), metrics);
-        LocalNodeState local = new NodeInspector(
-                base, partitions.partitions(), disk, health, metrics, settings, data.budgets(), memory);
+        stopMemoryReports = MemoryReports.start(memory, base, data.budgets(), node.metrics());
+        LocalNodeState local = new NodeInspector(node, partitions.partitions(), disk, settings, data.budgets(), memory);
         AdminContext context = new AdminContext(
                 profile(),
                 image,
@@ -126,20 +118,19 @@ final class ServicesStep implements NodeStep {
                 access.control().audit());
         set = new PublicServices(
                 broker, history, owner, base.threads().network().workers(), calls);
-        InspectionServices.of(local, access.control().denials(), calls)
-                .forEach(base.peers().listener()::add);
-        base.peers().listener().add(InspectionServices.ofOwners(access.authentication(), calls));
+        InspectionServices.of(local, access.control().denials(), calls).forEach(base::serve);
+        base.serve(InspectionServices.ofOwners(access.authentication(), calls));
     }
 
     private HistoryQueries startHistory(AdminContext context, DataPlane data, GroupLagSampler lags) {
         NodeHistory history = new NodeHistory(
                 System::currentTimeMillis,
-                metrics::traffic,
+                node.metrics()::traffic,
                 () -> data.topicBytes()
                         .drain(id -> context.image().get().topic(id).isPresent()),
                 () -> lags.byTopic(context.calls()));
         stopHistory = base.threads().timer().every("recording the traffic history", NodeHistory.TICK, history::tick);
-        base.peers().listener().add(InspectionServices.ofHistory(history, context.calls()));
+        base.serve(InspectionServices.ofHistory(history, context.calls()));
         return new HistoryQueries(history, context.image(), context.peers(), context.calls());
     }
 

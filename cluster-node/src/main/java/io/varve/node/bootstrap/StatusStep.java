@@ -7,17 +7,7 @@ import io.varve.node.inspection.InspectionServices;
 import java.time.Duration;
 
 /** Lets other nodes see what this node's start waits for, and feeds the node's contact with the cluster into its health. */
-final class StatusStep implements NodeStep {
-
-    private final CoreSteps base;
-    private final PushStep push;
-    private final NodeHealth health;
-
-    StatusStep(CoreSteps base, PushStep push, NodeHealth health) {
-        this.base = base;
-        this.push = push;
-        this.health = health;
-    }
+record StatusStep(CoreSteps base, PushStep push, NodeHealth health) implements NodeStep {
 
     @Override
     public String name() {
@@ -37,9 +27,7 @@ final class StatusStep implements NodeStep {
         });
         // Only the complete report asks for the links, and it is served after replication has started.
         health.watchLinks(() -> push.push().failures());
-        base.peers()
-                .listener()
-                .add(InspectionServices.whileStarting(base.config().identity().id(), health));
+        base.serve(InspectionServices.whileStarting(base.nodeId(), health));
     }
 
     @Override

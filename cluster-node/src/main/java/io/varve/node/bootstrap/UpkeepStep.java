@@ -3,7 +3,6 @@ package io.varve.node.bootstrap;
 
 import io.varve.memory.StateMemory;
 import io.varve.metadata.runtime.SteadyTimer;
-import io.varve.metadata.runtime.TaskWatch;
 import io.varve.node.config.CompactionConfig;
 import io.varve.node.config.NodeConfig;
 import io.varve.node.debug.TopicNamesFile;
@@ -38,23 +37,16 @@ final class UpkeepStep implements NodeStep {
     private @Nullable Compactor compactor;
     private final TopicNamesFile names;
 
-    UpkeepStep(
-            NodeConfig config,
-            DataDirectoryStep data,
-            PartitionsStep partitions,
-            DiskWatch disk,
-            NodeHealth health,
-            StateMemory memory,
-            TaskWatch tasks) {
-        this.memory = memory;
+    UpkeepStep(CoreSteps base, PartitionsStep partitions, DiskWatch disk, NodeHealth health) {
+        this.memory = base.threads().stateMemory();
         this.health = health;
-        this.config = config;
-        this.data = data;
+        this.config = base.config();
+        this.data = base.data();
         this.partitions = partitions;
         this.disk = disk;
         this.names = new TopicNamesFile(new RealFiles(), config.storage().directory());
-        this.timer = new SteadyTimer("upkeep", tasks);
-        this.compactionTimer = new SteadyTimer("compaction", tasks);
+        this.timer = new SteadyTimer("upkeep", base.threads().tasks());
+        this.compactionTimer = new SteadyTimer("compaction", base.threads().tasks());
     }
 
     @Override

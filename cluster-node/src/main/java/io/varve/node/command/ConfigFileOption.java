@@ -39,10 +39,6 @@ public final class ConfigFileOption {
         }
     }
 
-    Path file() {
-        return file;
-    }
-
     /** The topic configs that the metadata machine knows. */
     private static final class TopicDefaultsOfMachine implements ConfigReader.TopicDefaults {
 

@@ -103,7 +103,7 @@ public final class ConfigReader {
         long maxBatchBytes = values.take(MemoryKeys.MAX_BATCH);
         long produceBytes = Math.max(MemoryPlan.CURRENT.produceBytes(), maxBatchBytes);
         var memory = new MemoryConfig(
-                values.take(MemoryKeys.CHUNK_BUDGET.withFallback(produceBytes)),
+                values.take(MemoryKeys.CHUNK_BUDGET.orElse(produceBytes)),
                 values.take(MemoryKeys.READ_BUDGET),
                 values.take(MemoryKeys.TAIL_CACHE),
                 Math.toIntExact(maxBatchBytes),

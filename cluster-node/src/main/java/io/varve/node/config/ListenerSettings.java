@@ -6,9 +6,11 @@ import io.varve.node.config.ListenerConfig.Protocol;
 import io.varve.transport.TrustedProxies;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.Function;
@@ -35,6 +37,8 @@ final class ListenerSettings {
             "listeners[].passwords.without.tls",
             "listeners[].trusted.proxies",
             "listeners[].connections.per.address");
+    private static final Set<String> SINGLE_OPTIONS =
+            Set.of("tls", "tls.directory", "auth", "passwords.without.tls", "connections.per.address");
     private static final String KEY = "listeners";
     private static final Pattern NAME = Pattern.compile("[a-z][a-z0-9-]{0,31}");
     private static final HostPort DEFAULT_BIND = new HostPort("127.0.0.1", 7171);
@@ -140,27 +144,16 @@ final class ListenerSettings {
 
     private void addText(RawSetting whole) {
         int question = whole.text().indexOf('?');
-        RawSetting tls = null;
-        RawSetting auth = null;
-        RawSetting directory = null;
-        RawSetting limit = null;
-        RawSetting plain = null;
+        Map<String, RawSetting> options = new HashMap<>();
         List<RawSetting> proxies = new ArrayList<>();
         for (String option : question < 0
                 ? new String[0]
                 : whole.text().substring(question + 1).split("&", -1)) {
-            if (option.startsWith("tls=")) {
-                tls = new RawSetting(whole.name(), option.substring("tls=".length()), whole.origin());
-            } else if (option.startsWith("tls.directory=")) {
-                directory = new RawSetting(whole.name(), option.substring("tls.directory=".length()), whole.origin());
-            } else if (option.startsWith("auth=")) {
-                auth = new RawSetting(whole.name(), option.substring("auth=".length()), whole.origin());
-            } else if (option.startsWith("passwords.without.tls=")) {
-                plain = new RawSetting(whole.name(), option.substring(option.indexOf('=') + 1), whole.origin());
-            } else if (option.startsWith("trusted.proxies=")) {
-                proxies.add(new RawSetting(whole.name(), option.substring(option.indexOf('=') + 1), whole.origin()));
-            } else if (option.startsWith("connections.per.address=")) {
-                limit = new RawSetting(whole.name(), option.substring(option.indexOf('=') + 1), whole.origin());
+            String[] parts = option.split("=", 2);
+            if (parts.length == 2 && parts[0].equals("trusted.proxies")) {
+                proxies.add(whole.withText(parts[1]));
+            } else if (parts.length == 2 && SINGLE_OPTIONS.contains(parts[0])) {
+                options.put(parts[0], whole.withText(parts[1]));
             } else {
                 values.problem(
                         whole,
@@ -168,32 +161,32 @@ final class ListenerSettings {
                                 + " and connections.per.address, as in ?tls=on&auth=required, but has ?" + option);
             }
         }
-        RawSetting setting = question < 0
-                ? whole
-                : new RawSetting(whole.name(), whole.text().substring(0, question), whole.origin());
+        RawSetting setting = question < 0 ? whole : whole.withText(whole.text().substring(0, question));
         int equals = setting.text().indexOf('=');
         int at = setting.text().indexOf('@', equals + 1);
         String named =
                 equals < 0 ? "public" : setting.text().substring(0, equals).strip();
         int colon = named.indexOf(':');
         String name = colon < 0 ? named : named.substring(0, colon).strip();
-        RawSetting protocol = colon < 0
-                ? null
-                : new RawSetting(setting.name(), named.substring(colon + 1).strip(), setting.origin());
+        RawSetting protocol =
+                colon < 0 ? null : setting.withText(named.substring(colon + 1).strip());
         String bind =
                 setting.text().substring(equals + 1, at < 0 ? setting.text().length() : at);
-        RawSetting advertised =
-                at < 0 ? null : new RawSetting(setting.name(), setting.text().substring(at + 1), setting.origin());
+        RawSetting advertised = at < 0 ? null : setting.withText(setting.text().substring(at + 1));
         add(
                 setting,
                 new Named(
                         name,
                         protocol(protocol),
                         false,
-                        hasTls(tls),
-                        admission(auth, limit, plain, proxies),
-                        directory),
-                new RawSetting(setting.name(), bind, setting.origin()),
+                        hasTls(options.get("tls")),
+                        admission(
+                                options.get("auth"),
+                                options.get("connections.per.address"),
+                                options.get("passwords.without.tls"),
+                                proxies),
+                        options.get("tls.directory")),
+                setting.withText(bind),
                 advertised);
     }
 

@@ -27,11 +27,6 @@ public record NetworkConfig(
         listeners = List.copyOf(listeners);
     }
 
-    /** The same with other public listeners. */
-    public NetworkConfig withListeners(List<ListenerConfig> others) {
-        return new NetworkConfig(others, peerBind, peerAdvertised, raftBind, httpBind, security);
-    }
-
     /** Whether the console takes requests from other addresses than loopback. */
     public boolean isConsoleRemote() {
         return security.consoleClients() == SecurityConfig.ConsoleClients.ANY;

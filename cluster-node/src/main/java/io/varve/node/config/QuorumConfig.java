@@ -21,17 +21,7 @@ public record QuorumConfig(List<VoterAddress> voters) {
         return voters.stream().filter(v -> v.nodeId() == nodeId).findFirst();
     }
 
-    /** All voters but that node. */
-    public List<VoterAddress> others(int nodeId) {
-        return voters.stream().filter(v -> v.nodeId() != nodeId).toList();
-    }
-
     public boolean isVoter(int nodeId) {
         return voter(nodeId).isPresent();
-    }
-
-    /** How many voters are more than half of them. */
-    public int majority() {
-        return voters.size() / 2 + 1;
     }
 }

@@ -38,10 +38,6 @@ record SettingKey<T>(
         this(name, parser, fallback, required, unit, range, description, "");
     }
 
-    SettingKey<T> withFallback(T value) {
-        return new SettingKey<>(name, parser, value, required, unit, range, description, defaultNote);
-    }
-
     static SettingKey<Integer> whole(String name, int fallback, int min, int max, String unit, String description) {
         return new SettingKey<>(
                 name,
@@ -128,6 +124,10 @@ record SettingKey<T>(
 
     static SettingKey<String> file(String name, String description) {
         return new SettingKey<>(name, String::strip, "", false, "path", "a file", description);
+    }
+
+    static SettingKey<String> directory(String name, String description) {
+        return new SettingKey<>(name, String::strip, "", false, "path", "a directory", description);
     }
 
     /** The same where another setting decides about its default. */

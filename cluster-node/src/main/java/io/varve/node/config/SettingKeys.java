@@ -65,13 +65,8 @@ final class SettingKeys {
             "The level of the node's own log messages, which go to standard output. Set it to DEBUG while"
                     + " you investigate a problem.");
 
-    static final SettingKey<String> RAFT_DIRECTORY = new SettingKey<>(
+    static final SettingKey<String> RAFT_DIRECTORY = SettingKey.directory(
                     "raft.directory",
-                    String::strip,
-                    "",
-                    false,
-                    "path",
-                    "a directory",
                     "The directory of the metadata quorum's Raft log and snapshots. Set it before you format the"
                             + " node to put the metadata log on a separate disk.")
             .withDefaultNote("raft/ in the storage directory");
@@ -118,13 +113,8 @@ final class SettingKeys {
             "Whether this node's console can manage topics, produce records, reset offsets, redrive dead letters"
                     + " and abort transactions. Each action needs the user's own permission, and is audited.");
 
-    static final SettingKey<String> TLS_DIRECTORY = new SettingKey<>(
+    static final SettingKey<String> TLS_DIRECTORY = SettingKey.directory(
                     "tls.directory",
-                    String::strip,
-                    "",
-                    false,
-                    "path",
-                    "a directory",
                     "The directory of the node's certificate (tls.crt), its private key (tls.key) and the cluster's CA"
                             + " certificates (ca.crt). The node reloads these files without a restart. Set it when the"
                             + " certificates are mounted elsewhere.")

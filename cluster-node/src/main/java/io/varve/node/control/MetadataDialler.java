@@ -16,15 +16,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Metadata streams to the peer ports of voters. <i>Thread-safe.</i> */
-public final class MetadataDialler implements MetadataStream.Dialler {
+public record MetadataDialler(PeerChannels channels) implements MetadataStream.Dialler {
 
     private static final Logger LOG = LoggerFactory.getLogger(MetadataDialler.class);
-
-    private final PeerChannels channels;
-
-    public MetadataDialler(PeerChannels channels) {
-        this.channels = channels;
-    }
 
     @Override
     public MetadataStream.Outbound dial(int voter, Consumer<StreamMessage.ToFollower> onMessage, Runnable onEnd) {

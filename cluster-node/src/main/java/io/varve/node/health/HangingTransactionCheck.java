@@ -7,17 +7,9 @@ import java.util.List;
 import java.util.Map;
 
 /** Warns of a transaction that has outlived every possible timeout, and so has lost its marker or its coordinator's record (T14). */
-public final class HangingTransactionCheck {
+public record HangingTransactionCheck(NodeHealth health, Duration maxTimeout) {
     private static final String COMPONENT = "transactions";
     private static final Duration GRACE = Duration.ofMinutes(5);
-
-    private final NodeHealth health;
-    private final Duration maxTimeout;
-
-    public HangingTransactionCheck(NodeHealth health, Duration maxTimeout) {
-        this.health = health;
-        this.maxTimeout = maxTimeout;
-    }
 
     /** @param startMillis for each led partition that has an open transaction, as TOPIC:PARTITION, when its oldest one began */
     public void update(Map<String, Long> startMillis, long nowMillis) {

@@ -3,31 +3,24 @@ package io.varve.node.metrics;
 
 import io.prometheus.metrics.model.registry.MultiCollector;
 import io.prometheus.metrics.model.snapshots.GaugeSnapshot;
-import io.prometheus.metrics.model.snapshots.GaugeSnapshot.GaugeDataPointSnapshot;
 import io.prometheus.metrics.model.snapshots.Labels;
 import io.prometheus.metrics.model.snapshots.MetricSnapshots;
 import io.varve.broker.data.MemoryBudget;
 import io.varve.broker.data.MemoryBudget.Usage;
 import java.util.List;
-import java.util.function.ToLongFunction;
+import java.util.function.ToDoubleFunction;
 
 /** The node's memory budgets, from one snapshot per scrape. <i>Thread-safe.</i> */
-public final class BudgetMetrics implements MultiCollector {
-    private final List<MemoryBudget> budgets;
-
-    public BudgetMetrics(List<MemoryBudget> budgets) {
-        this.budgets = budgets;
-    }
+public record BudgetMetrics(List<MemoryBudget> budgets) implements MultiCollector {
 
     @Override
     public MetricSnapshots collect() {
         List<Usage> all = budgets.stream().map(MemoryBudget::usage).toList();
-        GaugeSnapshot.Builder holders = named(
-                "holder_bytes",
+        Series holders = new Series(
+                "varve_budget_holder_bytes",
                 "Memory held by each of the three largest clients; present only while the budget is exhausted.");
         all.forEach(usage -> usage.largest()
-                .forEach(holder ->
-                        holders.dataPoint(point(labels(usage).add("client", holder.client()), holder.bytes()))));
+                .forEach(holder -> holders.add(labels(usage).add("client", holder.client()), holder.bytes())));
         return new MetricSnapshots(
                 gauge("used_bytes", "Direct memory that is charged to the memory budget.", all, Usage::usedBytes),
                 gauge("limit_bytes", "Size of the memory budget.", all, Usage::limitBytes),
@@ -41,24 +34,16 @@ public final class BudgetMetrics implements MultiCollector {
                         "1 while connections have been waiting for the memory budget for more than a second, otherwise 0.",
                         all,
                         usage -> usage.isExhausted() ? 1 : 0),
-                holders.build());
+                holders.gauge());
     }
 
-    private static GaugeSnapshot gauge(String name, String help, List<Usage> all, ToLongFunction<Usage> value) {
-        GaugeSnapshot.Builder gauge = named(name, help);
-        all.forEach(usage -> gauge.dataPoint(point(labels(usage), value.applyAsLong(usage))));
-        return gauge.build();
-    }
-
-    private static GaugeSnapshot.Builder named(String name, String help) {
-        return GaugeSnapshot.builder().name("varve_budget_" + name).help(help);
+    private static GaugeSnapshot gauge(String name, String help, List<Usage> all, ToDoubleFunction<Usage> value) {
+        return new Series("varve_budget_" + name, help)
+                .add(all, BudgetMetrics::labels, value)
+                .gauge();
     }
 
     private static Labels labels(Usage usage) {
         return Labels.of("budget", usage.kind().label());
-    }
-
-    private static GaugeDataPointSnapshot point(Labels labels, long value) {
-        return GaugeDataPointSnapshot.builder().labels(labels).value(value).build();
     }
 }

@@ -3,7 +3,7 @@ package io.varve.node.metrics;
 
 import io.prometheus.metrics.model.registry.MultiCollector;
 import io.prometheus.metrics.model.snapshots.GaugeSnapshot;
-import io.prometheus.metrics.model.snapshots.GaugeSnapshot.GaugeDataPointSnapshot;
+import io.prometheus.metrics.model.snapshots.Labels;
 import io.prometheus.metrics.model.snapshots.MetricSnapshots;
 import io.varve.broker.mqtt.MqttSettings;
 import io.varve.mqttcoordinator.link.MqttStatus;
@@ -80,10 +80,6 @@ public final class MqttGauges implements MultiCollector {
     }
 
     private static GaugeSnapshot gauge(String name, String help, double value) {
-        return GaugeSnapshot.builder()
-                .name("varve_mqtt_" + name)
-                .help(help)
-                .dataPoint(GaugeDataPointSnapshot.builder().value(value).build())
-                .build();
+        return new Series("varve_mqtt_" + name, help).add(Labels.EMPTY, value).gauge();
     }
 }

@@ -19,123 +19,92 @@ import java.util.function.ToDoubleFunction;
 /** Numbers of the node as a whole. */
 public final class NodeGauges {
 
-    private NodeGauges() {}
+    private final MeterRegistry registry;
+
+    public NodeGauges(MeterRegistry registry) {
+        this.registry = registry;
+    }
 
     /** @param directory on the disk */
-    public static void bindDisk(MeterRegistry registry, DiskWatch disk, Path directory) {
+    public void bindDisk(DiskWatch disk, Path directory) {
         File onDisk = directory.toFile();
-        gauge(registry, "varve.disk.total.bytes", "Total size of the storage directory's disk.", onDisk::getTotalSpace);
+        gauge("varve.disk.total.bytes", "Total size of the storage directory's disk.", onDisk::getTotalSpace);
         gauge(
-                registry,
                 "varve.disk.free.bytes",
                 "Free space on the storage directory's disk.",
                 () -> disk.now().freeBytes());
         gauge(
-                registry,
                 "varve.disk.full",
                 "1 while appends are refused with DISK_FULL, otherwise 0.",
                 () -> disk.refusal() != null ? 1 : 0);
         gauge(
-                registry,
                 "varve.disk.throttle.seconds",
                 "Throttle time per produce response because the disk is nearly full.",
                 () -> disk.throttleMillis() / 1000.0);
+        gauge("varve.disk.throttle.ms", "Throttle time per produce response in milliseconds.", disk::throttleMillis);
         gauge(
-                registry,
-                "varve.disk.throttle.ms",
-                "Throttle time per produce response in milliseconds.",
-                disk::throttleMillis);
-        gauge(
-                registry,
                 "varve.disk.offline",
                 "1 if the storage directory is offline after a failed write or flush, otherwise 0.",
                 () -> disk.now().state() == DiskWatch.State.OFFLINE ? 1 : 0);
     }
 
-    public static void bindMetadata(MeterRegistry registry, MetadataFollower follower) {
+    public void bindMetadata(MetadataFollower follower) {
         gauge(
-                registry,
                 "varve.metadata.applied.index",
                 "Index of the metadata log that all replicas on this node have applied.",
                 follower::appliedIndex);
     }
 
-    public static void bindScrub(MeterRegistry registry, Scrubber scrubber) {
+    public void bindScrub(Scrubber scrubber) {
         count(
-                registry,
                 "varve.scrub.bytes",
                 "Bytes of record batches that the scrubber has verified.",
                 scrubber,
                 Scrubber::bytes);
-        count(
-                registry,
-                "varve.scrub.passes",
-                "Completed scrub passes over all closed segments.",
-                scrubber,
-                Scrubber::passes);
-        count(
-                registry,
-                "varve.scrub.repaired.files",
-                "Damaged files that the scrubber rebuilt.",
-                scrubber,
-                Scrubber::repaired);
-        count(
-                registry,
-                "varve.scrub.damaged.logs",
-                "Logs that the scrubber found damaged.",
-                scrubber,
-                Scrubber::damaged);
-        gauge(
-                registry,
-                "varve.scrub.logs.left",
-                "Logs that remain to be checked in the current scrub pass.",
-                scrubber::logsLeft);
+        count("varve.scrub.passes", "Completed scrub passes over all closed segments.", scrubber, Scrubber::passes);
+        count("varve.scrub.repaired.files", "Damaged files that the scrubber rebuilt.", scrubber, Scrubber::repaired);
+        count("varve.scrub.damaged.logs", "Logs that the scrubber found damaged.", scrubber, Scrubber::damaged);
+        gauge("varve.scrub.logs.left", "Logs that remain to be checked in the current scrub pass.", scrubber::logsLeft);
     }
 
-    public static void bindTasks(MeterRegistry registry, TaskHealth tasks) {
+    public void bindTasks(TaskHealth tasks) {
         gauge(
-                registry,
                 "varve.tasks.failing",
                 "Periodic tasks, such as retention and compaction, whose last run failed.",
                 tasks::failing);
-        count(registry, "varve.task.failures", "Failed runs of periodic tasks.", tasks, TaskHealth::failures);
+        count("varve.task.failures", "Failed runs of periodic tasks.", tasks, TaskHealth::failures);
     }
 
-    public static void bindAccess(
-            MeterRegistry registry, LongSupplier refusedConnections, LongSupplier uncheckedCalls) {
+    public void bindAccess(LongSupplier refusedConnections, LongSupplier uncheckedCalls) {
         // Meters keep what they count weakly, and how they count it for good.
         count(
-                registry,
                 "varve.connections.refused",
                 "Connections that were closed because their address exceeded connections.per.address.",
                 registry,
                 any -> refusedConnections.getAsLong());
         count(
-                registry,
                 "varve.unchecked.calls",
                 "gRPC calls that were aborted because they responded without an authorization check. Any value above 0 indicates a bug.",
                 registry,
                 any -> uncheckedCalls.getAsLong());
         count(
-                registry,
                 "varve.audit.lines.dropped",
                 "Audit log lines that were dropped because standard output was too slow.",
                 registry,
                 any -> NodeLogging.droppedAuditLines());
     }
 
-    public static void bindChunks(MeterRegistry registry) {
-        gauge(registry, "varve.chunks.open", "Record batches held in memory.", Chunk::openCount);
-        gauge(registry, "varve.chunks.open.bytes", "Bytes of the record batches held in memory.", Chunk::openBytes);
+    public void bindChunks() {
+        gauge("varve.chunks.open", "Record batches held in memory.", Chunk::openCount);
+        gauge("varve.chunks.open.bytes", "Bytes of the record batches held in memory.", Chunk::openBytes);
     }
 
     /** @param source is kept alive by somebody else: the registry of counters does not, and would stand still without a word */
-    private static <T> void count(
-            MeterRegistry registry, String name, String meaning, T source, ToDoubleFunction<T> number) {
+    private <T> void count(String name, String meaning, T source, ToDoubleFunction<T> number) {
         FunctionCounter.builder(name, source, number).description(meaning).register(registry);
     }
 
-    private static void gauge(MeterRegistry registry, String name, String meaning, DoubleSupplier number) {
+    private void gauge(String name, String meaning, DoubleSupplier number) {
         Gauge.builder(name, number::getAsDouble).description(meaning).register(registry);
     }
 }

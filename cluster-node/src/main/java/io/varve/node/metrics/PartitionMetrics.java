@@ -4,8 +4,6 @@ package io.varve.node.metrics;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.prometheus.metrics.model.registry.MultiCollector;
-import io.prometheus.metrics.model.snapshots.GaugeSnapshot;
-import io.prometheus.metrics.model.snapshots.GaugeSnapshot.GaugeDataPointSnapshot;
 import io.prometheus.metrics.model.snapshots.Labels;
 import io.prometheus.metrics.model.snapshots.MetricSnapshot;
 import io.prometheus.metrics.model.snapshots.MetricSnapshots;
@@ -24,7 +22,7 @@ import java.util.function.ToDoubleFunction;
  * The numbers that {@code topic describe} prints, under the same names, one row per replica on this node. A row exists only while it is scraped: meters of
  * thousands of idle partitions would take more memory than the partitions. <i>Thread-safe.</i>
  */
-public final class PartitionMetrics implements MultiCollector {
+public record PartitionMetrics(PartitionTable table, ScrapedPartitions scraped) implements MultiCollector {
 
     private record Column(String name, String meaning, ToDoubleFunction<Row> number) {}
 
@@ -68,14 +66,6 @@ public final class PartitionMetrics implements MultiCollector {
                     "Age of the oldest open transaction in the partition; 0 if there is none. Only the leader's value is current.",
                     Row::oldestTransactionSeconds));
 
-    private final PartitionTable table;
-    private final ScrapedPartitions scraped;
-
-    public PartitionMetrics(PartitionTable table, ScrapedPartitions scraped) {
-        this.scraped = scraped;
-        this.table = table;
-    }
-
     /** Adds what is counted over all replicas. */
     public void bindCounts(MeterRegistry registry) {
         count(registry, "varve.partitions.hosted", "Replicas hosted on this node.", s -> true);
@@ -110,13 +100,9 @@ public final class PartitionMetrics implements MultiCollector {
     }
 
     private static MetricSnapshot gauge(Column column, Map<Labels, Row> rows) {
-        GaugeSnapshot.Builder gauge =
-                GaugeSnapshot.builder().name("varve_partition_" + column.name()).help(column.meaning());
-        rows.forEach((labels, row) -> gauge.dataPoint(GaugeDataPointSnapshot.builder()
-                .labels(labels)
-                .value(column.number().applyAsDouble(row))
-                .build()));
-        return gauge.build();
+        Series series = new Series("varve_partition_" + column.name(), column.meaning());
+        rows.forEach((labels, row) -> series.add(labels, column.number().applyAsDouble(row)));
+        return series.gauge();
     }
 
     private void count(MeterRegistry registry, String name, String meaning, Predicate<PartitionStatus> condition) {

@@ -4,8 +4,6 @@ package io.varve.node.metrics;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Timer;
 import io.prometheus.metrics.model.registry.MultiCollector;
-import io.prometheus.metrics.model.snapshots.CounterSnapshot;
-import io.prometheus.metrics.model.snapshots.CounterSnapshot.CounterDataPointSnapshot;
 import io.prometheus.metrics.model.snapshots.Labels;
 import io.prometheus.metrics.model.snapshots.MetricSnapshots;
 import io.varve.queue.core.Grant;
@@ -65,29 +63,25 @@ public final class QueueCounters implements MultiCollector {
 
     @Override
     public synchronized MetricSnapshots collect() {
-        CounterSnapshot.Builder deliveries = CounterSnapshot.builder()
-                .name("varve_queue_deliveries")
-                .help("Records that the queue's workers have acquired from this node, including retries.");
-        CounterSnapshot.Builder outcomes = CounterSnapshot.builder()
-                .name("varve_queue_outcomes")
-                .help("What has happened to the queue's records on this node, by outcome. A delivery ends as accepted,"
+        Series deliveries = new Series(
+                "varve_queue_deliveries",
+                "Records that the queue's workers have acquired from this node, including retries.");
+        Series outcomes = new Series(
+                "varve_queue_outcomes",
+                "What has happened to the queue's records on this node, by outcome. A delivery ends as accepted,"
                         + " released, rejected, returned, lock_expired or connection_lost. A record is dead after"
                         + " rejected, limit_reached or unreadable, and then copied or discarded. Records that the log"
                         + " has lost are expired (retention) or vanished (compaction). A redrive counts as redriven.");
         queues.forEach((queue, counts) -> {
             Labels labels = Labels.of("queue", queue);
-            deliveries.dataPoint(point(labels, counts.deliveries.get()));
+            deliveries.add(labels, counts.deliveries.get());
             for (Outcome outcome : Outcome.values()) {
-                outcomes.dataPoint(point(
+                outcomes.add(
                         labels.add("outcome", outcome.name().toLowerCase(Locale.ROOT)),
-                        counts.outcomes.get(outcome.ordinal())));
+                        counts.outcomes.get(outcome.ordinal()));
             }
         });
-        return new MetricSnapshots(deliveries.build(), outcomes.build());
-    }
-
-    private static CounterDataPointSnapshot point(Labels labels, long value) {
-        return CounterDataPointSnapshot.builder().labels(labels).value(value).build();
+        return new MetricSnapshots(deliveries.counter(), outcomes.counter());
     }
 
     private final class Counts implements QueueObserver {

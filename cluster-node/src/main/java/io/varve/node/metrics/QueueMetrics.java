@@ -2,8 +2,6 @@
 package io.varve.node.metrics;
 
 import io.prometheus.metrics.model.registry.MultiCollector;
-import io.prometheus.metrics.model.snapshots.GaugeSnapshot;
-import io.prometheus.metrics.model.snapshots.GaugeSnapshot.GaugeDataPointSnapshot;
 import io.prometheus.metrics.model.snapshots.Labels;
 import io.prometheus.metrics.model.snapshots.MetricSnapshots;
 import io.varve.proto.v1.QueueCounts;
@@ -15,8 +13,12 @@ import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
 
-/** What {@code queue describe} prints, summed for each topic of the queues that this node coordinates. <i>Thread-safe.</i> */
-public final class QueueMetrics implements MultiCollector {
+/**
+ * What {@code queue describe} prints, summed for each topic of the queues that this node coordinates. <i>Thread-safe.</i>
+ *
+ * @param queues returns the latest sample
+ */
+public record QueueMetrics(Supplier<List<QueueDescription>> queues) implements MultiCollector {
     /** The most pairs of a queue and a topic that one node reports. */
     static final int TOPICS_MAX = 2_000;
 
@@ -39,30 +41,22 @@ public final class QueueMetrics implements MultiCollector {
         }
     }
 
-    private final Supplier<List<QueueDescription>> queues;
-
-    /** @param queues returns the latest sample */
-    public QueueMetrics(Supplier<List<QueueDescription>> queues) {
-        this.queues = queues;
-    }
-
     @Override
     public MetricSnapshots collect() {
-        GaugeSnapshot.Builder records = gauge(
-                "records",
+        Series records = new Series(
+                "varve_queue_records",
                 "Records that the queue has not finished, by state: unread, available, acquired (by a worker),"
                         + " delayed, blocked (by an earlier record of their key) or dead (not yet copied).");
-        GaugeSnapshot.Builder oldest = gauge(
-                "oldest_seconds",
+        Series oldest = new Series(
+                "varve_queue_oldest_seconds",
                 "The age of the oldest record that the queue has not finished, by its timestamp; 0 if there is none.");
-        GaugeSnapshot.Builder workers = gauge("workers", "Workers of the queue, on the partition that has the most.");
+        Series workers = new Series("varve_queue_workers", "Workers of the queue, on the partition that has the most.");
         for (QueueTopic topic : topics()) {
-            STATES.forEach(
-                    (state, count) -> records.dataPoint(point(topic.labels().add("state", state), topic.sum(count))));
-            oldest.dataPoint(point(topic.labels(), topic.max(QueuePartitionDescription::getOldestAgeMs) / MILLIS));
-            workers.dataPoint(point(topic.labels(), topic.max(QueuePartitionDescription::getWorkers)));
+            STATES.forEach((state, count) -> records.add(topic.labels().add("state", state), topic.sum(count)));
+            oldest.add(topic.labels(), topic.max(QueuePartitionDescription::getOldestAgeMs) / MILLIS);
+            workers.add(topic.labels(), topic.max(QueuePartitionDescription::getWorkers));
         }
-        return new MetricSnapshots(records.build(), oldest.build(), workers.build());
+        return new MetricSnapshots(records.gauge(), oldest.gauge(), workers.gauge());
     }
 
     private List<QueueTopic> topics() {
@@ -82,13 +76,5 @@ public final class QueueMetrics implements MultiCollector {
         long unfinished =
                 read.getAvailable() + read.getAcquired() + read.getDelayed() + read.getBlocked() + read.getDead();
         return Math.max(0, partition.getLag() - unfinished);
-    }
-
-    private static GaugeSnapshot.Builder gauge(String name, String meaning) {
-        return GaugeSnapshot.builder().name("varve_queue_" + name).help(meaning);
-    }
-
-    private static GaugeDataPointSnapshot point(Labels labels, double value) {
-        return GaugeDataPointSnapshot.builder().labels(labels).value(value).build();
     }
 }

@@ -5,8 +5,6 @@ import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.prometheus.metrics.model.registry.MultiCollector;
-import io.prometheus.metrics.model.snapshots.GaugeSnapshot;
-import io.prometheus.metrics.model.snapshots.GaugeSnapshot.GaugeDataPointSnapshot;
 import io.prometheus.metrics.model.snapshots.Labels;
 import io.prometheus.metrics.model.snapshots.MetricSnapshots;
 import io.varve.metadata.image.MetadataImage;
@@ -33,31 +31,19 @@ import java.util.function.Supplier;
 /**
  * Whether partitions have the replicas they should have. A partition is told by the node that leads it, and one that nobody leads by the active controller,
  * so that the sum over all nodes is right. Rows of single partitions exist only while they are scraped. <i>Thread-safe.</i>
+ *
+ * @param controls whether this node is the active controller
  */
-public final class ReplicationMetrics implements MultiCollector {
+public record ReplicationMetrics(
+        int nodeId,
+        Supplier<MetadataImage> image,
+        NodePartitions partitions,
+        ScrapedPartitions scraped,
+        BooleanSupplier controls)
+        implements MultiCollector {
 
     /** A loop that is busy for longer is left out of this scrape. */
-    private static final long PATIENCE_MILLIS = 2000;
-
-    private final int nodeId;
-    private final Supplier<MetadataImage> image;
-    private final NodePartitions partitions;
-    private final ScrapedPartitions scraped;
-    private final BooleanSupplier controls;
-
-    /** @param controls whether this node is the active controller */
-    public ReplicationMetrics(
-            int nodeId,
-            Supplier<MetadataImage> image,
-            NodePartitions partitions,
-            ScrapedPartitions scraped,
-            BooleanSupplier controls) {
-        this.scraped = scraped;
-        this.nodeId = nodeId;
-        this.image = image;
-        this.partitions = partitions;
-        this.controls = controls;
-    }
+    private static final long TIMEOUT_MILLIS = 2000;
 
     /** Adds what is counted over all partitions. */
     public void bindCounts(MeterRegistry registry) {
@@ -128,14 +114,15 @@ public final class ReplicationMetrics implements MultiCollector {
 
     @Override
     public MetricSnapshots collect() {
-        Rows replicas = new Rows("replicas", "Number of replicas assigned to the partition.");
-        Rows inSync = new Rows("isr_size", "Number of in-sync replicas (ISR), including the leader.");
-        Rows minimum = new Rows("min_isr", "Number of in-sync replicas that acks=all requires.");
-        Rows lag = new Rows(
-                "follower_lag",
+        Series replicas = new Series("varve_partition_replicas", "Number of replicas assigned to the partition.");
+        Series inSync =
+                new Series("varve_partition_isr_size", "Number of in-sync replicas (ISR), including the leader.");
+        Series minimum = new Series("varve_partition_min_isr", "Number of in-sync replicas that acks=all requires.");
+        Series lag = new Series(
+                "varve_partition_follower_lag",
                 "Replication lag: the records in the leader's log that the follower has not confirmed.");
-        Rows lagSeconds = new Rows(
-                "follower_lag_seconds",
+        Series lagSeconds = new Series(
+                "varve_partition_follower_lag_seconds",
                 "Time since the follower was last caught up with the leader; 0 if it is caught up.");
         MetadataImage now = image.get();
         for (Seen seen : seen()) {
@@ -192,7 +179,7 @@ public final class ReplicationMetrics implements MultiCollector {
         }
         try {
             CompletableFuture.allOf(asked.toArray(CompletableFuture<?>[]::new))
-                    .get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS);
+                    .get(TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         } catch (ExecutionException | TimeoutException e) { // the others are told all the same
@@ -201,23 +188,5 @@ public final class ReplicationMetrics implements MultiCollector {
                 .filter(view -> view.isDone() && !view.isCompletedExceptionally())
                 .map(CompletableFuture::join)
                 .toList();
-    }
-
-    /** One metric while it is collected. */
-    private static final class Rows {
-        private final GaugeSnapshot.Builder gauge;
-
-        Rows(String name, String meaning) {
-            gauge = GaugeSnapshot.builder().name("varve_partition_" + name).help(meaning);
-        }
-
-        void add(Labels labels, double value) {
-            gauge.dataPoint(
-                    GaugeDataPointSnapshot.builder().labels(labels).value(value).build());
-        }
-
-        GaugeSnapshot gauge() {
-            return gauge.build();
-        }
     }
 }

@@ -11,19 +11,12 @@ import io.varve.storage.LogId;
 import io.varve.storage.PartitionLog;
 import java.util.function.LongSupplier;
 
-/** What this node's logs have of partitions that nobody leads (P31). <i>Thread-safe.</i> */
-public final class ReplicaReports {
-
-    private final DataDirectory directory;
-    private final PartitionTable table;
-    private final LongSupplier brokerEpoch;
-
-    /** @param brokerEpoch under which this process is registered now */
-    public ReplicaReports(DataDirectory directory, PartitionTable table, LongSupplier brokerEpoch) {
-        this.directory = directory;
-        this.table = table;
-        this.brokerEpoch = brokerEpoch;
-    }
+/**
+ * What this node's logs have of partitions that nobody leads (P31). <i>Thread-safe.</i>
+ *
+ * @param brokerEpoch under which this process is registered now
+ */
+public record ReplicaReports(DataDirectory directory, PartitionTable table, LongSupplier brokerEpoch) {
 
     /** Unreachable: this process runs under another broker epoch, or knows nothing of the replica yet. */
     public ReplicaAnswer report(long askedEpoch, ReplicaId replica) {

@@ -15,30 +15,20 @@ import org.slf4j.LoggerFactory;
 /**
  * Carries to the controller that a replica cannot lead, or can again: when to say so, and how often, is the replica's to
  * decide. That one is damaged it says once, to whoever sees that the controller hears of it. <i>Thread-safe.</i>
+ *
+ * @param executor runs what asks the controller, so that no partition loop waits for it
+ * @param damaged hears of replicas that were stopped because their copy is damaged, and why; must not block
  */
-public final class Resignations implements PartitionEvents {
+public record Resignations(Executor executor, Controller controller, BiConsumer<LogId, String> damaged)
+        implements PartitionEvents {
 
     private static final Logger LOG = LoggerFactory.getLogger(Resignations.class);
-
-    private final Executor executor;
-    private final Controller controller;
-    private final BiConsumer<LogId, String> damaged;
 
     /** Submits resignations to the controller. */
     public interface Controller {
 
         /** Completes when the resignation is in the metadata, or was refused as out of date. */
         CompletableFuture<?> resign(LogId replica, Resignation resignation);
-    }
-
-    /**
-     * @param executor runs what asks the controller, so that no partition loop waits for it
-     * @param damaged hears of replicas that were stopped because their copy is damaged, and why; must not block
-     */
-    public Resignations(Executor executor, Controller controller, BiConsumer<LogId, String> damaged) {
-        this.executor = executor;
-        this.controller = controller;
-        this.damaged = damaged;
     }
 
     @Override

@@ -10,18 +10,9 @@ import io.varve.proto.internal.v1.PeerServiceGrpc;
 import io.varve.transport.ExchangeFrame;
 
 /** {@code varve.internal.v1.PeerService}. <i>Thread-safe.</i> */
-final class PeerGrpcService implements BindableService {
-
-    private final MethodDescriptor<ExchangeFrame, ExchangeResponse> method;
-    private final PeerTransport.Inbox inbox;
-    private final int framesAhead;
-
-    PeerGrpcService(
-            MethodDescriptor<ExchangeFrame, ExchangeResponse> method, PeerTransport.Inbox inbox, int framesAhead) {
-        this.framesAhead = framesAhead;
-        this.method = method;
-        this.inbox = inbox;
-    }
+record PeerGrpcService(
+        MethodDescriptor<ExchangeFrame, ExchangeResponse> method, PeerTransport.Inbox inbox, int framesAhead)
+        implements BindableService {
 
     @Override
     public ServerServiceDefinition bindService() {

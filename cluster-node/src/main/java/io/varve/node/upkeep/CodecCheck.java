@@ -15,17 +15,11 @@ import org.slf4j.LoggerFactory;
  * Loads the native code of all codecs when the node starts. A node stores and serves batches without looking inside; what lacks a codec is its compaction,
  * and the calls that take records one by one. So it starts, and says what is missing before anybody misses it. <i>Thread-safe.</i>
  */
-public final class CodecCheck implements Runnable {
+public record CodecCheck(NodeHealth health) implements Runnable {
 
     private static final Logger LOG = LoggerFactory.getLogger(CodecCheck.class);
     private static final String COMPONENT = "codecs";
     private static final String REASON = "UNSUPPORTED_COMPRESSION_TYPE";
-
-    private final NodeHealth health;
-
-    public CodecCheck(NodeHealth health) {
-        this.health = health;
-    }
 
     @Override
     public void run() {

@@ -16,25 +16,13 @@ import org.slf4j.LoggerFactory;
 /**
  * Housekeeping on one thread. What fails is done again at the next turn. <i>Thread-safe.</i>
  */
-public final class Upkeep {
+public record Upkeep(DataDirectory directory, PartitionTable partitions, DiskWatch disk, NodeRetentionClock clock) {
 
     private static final Logger LOG = LoggerFactory.getLogger(Upkeep.class);
     private static final Duration STRAY_AGE = Duration.ofHours(24);
     private static final Duration DAMAGED_AGE = Duration.ofDays(7);
     private static final int DAMAGED_LOGS_MAX = 16;
     private static final Duration STRAY_CHECK = Duration.ofHours(1);
-
-    private final DataDirectory directory;
-    private final PartitionTable partitions;
-    private final DiskWatch disk;
-    private final NodeRetentionClock clock;
-
-    public Upkeep(DataDirectory directory, PartitionTable partitions, DiskWatch disk, NodeRetentionClock clock) {
-        this.clock = clock;
-        this.directory = directory;
-        this.partitions = partitions;
-        this.disk = disk;
-    }
 
     /** Begins; ends with the timer. */
     public void start(SteadyTimer timer, TimersConfig intervals, Duration diskCheck) {

@@ -12,22 +12,16 @@ import io.varve.node.config.VoterAddress;
 import io.varve.proto.Uuids;
 import io.varve.proto.v1.ChangeVotersRequest;
 import io.varve.proto.v1.ChangeVotersResponse;
-import io.varve.proto.v1.CreateTopicsRequest;
 import io.varve.proto.v1.DescribeQuorumRequest;
 import io.varve.proto.v1.DescribeQuorumResponse;
 import io.varve.proto.v1.ErrorReason;
-import io.varve.proto.v1.GetMetadataRequest;
 import io.varve.proto.v1.GetServerInfoRequest;
-import io.varve.proto.v1.NewTopic;
 import io.varve.proto.v1.QuorumMember;
 import io.varve.proto.v1.QuorumMemberState;
 import io.varve.proto.v1.QuorumRole;
-import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.TreeMap;
@@ -139,26 +133,12 @@ class ChangingVotersTest {
 
     private void create(String topic) {
         await().atMost(LIMIT)
-                .untilAsserted(() -> assertThat(nodes.lastEntry()
-                                .getValue()
-                                .topics()
-                                .createTopics(CreateTopicsRequest.newBuilder()
-                                        .addTopics(NewTopic.newBuilder()
-                                                .setName(topic)
-                                                .setPartitions(1)
-                                                .setReplicationFactor(1))
-                                        .build())
-                                .getResultsList())
-                        .allMatch(result -> !result.hasError()
+                .untilAsserted(() -> assertThat(nodes.lastEntry().getValue().tryCreate(TestNode.topic(topic, 1, 1)))
+                        .matches(result -> !result.hasError()
                                 || result.getError().getReason() == ErrorReason.ERROR_REASON_TOPIC_ALREADY_EXISTS));
         for (TestNode node : nodes.values()) {
             await().atMost(LIMIT)
-                    .untilAsserted(() -> assertThat(node.metadata()
-                                    .getMetadata(GetMetadataRequest.newBuilder()
-                                            .setAllTopics(true)
-                                            .build())
-                                    .getMetadata()
-                                    .getTopicsList())
+                    .untilAsserted(() -> assertThat(node.clusterMetadata().getTopicsList())
                             .anyMatch(known -> known.getName().equals(topic)));
         }
     }
@@ -199,7 +179,7 @@ class ChangingVotersTest {
     @Test
     void shouldGiveANodeThatLostItsDiskAnotherVoteAndSurviveTheNextLoss() throws Exception {
         stop(2);
-        wipe(config(2));
+        VoterNode.wipe(config(2));
         VoterNode.format(config(2), InitialVoterSpec.derived());
         start(2);
         awaitVoters(1, 3);
@@ -271,23 +251,8 @@ class ChangingVotersTest {
         change(0, 3);
         create("after-the-recovery");
         awaitVoters(1, 2, 3);
-        assertThat(nodes.lastEntry()
-                        .getValue()
-                        .metadata()
-                        .getMetadata(GetMetadataRequest.newBuilder()
-                                .setAllTopics(true)
-                                .build())
-                        .getMetadata()
-                        .getTopicsList())
+        assertThat(nodes.lastEntry().getValue().clusterMetadata().getTopicsList())
                 .extracting(topic -> topic.getName())
                 .containsExactlyInAnyOrder("first", "after-the-recovery");
-    }
-
-    private static void wipe(NodeConfig config) throws IOException {
-        try (var files = Files.walk(config.storage().directory())) {
-            for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
-                Files.delete(file);
-            }
-        }
     }
 }

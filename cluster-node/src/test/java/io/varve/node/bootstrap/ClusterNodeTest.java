@@ -15,11 +15,8 @@ import io.varve.proto.ErrorReasons;
 import io.varve.proto.Uuids;
 import io.varve.proto.v1.AppendRequest;
 import io.varve.proto.v1.ClusterProblem;
-import io.varve.proto.v1.CreateTopicsRequest;
-import io.varve.proto.v1.CreateTopicsResponse;
 import io.varve.proto.v1.DeleteTopicsRequest;
 import io.varve.proto.v1.DescribeClusterRequest;
-import io.varve.proto.v1.DescribeTopicsRequest;
 import io.varve.proto.v1.ErrorReason;
 import io.varve.proto.v1.GetMetadataRequest;
 import io.varve.proto.v1.GetServerInfoRequest;
@@ -79,11 +76,7 @@ class ClusterNodeTest {
             assertThat(read(node, "orders", 1)).containsExactly("a", "b", "c");
             assertThat(append(node, "orders", 1, "d")).isEqualTo(3);
             assertThat(read(node, "orders", 1)).containsExactly("a", "b", "c", "d");
-            var described = node.topics()
-                    .describeTopics(DescribeTopicsRequest.newBuilder()
-                            .addNames("orders")
-                            .build())
-                    .getTopics(0);
+            var described = node.describe("orders");
             assertThat(described.getDurability()).isEqualTo("flushed");
             assertThat(described.getPartitions(1).getHighWatermark()).isEqualTo(4);
             assertThat(described.getPartitions(1).getFlushedEndOffset()).isEqualTo(4);
@@ -179,7 +172,7 @@ class ClusterNodeTest {
     @Test
     void shouldLeadAWrittenTopicAgainAfterAStopThatWasNotClean() throws Exception {
         try (TestNode node = TestNode.start(dir)) {
-            create(node, NewTopic.newBuilder().setName("fast").setPartitions(1).putConfigs("durability", "written"));
+            node.create(NewTopic.newBuilder().setName("fast").setPartitions(1).putConfigs("durability", "written"));
             append(node, "fast", 0, "a");
         }
         assertThat(Files.deleteIfExists(dir.resolve("clean-stop"))).isTrue();
@@ -319,7 +312,8 @@ class ClusterNodeTest {
     @Test
     void shouldRefuseAPortInUseBeforeItTouchesTheDirectory() throws Exception {
         try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            StartFailure failure = startFailure(TestNode.config(dir), taken.getLocalPort());
+            StartFailure failure = startFailure(TestNode.config(
+                    dir, "listeners: [{name: public, bind: \"127.0.0.1:%d\"}]".formatted(taken.getLocalPort())));
             assertThat(failure.reason()).isEqualTo(Reason.ADDRESS_IN_USE);
             assertThat(failure).hasMessageContaining("127.0.0.1:" + taken.getLocalPort());
         }
@@ -338,39 +332,12 @@ class ClusterNodeTest {
         return catchThrowableOfType(StartFailure.class, () -> TestNode.start(config));
     }
 
-    private static StartFailure startFailure(NodeConfig config, int publicPort) {
-        var listener = config.network().listeners().get(0);
-        var taken = config.network()
-                .withListeners(List.of(new io.varve.node.config.ListenerConfig(
-                        listener.name(),
-                        listener.bind().withPort(publicPort),
-                        listener.bind().withPort(publicPort))));
-        return startFailure(new NodeConfig(
-                config.identity(),
-                config.storage(),
-                taken,
-                config.threads(),
-                config.memory(),
-                config.disk(),
-                config.timers(),
-                config.cluster()));
-    }
-
     private static void create(TestNode node, String name, int partitions) {
-        create(node, NewTopic.newBuilder().setName(name).setPartitions(partitions));
-    }
-
-    private static void create(TestNode node, NewTopic.Builder topic) {
-        CreateTopicsResponse created = node.topics()
-                .createTopics(CreateTopicsRequest.newBuilder().addTopics(topic).build());
-        assertThat(created.getResults(0).getError().getMessage()).isEmpty();
+        node.create(NewTopic.newBuilder().setName(name).setPartitions(partitions));
     }
 
     private static ErrorReason reason(TestNode node, NewTopic.Builder topic) {
-        var error = node.topics()
-                .createTopics(CreateTopicsRequest.newBuilder().addTopics(topic).build())
-                .getResults(0)
-                .getError();
+        var error = node.tryCreate(topic).getError();
         assertThat(error.getMessage()).isNotEmpty();
         return error.getReason();
     }

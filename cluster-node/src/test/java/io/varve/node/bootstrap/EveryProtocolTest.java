@@ -36,9 +36,11 @@ import java.time.Duration;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.kafka.common.compress.Compression;
+import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.record.internal.CompressionType;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
+import org.apache.kafka.common.requests.AbstractResponse;
 import org.apache.kafka.common.utils.ByteUtils;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
@@ -71,9 +73,6 @@ class EveryProtocolTest {
     private UUID topicId;
 
     @AutoClose
-    private TestConnection kafka;
-
-    @AutoClose
     private Socket mqtt;
 
     @BeforeAll
@@ -88,12 +87,11 @@ class EveryProtocolTest {
     }
 
     @BeforeEach
-    void connect() throws IOException {
+    void createTopic() {
         node.create(TestNode.topic(topic, 1, 1)
                 .putConfigs("compression.type", "gzip")
                 .putConfigs("max.message.bytes", "" + LIMIT_BYTES));
         topicId = Uuids.fromText(node.describe(topic).getTopicId());
-        kafka = new TestConnection(node.node().address("kafka").port());
     }
 
     @ParameterizedTest
@@ -125,8 +123,11 @@ class EveryProtocolTest {
             read(protocol, offset);
 
             TopicBytes.Counted counted = counters.drain(any -> true).get(topicId);
-            int storedBytes = fetch(offset).sizeInBytes();
-            assertThat(counted).isEqualTo(new TopicBytes.Counted(storedBytes, storedBytes));
+            assertThat(counted).isNotNull();
+            assertThat(counted.produced()).as("as received").isBetween((long) VALUE_BYTES, VALUE_BYTES + 200L);
+            assertThat(counted.consumed())
+                    .as("as stored")
+                    .isEqualTo(fetch(offset).sizeInBytes());
         });
     }
 
@@ -152,7 +153,7 @@ class EveryProtocolTest {
                         .hasError();
             }
             case KAFKA ->
-                RecordRequests.produced(kafka.ask((short) 11, RecordRequests.produce(topic, batch)))
+                RecordRequests.produced(askKafka(11, RecordRequests.produce(topic, batch)))
                                 .errorCode()
                         == 0;
             case MQTT -> publish(value);
@@ -182,8 +183,15 @@ class EveryProtocolTest {
     }
 
     private MemoryRecords fetch(long offset) throws IOException {
-        return (MemoryRecords) RecordRequests.fetched(kafka.ask((short) 12, RecordRequests.fetch(topic, offset)))
+        return (MemoryRecords) RecordRequests.fetched(askKafka(12, RecordRequests.fetch(topic, offset)))
                 .records();
+    }
+
+    /** Each request has its own connection, because one that has fetched keeps reading ahead. */
+    private AbstractResponse askKafka(int version, ApiMessage request) throws IOException {
+        try (var kafka = new TestConnection(node.node().address("kafka").port())) {
+            return kafka.ask((short) version, request);
+        }
     }
 
     private <Q, R> R first(MethodDescriptor<Q, R> method, Q request) throws Exception {

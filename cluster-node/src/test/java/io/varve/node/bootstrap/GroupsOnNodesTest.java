@@ -4,13 +4,8 @@ package io.varve.node.bootstrap;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.grpc.StatusRuntimeException;
-import io.varve.node.config.NodeConfig;
-import io.varve.proto.ErrorReasons;
-import io.varve.proto.v1.AppendRequest;
 import io.varve.proto.v1.CommitOffsetsRequest;
 import io.varve.proto.v1.CommittedOffset;
-import io.varve.proto.v1.CreateTopicsRequest;
 import io.varve.proto.v1.DescribeGroupsRequest;
 import io.varve.proto.v1.FetchOffsetsRequest;
 import io.varve.proto.v1.GroupDescription;
@@ -18,7 +13,6 @@ import io.varve.proto.v1.GroupListing;
 import io.varve.proto.v1.GroupState;
 import io.varve.proto.v1.ListGroupsRequest;
 import io.varve.proto.v1.NewRecord;
-import io.varve.proto.v1.NewTopic;
 import io.varve.proto.v1.OffsetReset;
 import io.varve.proto.v1.OffsetToCommit;
 import io.varve.proto.v1.ResetOffsetsRequest;
@@ -27,8 +21,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.UUID;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -45,27 +38,15 @@ class GroupsOnNodesTest {
     @TempDir
     Path directory;
 
-    private final List<TestNode> nodes = new ArrayList<>();
-    private List<NodeConfig> configs;
+    @AutoClose
+    private final VoterCluster cluster = new VoterCluster();
+
+    private final List<TestNode> nodes = cluster.nodes;
 
     @BeforeEach
     void form() throws Exception {
-        configs = VoterNode.configs(directory, UUID.randomUUID(), 3);
-        nodes.addAll(TestNode.startAll(configs));
-        var created = nodes.get(0)
-                .topics()
-                .createTopics(CreateTopicsRequest.newBuilder()
-                        .addTopics(NewTopic.newBuilder()
-                                .setName("orders")
-                                .setPartitions(6)
-                                .setReplicationFactor(3))
-                        .build());
-        assertThat(created.getResults(0).hasError()).as(created.toString()).isFalse();
-    }
-
-    @AfterEach
-    void close() throws Exception {
-        TestNode.closeAll(nodes);
+        cluster.start(directory, 3);
+        nodes.get(0).create(TestNode.topic("orders", 6, 3));
     }
 
     @Test
@@ -98,7 +79,7 @@ class GroupsOnNodesTest {
         ResetOffsetsResponse dry = reset(true);
         assertThat(dry.getMembers()).isEqualTo(2);
         assertThat(dry.getResults(0).getNewOffset()).isEqualTo(7);
-        assertThat(refusal(() -> reset(false))).isEqualTo("NON_EMPTY_GROUP");
+        assertThat(TestNode.outcome(() -> reset(false))).isEqualTo("NON_EMPTY_GROUP");
 
         second.leave();
         await().atMost(LIMIT).until(() -> first.partitions() == 6);
@@ -146,7 +127,7 @@ class GroupsOnNodesTest {
         int id = nodes.indexOf(coordinator) + 1;
         await().atMost(LIMIT).until(() -> !lost.end().isEmpty());
         assertThat(lost.end()).startsWith("NOT_COORDINATOR").contains("coordinator=" + id);
-        assertThat(refusal(() -> append("__consumer_offsets", 0, "x"))).isEqualTo("INVALID_TOPIC_EXCEPTION");
+        assertThat(TestNode.outcome(() -> append("__consumer_offsets", 0, "x"))).isEqualTo("INVALID_TOPIC_EXCEPTION");
         assertThat(nodes.get(0)
                         .groups()
                         .listGroups(ListGroupsRequest.getDefaultInstance())
@@ -169,17 +150,12 @@ class GroupsOnNodesTest {
     }
 
     private void append(String topic, int partition, String value) {
-        var unused = nodes.get(0)
-                .records()
-                .append(AppendRequest.newBuilder()
-                        .setTopic(topic)
-                        .setPartition(partition)
-                        .addRecords(NewRecord.newBuilder().setKeyText("k").setValueText(value))
-                        .build());
+        nodes.get(0)
+                .append(topic, partition, NewRecord.newBuilder().setKeyText("k").setValueText(value));
     }
 
     private String commit(String group, long offset) {
-        return refusal(() -> {
+        return TestNode.outcome(() -> {
             var results = nodes.get(0)
                     .groups()
                     .commitOffsets(CommitOffsetsRequest.newBuilder()
@@ -190,17 +166,6 @@ class GroupsOnNodesTest {
                             .build());
             assertThat(results.getResultsList()).noneMatch(CommittedOffset::hasError);
         });
-    }
-
-    private static String refusal(Runnable call) {
-        try {
-            call.run();
-            return "ok";
-        } catch (StatusRuntimeException e) {
-            return ErrorReasons.fromThrowable(e)
-                    .map(error -> ErrorReasons.name(error.getReason()))
-                    .orElse(String.valueOf(e.getMessage()));
-        }
     }
 
     private static List<CommittedOffset> positions(TestNode node, String group) {

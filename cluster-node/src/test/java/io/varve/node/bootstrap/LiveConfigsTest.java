@@ -5,22 +5,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
-import io.grpc.StatusRuntimeException;
 import io.varve.metadata.topic.TopicConfigCatalog;
-import io.varve.proto.ErrorReasons;
 import io.varve.proto.v1.AlterTopicConfigsRequest;
-import io.varve.proto.v1.AppendRequest;
 import io.varve.proto.v1.ConfigSource;
 import io.varve.proto.v1.ConfigValue;
-import io.varve.proto.v1.CreateTopicsRequest;
 import io.varve.proto.v1.DescribeNodeConfigsRequest;
 import io.varve.proto.v1.DescribeTopicConfigsRequest;
-import io.varve.proto.v1.DescribeTopicsRequest;
 import io.varve.proto.v1.ErrorReason;
 import io.varve.proto.v1.GetMetadataRequest;
 import io.varve.proto.v1.ListConfigKeysRequest;
 import io.varve.proto.v1.NewRecord;
-import io.varve.proto.v1.NewTopic;
 import io.varve.proto.v1.ReadRequest;
 import io.varve.proto.v1.TopicConfigChange;
 import io.varve.proto.v1.TopicConfigResult;
@@ -29,12 +23,11 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.UUID;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -56,31 +49,21 @@ class LiveConfigsTest {
     @TempDir
     static Path directory;
 
-    private static final List<TestNode> NODES = new ArrayList<>();
+    @AutoClose
+    private static final VoterCluster CLUSTER = new VoterCluster();
+
+    private static final List<TestNode> NODES = CLUSTER.nodes;
 
     @BeforeAll
     static void form() throws Exception {
-        NODES.addAll(TestNode.startAll(
-                VoterNode.configs(directory, UUID.randomUUID(), 3, "retention.check.interval.ms: 50")));
+        CLUSTER.start(directory, 3, "retention.check.interval.ms: 50");
         for (TestNode node : NODES) {
             await().atMost(LIMIT)
-                    .until(() -> node
-                                    .metadata()
-                                    .getMetadata(GetMetadataRequest.newBuilder()
-                                            .setAllTopics(true)
-                                            .build())
-                                    .getMetadata()
-                                    .getNodesList()
-                                    .stream()
+                    .until(() -> node.clusterMetadata().getNodesList().stream()
                                     .filter(n -> !n.getFenced())
                                     .count()
                             == 3);
         }
-    }
-
-    @AfterAll
-    static void close() throws Exception {
-        TestNode.closeAll(NODES);
     }
 
     @Test
@@ -303,21 +286,12 @@ class LiveConfigsTest {
                 });
         assertThat(keys.getNodeKeysList()).anyMatch(key -> key.getName().equals("io.threads"));
         var unknown = DescribeNodeConfigsRequest.newBuilder().setNodeId(9).build();
-        try {
-            NODES.get(0).configs().describeNodeConfigs(unknown);
-            assertThat(false).as("node 9 is not there").isTrue();
-        } catch (StatusRuntimeException e) {
-            assertThat(ErrorReasons.fromThrowable(e).orElseThrow().getReason())
-                    .isEqualTo(ErrorReason.ERROR_REASON_BROKER_ID_NOT_REGISTERED);
-        }
+        assertThat(TestNode.outcome(() -> NODES.get(0).configs().describeNodeConfigs(unknown)))
+                .isEqualTo("BROKER_ID_NOT_REGISTERED");
     }
 
     private interface PerPartition {
         boolean holds(int partition) throws IOException;
-    }
-
-    private interface FileClaim {
-        boolean are(List<Path> files);
     }
 
     private static void forEachPartition(PerPartition claim) {
@@ -327,7 +301,7 @@ class LiveConfigsTest {
         }
     }
 
-    private static boolean everyNodeHas(String topicId, int partition, String suffix, FileClaim claim)
+    private static boolean everyNodeHas(String topicId, int partition, String suffix, Predicate<List<Path>> claim)
             throws IOException {
         for (int node = 1; node <= 3; node++) {
             Path log = directory.resolve("node" + node).resolve("logs").resolve(topicId + "-" + partition);
@@ -335,7 +309,7 @@ class LiveConfigsTest {
                 return false;
             }
             try (Stream<Path> files = Files.list(log)) {
-                if (!claim.are(files.filter(f -> f.toString().endsWith(suffix)).toList())) {
+                if (!claim.test(files.filter(f -> f.toString().endsWith(suffix)).toList())) {
                     return false;
                 }
             }
@@ -356,26 +330,12 @@ class LiveConfigsTest {
     }
 
     private static String create(String name, Map<String, String> configs) {
-        var result = NODES.get(0)
-                .topics()
-                .createTopics(CreateTopicsRequest.newBuilder()
-                        .addTopics(NewTopic.newBuilder()
-                                .setName(name)
-                                .setPartitions(PARTITIONS)
-                                .setReplicationFactor(3)
-                                .putAllConfigs(configs))
-                        .build())
-                .getResults(0);
-        assertThat(result.hasError()).as(result.toString()).isFalse();
+        NODES.get(0).create(TestNode.topic(name, PARTITIONS, 3).putAllConfigs(configs));
         return describe(name).getTopicId();
     }
 
     private static TopicDescription describe(String name) {
-        return NODES.get(0)
-                .topics()
-                .describeTopics(
-                        DescribeTopicsRequest.newBuilder().addNames(name).build())
-                .getTopics(0);
+        return NODES.get(0).describe(name);
     }
 
     private static TopicConfigResult alter(String topic, Map<String, String> configs) {
@@ -423,30 +383,16 @@ class LiveConfigsTest {
     }
 
     private static String append(String topic, int partition, NewRecord.Builder record) {
-        try {
-            NODES.get(0)
-                    .records()
-                    .append(AppendRequest.newBuilder()
-                            .setTopic(topic)
-                            .setPartition(partition)
-                            .addRecords(record)
-                            .build());
-            return "ok";
-        } catch (StatusRuntimeException e) {
-            return ErrorReasons.fromThrowable(e)
-                    .map(error -> ErrorReasons.name(error.getReason()))
-                    .orElse(String.valueOf(e.getMessage()));
-        }
+        return TestNode.outcome(() -> NODES.get(0).append(topic, partition, record));
     }
 
     private static long timestampOfNext(String topic, int partition) {
         var stub = NODES.get(0).records();
-        long offset = stub.append(AppendRequest.newBuilder()
-                        .setTopic(topic)
-                        .setPartition(partition)
-                        .addRecords(NewRecord.newBuilder().setValueText("x").setTimestampMs(1000))
-                        .build())
-                .getBaseOffset();
+        long offset = NODES.get(0)
+                .append(
+                        topic,
+                        partition,
+                        NewRecord.newBuilder().setValueText("x").setTimestampMs(1000));
         return stub.read(ReadRequest.newBuilder()
                         .setTopic(topic)
                         .setPartition(partition)

@@ -7,17 +7,13 @@ import static io.varve.proto.v1.AckAction.ACK_ACTION_RELEASE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.varve.node.config.NodeConfig;
 import io.varve.proto.v1.AckAction;
 import io.varve.proto.v1.AcknowledgeRequest;
 import io.varve.proto.v1.Acknowledgement;
 import io.varve.proto.v1.AcknowledgementResult;
-import io.varve.proto.v1.AppendRequest;
 import io.varve.proto.v1.CreateQueueRequest;
-import io.varve.proto.v1.CreateTopicsRequest;
 import io.varve.proto.v1.DescribeQueuesRequest;
 import io.varve.proto.v1.NewRecord;
-import io.varve.proto.v1.NewTopic;
 import io.varve.proto.v1.QueueDescription;
 import io.varve.proto.v1.QueuePartitionDescription;
 import io.varve.proto.v1.QueueServiceGrpc;
@@ -27,14 +23,12 @@ import io.varve.proto.v1.ReceivedRecord;
 import io.varve.proto.v1.RedriveRequest;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import org.awaitility.core.ConditionFactory;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -50,12 +44,10 @@ class QueuesOnNodesTest {
     @TempDir
     Path directory;
 
-    private final List<TestNode> nodes = new ArrayList<>();
+    @AutoClose
+    private final VoterCluster cluster = new VoterCluster();
 
-    @AfterEach
-    void close() throws Exception {
-        TestNode.closeAll(nodes);
-    }
+    private final List<TestNode> nodes = cluster.nodes;
 
     @Test
     void shouldKeepAcknowledgementsFailuresAndDeadLettersThroughARestart() throws Exception {
@@ -68,8 +60,7 @@ class QueuesOnNodesTest {
     }
 
     private void workOn(int nodeCount) throws Exception {
-        List<NodeConfig> configs = VoterNode.configs(directory, UUID.randomUUID(), nodeCount);
-        nodes.addAll(TestNode.startAll(configs));
+        cluster.start(directory, nodeCount);
         createTopicAndQueue();
         List.of("accept", "reject", "release").forEach(this::appendToEachPartition);
 
@@ -88,9 +79,8 @@ class QueuesOnNodesTest {
         assertThat(second).containsOnlyKeys("release 0", "release 1", "release 2");
         assertThat(second.values()).extracting(ReceivedRecord::getDeliveryCount).containsOnly(2);
 
-        close();
-        nodes.clear();
-        nodes.addAll(TestNode.startFormatted(configs));
+        cluster.close();
+        nodes.addAll(TestNode.startFormatted(cluster.configs));
         acknowledge(second, "release", ACK_ACTION_ACCEPT); // Q8: the receipts outlive their leaders.
         eventually().until(() -> lag() == 0);
         assertThat(deadLetters()).hasSize(PARTITIONS);
@@ -110,15 +100,7 @@ class QueuesOnNodesTest {
     }
 
     private void createTopicAndQueue() {
-        var created = nodes.get(0)
-                .topics()
-                .createTopics(CreateTopicsRequest.newBuilder()
-                        .addTopics(NewTopic.newBuilder()
-                                .setName(TOPIC)
-                                .setPartitions(PARTITIONS)
-                                .setReplicationFactor(nodes.size()))
-                        .build());
-        assertThat(created.getResults(0).hasError()).as(created.toString()).isFalse();
+        nodes.get(0).create(TestNode.topic(TOPIC, PARTITIONS, nodes.size()));
         var unused = queues().createQueue(CreateQueueRequest.newBuilder()
                 .setQueue(QUEUE)
                 .addTopics(TOPIC)
@@ -129,13 +111,7 @@ class QueuesOnNodesTest {
 
     private void appendToEachPartition(String word) {
         for (int partition = 0; partition < PARTITIONS; partition++) {
-            var unused = nodes.get(0)
-                    .records()
-                    .append(AppendRequest.newBuilder()
-                            .setTopic(TOPIC)
-                            .setPartition(partition)
-                            .addRecords(NewRecord.newBuilder().setValueText(word + " " + partition))
-                            .build());
+            nodes.get(0).append(TOPIC, partition, NewRecord.newBuilder().setValueText(word + " " + partition));
         }
     }
 

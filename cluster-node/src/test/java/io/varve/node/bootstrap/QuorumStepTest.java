@@ -9,12 +9,10 @@ import io.varve.metadata.ratis.VoterId;
 import io.varve.node.bootstrap.StartFailure.Reason;
 import io.varve.node.config.NodeConfig;
 import io.varve.proto.Uuids;
-import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -46,30 +44,16 @@ class QuorumStepTest {
     }
 
     @AfterEach
-    void stop() {
+    void stopAll() {
         nodes.parallelStream().forEach(VoterNode::close);
+        nodes.clear();
     }
 
     /** Does not wait: a voter's first start needs the others. */
     private CompletableFuture<Void> start(NodeConfig config) {
         VoterNode node = new VoterNode(config);
         nodes.add(node);
-        return start(node);
-    }
-
-    private static CompletableFuture<Void> start(VoterNode node) {
-        CompletableFuture<Void> started = new CompletableFuture<>();
-        Thread thread = new Thread(() -> {
-            try {
-                node.start();
-                started.complete(null);
-            } catch (Exception | Error e) {
-                started.completeExceptionally(e);
-            }
-        });
-        thread.setDaemon(true);
-        thread.start();
-        return started;
+        return node.startAside();
     }
 
     private static void get(CompletableFuture<Void> start) throws Exception {
@@ -113,8 +97,7 @@ class QuorumStepTest {
     @Test
     void shouldStartAgainWithoutAllOfTheOthers() throws Exception {
         formAll();
-        nodes.parallelStream().forEach(VoterNode::close);
-        nodes.clear();
+        stopAll();
 
         var first = start(configs.get(0));
         var second = start(configs.get(2));
@@ -129,7 +112,7 @@ class QuorumStepTest {
         // given a quorum, one voter of which loses its disk
         formAll();
         nodes.remove(1).close();
-        wipe(configs.get(1));
+        VoterNode.wipe(configs.get(1));
 
         // when it comes back as if nothing had been
         VoterNode.format(configs.get(1), InitialVoterSpec.derived());
@@ -149,9 +132,8 @@ class QuorumStepTest {
     @Test
     void shouldNotVoteOnAnEmptyDiskEitherWhileTheVoterWithEverythingIsDown() throws Exception {
         formAll();
-        nodes.parallelStream().forEach(VoterNode::close);
-        nodes.clear();
-        wipe(configs.get(1));
+        stopAll();
+        VoterNode.wipe(configs.get(1));
         VoterNode.format(configs.get(1), InitialVoterSpec.derived());
 
         var unused = start(configs.get(2));
@@ -205,22 +187,20 @@ class QuorumStepTest {
         formAll();
         for (int i = 0; i < configs.size(); i++) {
             nodes.remove(0).close();
-            copy(data(i), dir.resolve("copy" + i));
+            VoterNode.copy(data(i), dir.resolve("copy" + i));
             get(start(configs.get(i)));
         }
-        nodes.parallelStream().forEach(VoterNode::close);
-        nodes.clear();
+        stopAll();
         for (int i = 0; i < 2; i++) {
-            wipe(configs.get(i));
-            copy(dir.resolve("copy" + i), data(i));
+            VoterNode.wipe(configs.get(i));
+            VoterNode.copy(dir.resolve("copy" + i), data(i));
         }
         var waiting = List.of(start(configs.get(0)), start(configs.get(1)));
         await().atMost(LIMIT)
                 .until(() -> nodes.stream()
                         .flatMap(node -> node.health.problems().stream())
                         .anyMatch(problem -> problem.reason().equals("VOTER_SET_BACK")));
-        nodes.parallelStream().forEach(VoterNode::close);
-        nodes.clear();
+        stopAll();
         assertThat(waiting)
                 .anySatisfy(start -> assertThat(failure(start).reason()).isEqualTo(Reason.QUORUM_UNAVAILABLE));
 
@@ -238,21 +218,5 @@ class QuorumStepTest {
 
     private Path data(int index) {
         return configs.get(index).storage().directory();
-    }
-
-    private static void copy(Path from, Path to) throws IOException {
-        try (var files = Files.walk(from)) {
-            for (Path file : files.toList()) {
-                Files.copy(file, to.resolve(from.relativize(file).toString()));
-            }
-        }
-    }
-
-    private static void wipe(NodeConfig config) throws IOException {
-        try (var files = Files.walk(config.storage().directory())) {
-            for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
-                Files.delete(file);
-            }
-        }
     }
 }

@@ -4,27 +4,17 @@ package io.varve.node.bootstrap;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.grpc.StatusRuntimeException;
-import io.varve.node.config.NodeConfig;
-import io.varve.proto.ErrorReasons;
 import io.varve.proto.v1.AlterTopicConfigsRequest;
-import io.varve.proto.v1.AppendRequest;
 import io.varve.proto.v1.ClusterMetadata;
-import io.varve.proto.v1.CreateTopicsRequest;
-import io.varve.proto.v1.GetMetadataRequest;
 import io.varve.proto.v1.NewRecord;
-import io.varve.proto.v1.NewTopic;
 import io.varve.proto.v1.NodeMetadata;
 import io.varve.proto.v1.TopicConfigChange;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.UUID;
-import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -42,37 +32,35 @@ class ThreeNodesTest {
     @TempDir
     Path directory;
 
-    private final List<TestNode> nodes = new ArrayList<>();
-    private List<NodeConfig> configs;
+    @AutoClose
+    private final VoterCluster cluster = new VoterCluster();
+
+    private final List<TestNode> nodes = cluster.nodes;
 
     @BeforeEach
     void form() throws Exception {
-        configs = VoterNode.configs(directory, UUID.randomUUID(), 3);
-        nodes.addAll(TestNode.startAll(configs));
-    }
-
-    @AfterEach
-    void close() throws Exception {
-        TestNode.closeAll(nodes);
+        cluster.start(directory, 3);
     }
 
     @Test
     void shouldKnowEachOtherAndLeadWhatAnyOfThemWasAskedToCreate() {
         for (TestNode node : nodes) {
             await().atMost(LIMIT)
-                    .untilAsserted(() ->
-                            assertThat(metadata(node).getNodesList()).hasSize(3).noneMatch(NodeMetadata::getFenced));
+                    .untilAsserted(() -> assertThat(node.clusterMetadata().getNodesList())
+                            .hasSize(3)
+                            .noneMatch(NodeMetadata::getFenced));
         }
         int i = 0;
         for (TestNode node : nodes) {
             create(node, "topic" + i);
             // Whoever was asked has it in its own image at once.
-            assertThat(metadata(node).getTopicsList()).anyMatch(t -> t.getName().startsWith("topic"));
+            assertThat(node.clusterMetadata().getTopicsList())
+                    .anyMatch(t -> t.getName().startsWith("topic"));
             i++;
         }
         for (TestNode node : nodes) {
             await().atMost(LIMIT)
-                    .untilAsserted(() -> assertThat(metadata(node).getTopicsList())
+                    .untilAsserted(() -> assertThat(node.clusterMetadata().getTopicsList())
                             .hasSize(3)
                             .allMatch(t -> t.getPartitionsList().stream().allMatch(p -> p.getLeader() != 0)));
         }
@@ -81,45 +69,47 @@ class ThreeNodesTest {
     @Test
     void shouldGiveLeadershipToOthersWhenTheControllerStopsAndTakeItBackWhenItReturns() throws Exception {
         create(nodes.get(0), "orders");
-        int controller = metadata(nodes.get(0)).getControllerId();
+        int controller = nodes.get(0).clusterMetadata().getControllerId();
         TestNode leaving = nodes.remove(controller - 1);
         TestNode other = nodes.get(0);
 
         leaving.close();
 
         // Nobody had to find out: leadership was handed over while the node still served.
-        assertThat(metadata(other).getTopics(0).getPartitionsList())
+        assertThat(other.clusterMetadata().getTopics(0).getPartitionsList())
                 .allSatisfy(p -> assertThat(p.getLeader()).isNotIn(0, controller));
         await().atMost(LIMIT).untilAsserted(() -> {
-            ClusterMetadata now = metadata(other);
+            ClusterMetadata now = other.clusterMetadata();
             assertThat(now.getControllerId()).isNotIn(0, controller);
             assertThat(now.getTopics(0).getPartitionsList())
                     .allSatisfy(p -> assertThat(p.getLeader()).isNotIn(0, controller));
         });
 
-        nodes.add(TestNode.start(configs.get(controller - 1)));
+        nodes.add(TestNode.start(cluster.configs.get(controller - 1)));
 
         await().atMost(LIMIT)
-                .untilAsserted(() -> assertThat(metadata(other).getNodesList()).noneMatch(NodeMetadata::getFenced));
+                .untilAsserted(
+                        () -> assertThat(other.clusterMetadata().getNodesList()).noneMatch(NodeMetadata::getFenced));
     }
 
     /** The leader goes on, and counts on what the voter has forgotten. */
     @Test
     void shouldTellAVoterWhatWasDecidedWhenItsDiskIsOlderThanItsLastStart() throws Exception {
-        int voter = metadata(nodes.get(0)).getControllerId() % 3 + 1;
+        int voter = nodes.get(0).clusterMetadata().getControllerId() % 3 + 1;
         Path disk = directory.resolve("node" + voter);
         nodes.remove(voter - 1).close();
-        copy(disk, directory.resolve("image"));
-        TestNode back = TestNode.start(configs.get(voter - 1));
+        VoterNode.copy(disk, directory.resolve("image"));
+        TestNode back = TestNode.start(cluster.configs.get(voter - 1));
         create(back, "forgotten");
         back.close();
         Files.move(disk, directory.resolve("newer"));
         Files.move(directory.resolve("image"), disk);
 
-        TestNode old = TestNode.start(configs.get(voter - 1));
+        TestNode old = TestNode.start(cluster.configs.get(voter - 1));
         nodes.add(old);
 
-        assertThat(metadata(old).getTopicsList()).anyMatch(t -> t.getName().equals("forgotten"));
+        assertThat(old.clusterMetadata().getTopicsList())
+                .anyMatch(t -> t.getName().equals("forgotten"));
         create(old, "after");
         // With one of the others it is a majority again.
         nodes.remove(0).close();
@@ -131,17 +121,17 @@ class ThreeNodesTest {
     void shouldKeepWhatOneVoterRemembersWhenTheOthersWereBothSetBack() throws Exception {
         for (int voter = 2; voter <= 3; voter++) {
             nodes.remove(1).close();
-            copy(disk(voter), directory.resolve("image" + voter));
-            nodes.add(TestNode.start(configs.get(voter - 1)));
+            VoterNode.copy(disk(voter), directory.resolve("image" + voter));
+            nodes.add(TestNode.start(cluster.configs.get(voter - 1)));
         }
         create(nodes.get(0), "remembered");
         restore(2, 3);
 
-        nodes.addAll(TestNode.startFormatted(configs.subList(1, 3)));
+        nodes.addAll(TestNode.startFormatted(cluster.configs.subList(1, 3)));
 
         for (TestNode node : nodes) {
             await().atMost(LIMIT)
-                    .untilAsserted(() -> assertThat(metadata(node).getTopicsList())
+                    .untilAsserted(() -> assertThat(node.clusterMetadata().getTopicsList())
                             .anyMatch(t -> t.getName().equals("remembered")));
         }
         create(nodes.get(2), "after");
@@ -153,12 +143,12 @@ class ThreeNodesTest {
         create(nodes.get(0), "before");
         for (int voter = 1; voter <= 3; voter++) {
             nodes.remove(0).close();
-            copy(disk(voter), directory.resolve("image" + voter));
-            nodes.add(TestNode.start(configs.get(voter - 1)));
+            VoterNode.copy(disk(voter), directory.resolve("image" + voter));
+            nodes.add(TestNode.start(cluster.configs.get(voter - 1)));
         }
         restore(1, 2, 3);
 
-        nodes.addAll(TestNode.startFormatted(configs));
+        nodes.addAll(TestNode.startFormatted(cluster.configs));
 
         for (TestNode node : nodes) {
             await().atMost(LIMIT)
@@ -181,14 +171,6 @@ class ThreeNodesTest {
         return directory.resolve("node" + voter);
     }
 
-    private static void copy(Path from, Path to) throws IOException {
-        try (Stream<Path> paths = Files.walk(from)) {
-            for (Path path : paths.toList()) {
-                Files.copy(path, to.resolve(from.relativize(path).toString()));
-            }
-        }
-    }
-
     /** P25, P26: leader and controller go by the same minimum, at once. */
     @Test
     void shouldTakeAndRefuseByAMinimumThatChangesWhileTheyRun() throws Exception {
@@ -197,8 +179,9 @@ class ThreeNodesTest {
         nodes.remove(2).close();
         TestNode left = nodes.get(0);
         await().atMost(LIMIT)
-                .untilAsserted(() -> assertThat(metadata(left).getTopics(0).getPartitionsList())
-                        .allSatisfy(p -> assertThat(p.getIsrList()).doesNotContain(3)));
+                .untilAsserted(
+                        () -> assertThat(left.clusterMetadata().getTopics(0).getPartitionsList())
+                                .allSatisfy(p -> assertThat(p.getIsrList()).doesNotContain(3)));
 
         for (int p = 0; p < 3; p++) {
             int partition = p;
@@ -250,36 +233,11 @@ class ThreeNodesTest {
     }
 
     private static String append(TestNode node, String topic, int partition) {
-        try {
-            node.records()
-                    .append(AppendRequest.newBuilder()
-                            .setTopic(topic)
-                            .setPartition(partition)
-                            .addRecords(NewRecord.newBuilder().setValueText("x"))
-                            .build());
-            return "ok";
-        } catch (StatusRuntimeException e) {
-            return ErrorReasons.fromThrowable(e)
-                    .map(error -> ErrorReasons.name(error.getReason()))
-                    .orElse(String.valueOf(e.getMessage()));
-        }
+        return TestNode.outcome(
+                () -> node.append(topic, partition, NewRecord.newBuilder().setValueText("x")));
     }
 
     private static void create(TestNode node, String name) {
-        var results = node.topics()
-                .createTopics(CreateTopicsRequest.newBuilder()
-                        .addTopics(NewTopic.newBuilder()
-                                .setName(name)
-                                .setPartitions(3)
-                                .setReplicationFactor(3))
-                        .build())
-                .getResultsList();
-        assertThat(results).noneMatch(r -> r.hasError());
-    }
-
-    private static ClusterMetadata metadata(TestNode node) {
-        return node.metadata()
-                .getMetadata(GetMetadataRequest.newBuilder().setAllTopics(true).build())
-                .getMetadata();
+        node.create(TestNode.topic(name, 3, 3));
     }
 }

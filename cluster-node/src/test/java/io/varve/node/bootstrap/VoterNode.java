@@ -10,11 +10,14 @@ import io.varve.proto.Ports;
 import io.varve.proto.Uuids;
 import io.varve.storage.file.RealFiles;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 
 /** A node of which only the parts up to the metadata quorum run. */
@@ -37,8 +40,20 @@ final class VoterNode implements AutoCloseable {
         steps = new StepSequence(List.of(addresses, certificate, threads, data, peers, quorum), step -> {});
     }
 
-    void start() throws Exception {
-        steps.start();
+    /** Starts on a thread of its own, because a voter waits for the others. */
+    CompletableFuture<Void> startAside() {
+        CompletableFuture<Void> started = new CompletableFuture<>();
+        Thread thread = new Thread(() -> {
+            try {
+                steps.start();
+                started.complete(null);
+            } catch (Exception | Error e) {
+                started.completeExceptionally(e);
+            }
+        });
+        thread.setDaemon(true);
+        thread.start();
+        return started;
     }
 
     boolean votes() {
@@ -106,5 +121,21 @@ final class VoterNode implements AutoCloseable {
 
     static void format(NodeConfig config, InitialVoterSpec formation) throws StartFailure {
         NodeFormat.format(config, Optional.of(Uuids.fromText(config.cluster().clusterId())), formation, false);
+    }
+
+    static void copy(Path from, Path to) throws IOException {
+        try (var files = Files.walk(from)) {
+            for (Path file : files.toList()) {
+                Files.copy(file, to.resolve(from.relativize(file).toString()));
+            }
+        }
+    }
+
+    static void wipe(NodeConfig config) throws IOException {
+        try (var files = Files.walk(config.storage().directory())) {
+            for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
+                Files.delete(file);
+            }
+        }
     }
 }

@@ -19,9 +19,6 @@ import java.util.List;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -39,12 +36,10 @@ class VotersTlsTest {
     private Path directory;
 
     private final List<VoterNode> nodes = new ArrayList<>();
-    private final ExecutorService threads = Executors.newCachedThreadPool();
 
     @AfterEach
     void close() {
         nodes.parallelStream().forEach(VoterNode::close);
-        threads.shutdownNow();
     }
 
     private static NodeConfig with(NodeConfig config, Mode mode) {
@@ -121,7 +116,8 @@ class VotersTlsTest {
             nodes.add(new VoterNode(config));
         }
 
-        List<CompletableFuture<Void>> starts = nodes.stream().map(this::started).toList();
+        List<CompletableFuture<Void>> starts =
+                nodes.stream().map(VoterNode::startAside).toList();
 
         for (CompletableFuture<Void> start : starts) {
             start.get(LIMIT.toSeconds(), TimeUnit.SECONDS);
@@ -131,18 +127,5 @@ class VotersTlsTest {
                         .extracting(node -> node.leader().nodeId())
                         .doesNotContain(0)
                         .containsOnly(nodes.get(0).leader().nodeId()));
-    }
-
-    /** Each on a thread of its own: a voter starts when it has heard the others. */
-    private CompletableFuture<Void> started(VoterNode node) {
-        return CompletableFuture.runAsync(
-                () -> {
-                    try {
-                        node.start();
-                    } catch (Exception e) {
-                        throw new CompletionException(e);
-                    }
-                },
-                threads);
     }
 }

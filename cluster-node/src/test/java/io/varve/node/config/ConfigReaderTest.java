@@ -203,8 +203,9 @@ class ConfigReaderTest {
         NodeConfig config = read(yaml);
 
         assertThat(config.network().peerAdvertised()).isEqualTo(new HostPort("node1", 7172));
-        assertThat(config.quorum().majority()).isEqualTo(2);
-        assertThat(config.quorum().others(1))
+
+        assertThat(config.quorum().voters())
+                .filteredOn(voter -> voter.nodeId() != 1)
                 .containsExactly(
                         new VoterAddress(2, new HostPort("node2", 7173), new HostPort("node2", 7172)),
                         new VoterAddress(3, new HostPort("::5", 7173), new HostPort("::5", 7172)));

@@ -5,7 +5,6 @@ import io.varve.metadata.ApplyReply;
 import io.varve.metadata.LeaderInfo;
 import io.varve.metadata.MetadataQuorum;
 import io.varve.metadata.QuorumListener;
-import io.varve.metadata.QuorumState;
 import io.varve.metadata.command.CommandBody;
 import io.varve.metadata.command.MetadataCommand;
 import io.varve.metadata.image.CommandResult;
@@ -53,11 +52,6 @@ final class FakeMetadata implements MetadataQuorum {
     @Override
     public LeaderInfo leader() {
         return new LeaderInfo(1, 1, true);
-    }
-
-    @Override
-    public QuorumState state() {
-        return MetadataQuorum.super.state();
     }
 
     synchronized void lead() {

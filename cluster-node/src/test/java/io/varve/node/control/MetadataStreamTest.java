@@ -63,7 +63,7 @@ class MetadataStreamTest {
     }
 
     @Test
-    void shouldBringAWholeImageThenEachChangeAndGoOnAtAnotherVoter() {
+    void shouldBringAWholeImageThenEachChangeAndGoOnAtAnotherVoter() throws InterruptedException {
         both(1);
         both(2);
         try (MetadataStream stream = MetadataStream.start(
@@ -91,19 +91,11 @@ class MetadataStreamTest {
             assertThat(SnapshotCodec.crc(stream.image())).isEqualTo(SnapshotCodec.crc(first.image()));
             assertThat(heard.get(heard.size() - 1)).isEqualTo("delta 3");
 
-            closeFirst();
+            firstListener.close();
             second.controller(2, 4);
 
             await().until(() -> stream.image().index() == 4);
             assertThat(heard.get(heard.size() - 1)).isEqualTo("delta 4");
-        }
-    }
-
-    private void closeFirst() {
-        try {
-            firstListener.close();
-        } catch (InterruptedException e) {
-            throw new IllegalStateException(e);
         }
     }
 

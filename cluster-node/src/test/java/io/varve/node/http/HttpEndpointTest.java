@@ -17,7 +17,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -26,17 +26,14 @@ class HttpEndpointTest {
     private final NodeHealth health = new NodeHealth();
     private final HttpClient client = HttpClient.newHttpClient();
     private volatile CompletableFuture<String> scrape = CompletableFuture.completedFuture("varve_up 1\n");
+
+    @AutoClose
     private HttpEndpoint endpoint;
 
     @BeforeEach
     void start() throws IOException {
         endpoint = HttpEndpoint.start(
                 new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), null, health, () -> scrape.join());
-    }
-
-    @AfterEach
-    void stop() {
-        endpoint.close();
     }
 
     @Test

@@ -11,20 +11,17 @@ import io.varve.proto.v1.MqttTraffic;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
 class MqttMetricsTest {
     private static final CompletableFuture<List<MqttStatus>> SHARDS = CompletableFuture.completedFuture(
             List.of(new MqttStatus(0, 3, 5, 2, 7, 11, 1_500), new MqttStatus(4, 1, 1, 1, 1, 1, 500)));
 
+    @AutoClose
     private final NodeMetrics node = new NodeMetrics(1, "test");
-    private final MqttMetrics mqtt = node.mqtt();
 
-    @AfterEach
-    void close() {
-        node.close();
-    }
+    private final MqttMetrics mqtt = node.mqtt();
 
     @Test
     void shouldCountEachEventUnderItsLabels() {

@@ -14,7 +14,7 @@ class NodeGaugesTest {
     void shouldGoOnCountingAfterAGarbageCollection() {
         TaskHealth tasks = new TaskHealth(new NodeHealth());
         try (NodeMetrics metrics = new NodeMetrics(1, "test")) {
-            NodeGauges.bindTasks(metrics.registry(), tasks);
+            new NodeGauges(metrics.registry()).bindTasks(tasks);
             assertThat(metrics.scrape()).contains("varve_task_failures_total 0.0");
 
             System.gc();

@@ -16,7 +16,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Random;
 import java.util.stream.LongStream;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -38,18 +38,16 @@ class CompactedReplicasTest {
     Path directory;
 
     private Random random;
+
+    @AutoClose
     private ReplicaSet replicas;
+
     private TransactionHistory history;
     private long nowMillis = 5000;
 
     static LongStream seeds() {
         long first = Long.getLong("seed", 1);
         return LongStream.range(first, first + Long.getLong("seeds", 5));
-    }
-
-    @AfterEach
-    void close() throws Exception {
-        replicas.close();
     }
 
     @Tag("slow")

@@ -4,7 +4,6 @@ package io.varve.node.partition;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.netty.buffer.PooledByteBufAllocator;
 import io.varve.memory.StateMemory;
 import io.varve.metadata.runtime.SteadyTimer;
 import io.varve.node.config.CompactionConfig;
@@ -15,12 +14,9 @@ import io.varve.node.upkeep.DiskWatch;
 import io.varve.node.upkeep.TaskHealth;
 import io.varve.replication.LoopGroup;
 import io.varve.replication.Partition;
-import io.varve.replication.PartitionEvents;
 import io.varve.replication.PartitionRuntime;
 import io.varve.replication.ReplicaSettings;
 import io.varve.storage.DataDirectory;
-import io.varve.storage.DirectoryIdentity;
-import io.varve.storage.DirectorySettings;
 import io.varve.storage.Durability;
 import io.varve.storage.LogId;
 import io.varve.storage.LogSettings;
@@ -50,11 +46,11 @@ class CompactionOfManyTest {
     /** A codec whose native code cannot be loaded is an Error, and the compaction of everything once ended with the first. */
     @Test
     void shouldCompactEveryLogAgainAndAgainAndTellWhenOneThrowsAnError(@TempDir Path directory) throws Exception {
-        RealFiles files = new RealFiles();
+
         Path data = directory.resolve("data");
-        DataDirectory.format(files, data, new DirectoryIdentity(new UUID(1, 1), 1, new UUID(2, 2), 1));
+
         SteadyTimer timer = new SteadyTimer("compaction", tasks);
-        try (DataDirectory logs = DataDirectory.open(files, data, DirectorySettings.of(Runnable::run));
+        try (DataDirectory logs = TestReplicas.directory(new RealFiles(), data);
                 LoopGroup loops = new LoopGroup(1, 0)) {
             PartitionTable table = new PartitionTable();
             for (int i = 0; i < PARTITIONS; i++) {
@@ -92,8 +88,7 @@ class CompactionOfManyTest {
     }
 
     private HostedPartition hosted(PartitionLog log, LoopGroup loops) {
-        PartitionRuntime runtime = new PartitionRuntime(
-                loops, Runnable::run, PooledByteBufAllocator.DEFAULT, PartitionEvents.NONE, new RegisteredAs(0));
+        PartitionRuntime runtime = TestReplicas.runtime(loops, 0);
         ReplicaSettings settings =
                 new ReplicaSettings(1, Durability.FLUSHED, true, 1 << 20, ReplicaSettings.DEFAULT_STAGED_BYTES_MAX);
         int number = log.id().partition();

@@ -6,12 +6,8 @@ import static org.awaitility.Awaitility.await;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.UnpooledByteBufAllocator;
-import io.varve.memory.StateMemory;
-import io.varve.node.config.CompactionConfig;
-import io.varve.node.config.DiskConfig;
-import io.varve.node.health.NodeHealth;
+import io.varve.broker.fixture.SoleNode;
 import io.varve.node.upkeep.Compactor;
-import io.varve.node.upkeep.DiskWatch;
 import io.varve.record.BatchBuilder;
 import io.varve.record.BatchCodec;
 import io.varve.record.BatchHeader;
@@ -22,20 +18,12 @@ import io.varve.replication.Append;
 import io.varve.replication.AppendResult;
 import io.varve.replication.LoopGroup;
 import io.varve.replication.Partition;
-import io.varve.replication.PartitionEvents;
-import io.varve.replication.PartitionRuntime;
 import io.varve.replication.ProducerReplay;
-import io.varve.replication.ReplicaSettings;
-import io.varve.replication.protocol.NodeRegistry;
-import io.varve.replication.protocol.PartitionState;
 import io.varve.storage.Chunk;
 import io.varve.storage.CompactionPass;
 import io.varve.storage.CompactionRequest;
 import io.varve.storage.CompactionSettings;
 import io.varve.storage.DataDirectory;
-import io.varve.storage.DirectoryIdentity;
-import io.varve.storage.DirectorySettings;
-import io.varve.storage.Durability;
 import io.varve.storage.LogId;
 import io.varve.storage.LogSettings;
 import io.varve.storage.PartitionLog;
@@ -43,12 +31,8 @@ import io.varve.storage.testkit.SimFs;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import java.time.Duration;
-import java.time.Instant;
-import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.OptionalLong;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -70,34 +54,12 @@ class CompactionOfTransactionsTest {
 
     @BeforeEach
     void lead(@TempDir Path directory) throws Exception {
-        SimFs files = new SimFs(1);
-        DataDirectory.format(files, Path.of("/data"), new DirectoryIdentity(new UUID(1, 1), 1, new UUID(2, 2), 1));
-        logs = DataDirectory.open(files, Path.of("/data"), DirectorySettings.of(Runnable::run));
+        logs = TestReplicas.directory(new SimFs(1), Path.of("/data"));
         log = logs.create(new LogId(new UUID(3, 3), 0), COMPACTED);
         loops = new LoopGroup(1, 0);
-        partition = Partition.open(
-                "keys-0",
-                new ReplicaSettings(1, Durability.FLUSHED, false, 1 << 20, ReplicaSettings.DEFAULT_STAGED_BYTES_MAX),
-                log,
-                new PartitionRuntime(
-                        loops,
-                        Runnable::run,
-                        UnpooledByteBufAllocator.DEFAULT,
-                        PartitionEvents.NONE,
-                        new RegisteredAs(1)));
-        partition
-                .onMetadata(new PartitionState(1, 1, 1, List.of(1), List.of(1), List.of(), 1, 0), new SoleNode())
-                .get(10, TimeUnit.SECONDS);
-        PartitionTable table = new PartitionTable();
-        table.put(new HostedPartition("keys", partition, log));
-        DiskWatch disk =
-                new DiskWatch(new DiskConfig(0, 0, Duration.ofSeconds(1)), 1, directory, new NodeHealth(), why -> {});
-        compactor = new Compactor(
-                new CompactionConfig(Duration.ofSeconds(1), 1 << 30, 1 << 20),
-                table,
-                disk,
-                StateMemory.unbounded(),
-                InstantSource.fixed(Instant.ofEpochMilli(5000)));
+        partition = Partition.open("keys-0", TestReplicas.settings(1), log, TestReplicas.runtime(loops, 1));
+        partition.onMetadata(SoleNode.leads(1), SoleNode.ONE).get(10, TimeUnit.SECONDS);
+        compactor = TestReplicas.compactor(partition, log, directory, 5000);
     }
 
     @AfterEach
@@ -184,22 +146,5 @@ class CompactionOfTransactionsTest {
 
     private static ByteBuffer abort(long producerId) {
         return new TransactionMarker(producerId, (short) 0, false, 1).encode(1000);
-    }
-
-    private static final class SoleNode implements NodeRegistry {
-        @Override
-        public long metadataIndex() {
-            return 0;
-        }
-
-        @Override
-        public OptionalLong brokerEpoch(int nodeId) {
-            return OptionalLong.of(1);
-        }
-
-        @Override
-        public boolean isEligible(int nodeId) {
-            return true;
-        }
     }
 }

@@ -4,12 +4,6 @@ package io.varve.node.partition;
 import static org.awaitility.Awaitility.await;
 
 import io.netty.buffer.UnpooledByteBufAllocator;
-import io.varve.memory.StateMemory;
-import io.varve.node.config.CompactionConfig;
-import io.varve.node.config.DiskConfig;
-import io.varve.node.health.NodeHealth;
-import io.varve.node.upkeep.Compactor;
-import io.varve.node.upkeep.DiskWatch;
 import io.varve.replication.LoopGroup;
 import io.varve.replication.NodeFacts;
 import io.varve.replication.Partition;
@@ -17,7 +11,6 @@ import io.varve.replication.PartitionEvents;
 import io.varve.replication.PartitionRuntime;
 import io.varve.replication.PeerDeliveries;
 import io.varve.replication.PeerPort;
-import io.varve.replication.ReplicaSettings;
 import io.varve.replication.protocol.NodeRegistry;
 import io.varve.replication.protocol.PartitionState;
 import io.varve.replication.protocol.ReplicaMessage;
@@ -25,15 +18,12 @@ import io.varve.storage.Chunk;
 import io.varve.storage.DataDirectory;
 import io.varve.storage.DirectoryIdentity;
 import io.varve.storage.DirectorySettings;
-import io.varve.storage.Durability;
 import io.varve.storage.LogId;
 import io.varve.storage.LogSettings;
 import io.varve.storage.PartitionLog;
 import io.varve.storage.testkit.SimFs;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.Instant;
-import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -227,8 +217,7 @@ final class ReplicaSet implements AutoCloseable {
             loops = new LoopGroup(1, tailCacheBytes);
             partition = Partition.open(
                     "keys-0",
-                    new ReplicaSettings(
-                            id, Durability.FLUSHED, false, 1 << 20, ReplicaSettings.DEFAULT_STAGED_BYTES_MAX),
+                    TestReplicas.settings(id),
                     log,
                     new PartitionRuntime(
                             loops, Runnable::run, UnpooledByteBufAllocator.DEFAULT, PartitionEvents.NONE, this, this));
@@ -250,17 +239,7 @@ final class ReplicaSet implements AutoCloseable {
         /** Seals the active segment, and runs a compaction pass if one is due. */
         void compact(long nowMillis) throws Exception {
             get(log.roll());
-            PartitionTable table = new PartitionTable();
-            table.put(new HostedPartition("keys", partition, log));
-            DiskWatch disk = new DiskWatch(
-                    new DiskConfig(0, 0, Duration.ofSeconds(1)), 1, watchedDirectory, new NodeHealth(), why -> {});
-            new Compactor(
-                            new CompactionConfig(Duration.ofSeconds(1), 1 << 30, 1 << 20),
-                            table,
-                            disk,
-                            StateMemory.unbounded(),
-                            InstantSource.fixed(Instant.ofEpochMilli(nowMillis)))
-                    .look();
+            TestReplicas.compactor(partition, log, watchedDirectory, nowMillis).look();
         }
 
         @Override

@@ -7,7 +7,6 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
-import io.netty.buffer.PooledByteBufAllocator;
 import io.varve.metadata.command.BrokerRef;
 import io.varve.metadata.image.BrokerImage;
 import io.varve.metadata.image.FeatureRange;
@@ -20,11 +19,7 @@ import io.varve.metadata.image.MetadataRecord.TopicRecord;
 import io.varve.metadata.image.PartitionImage;
 import io.varve.metadata.stream.MetadataUpdate;
 import io.varve.replication.LoopGroup;
-import io.varve.replication.PartitionEvents;
-import io.varve.replication.PartitionRuntime;
 import io.varve.storage.DataDirectory;
-import io.varve.storage.DirectoryIdentity;
-import io.varve.storage.DirectorySettings;
 import io.varve.storage.Durability;
 import io.varve.storage.LogId;
 import io.varve.storage.LogSettings;
@@ -57,18 +52,11 @@ class RoleTransitionsTest {
 
     RoleTransitionsTest() throws Exception {
         var files = new TimedFiles(new SimFs(1), nanos -> flushes.incrementAndGet());
-        Path data = Path.of("/data");
-        DataDirectory.format(files, data, new DirectoryIdentity(new UUID(1, 1), 1, DIRECTORY, 1));
-        directory = DataDirectory.open(files, data, DirectorySettings.of(Runnable::run));
+        directory = TestReplicas.directory(files, Path.of("/data"));
         transitions = new RoleTransitions(
                 1,
                 directory,
-                new PartitionRuntime(
-                        loops,
-                        Runnable::run,
-                        PooledByteBufAllocator.DEFAULT,
-                        PartitionEvents.NONE,
-                        new RegisteredAs(1)),
+                TestReplicas.runtime(loops, 1),
                 new PartitionTable(),
                 new DamagedReplicas(() -> new BrokerRef(1, 1), report -> new CompletableFuture<>()),
                 TopicSettings::of);

@@ -33,18 +33,15 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
 class PeerChannelsTest {
 
+    @AutoClose
     private final EventLoops loops = EventLoops.open("test", 1);
-    private final ChannelFactory factory = new ChannelFactory(loops, ChannelSettings.forMessagesUpTo(1 << 20, "test"));
 
-    @AfterEach
-    void close() {
-        loops.close();
-    }
+    private final ChannelFactory factory = new ChannelFactory(loops, ChannelSettings.forMessagesUpTo(1 << 20, "test"));
 
     @Test
     void shouldLetAClientRetryWhatWasForwardedToAStartingNode() throws Exception {

@@ -3,22 +3,15 @@ package io.varve.node.push;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.netty.buffer.PooledByteBufAllocator;
 import io.varve.metadata.command.CommandBody.AlterPartition;
 import io.varve.metadata.command.CommandBody.PartitionToAlter;
 import io.varve.metadata.image.CommandResult.PartitionResult;
-import io.varve.node.partition.RegisteredAs;
+import io.varve.node.partition.TestReplicas;
 import io.varve.replication.LoopGroup;
 import io.varve.replication.Partition;
-import io.varve.replication.PartitionEvents;
-import io.varve.replication.PartitionRuntime;
 import io.varve.replication.PeerPort.Proposal;
-import io.varve.replication.ReplicaSettings;
 import io.varve.replication.protocol.InSyncProposal;
 import io.varve.storage.DataDirectory;
-import io.varve.storage.DirectoryIdentity;
-import io.varve.storage.DirectorySettings;
-import io.varve.storage.Durability;
 import io.varve.storage.LogException;
 import io.varve.storage.LogId;
 import io.varve.storage.LogSettings;
@@ -56,10 +49,7 @@ class InSyncRequestsTest {
     });
 
     InSyncRequestsTest() throws LogException {
-        SimFs files = new SimFs(1);
-        Path data = Path.of("/data");
-        DataDirectory.format(files, data, new DirectoryIdentity(new UUID(1, 1), 1, new UUID(2, 2), 1));
-        directory = DataDirectory.open(files, data, DirectorySettings.of(Runnable::run));
+        directory = TestReplicas.directory(new SimFs(1), Path.of("/data"));
     }
 
     @AfterEach
@@ -160,10 +150,8 @@ class InSyncRequestsTest {
     private void propose(int number, int partitionEpoch, long brokerEpoch) throws LogException {
         LogId id = new LogId(TOPIC, number);
         if (!partitions.containsKey(number)) {
-            var runtime = new PartitionRuntime(
-                    loops, Runnable::run, PooledByteBufAllocator.DEFAULT, PartitionEvents.NONE, new RegisteredAs(0));
-            var settings = new ReplicaSettings(
-                    1, Durability.FLUSHED, false, 1 << 20, ReplicaSettings.DEFAULT_STAGED_BYTES_MAX);
+            var runtime = TestReplicas.runtime(loops, 0);
+            var settings = TestReplicas.settings(1);
             partitions.put(
                     number,
                     Partition.open("orders-" + number, settings, directory.create(id, LogSettings.DEFAULT), runtime));

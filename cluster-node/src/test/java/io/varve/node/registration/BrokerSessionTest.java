@@ -75,9 +75,7 @@ class BrokerSessionTest {
 
     @Test
     void shouldTakePartOnceAnImageOfItsOwnEpochSaysSo() throws Exception {
-        try (BrokerSession session = session()) {
-            session.start();
-            session.registered().get(10, TimeUnit.SECONDS);
+        try (BrokerSession session = registered()) {
 
             session.imageApplied(image(41, false));
             session.imageApplied(image(42, true));
@@ -91,9 +89,7 @@ class BrokerSessionTest {
 
     @Test
     void shouldEndWhenSomebodyElseRegisteredUnderItsId() throws Exception {
-        try (BrokerSession session = session()) {
-            session.start();
-            session.registered().get(10, TimeUnit.SECONDS);
+        try (BrokerSession session = registered()) {
 
             session.imageApplied(image(43, true, new BrokerImage.Identity(new UUID(1, 1), new UUID(3, 3))));
 
@@ -106,10 +102,7 @@ class BrokerSessionTest {
     void shouldFollowTheHintToTheControllerAndAskForTheMetadataOfItsRegistration() throws Exception {
         controller.voters = List.of(1, 2, 3);
         controller.active = 3;
-        try (BrokerSession session = session()) {
-            session.start();
-
-            session.registered().get(10, TimeUnit.SECONDS);
+        try (BrokerSession session = registered()) {
 
             assertThat(List.copyOf(controller.asked).subList(0, 2)).containsExactly(1, 3);
             await().until(() -> wanted.contains(42L));
@@ -132,9 +125,7 @@ class BrokerSessionTest {
 
     @Test
     void shouldSayWhenItIsIsolatedAndWhenItIsNotAnyMore() throws Exception {
-        try (BrokerSession session = session()) {
-            session.start();
-            session.registered().get(10, TimeUnit.SECONDS);
+        try (BrokerSession session = registered()) {
 
             controller.unreachable = true;
             await().until(() -> isolations.equals(List.of(true)));
@@ -142,6 +133,13 @@ class BrokerSessionTest {
             controller.unreachable = false;
             await().until(() -> isolations.equals(List.of(true, false)));
         }
+    }
+
+    private BrokerSession registered() throws Exception {
+        BrokerSession session = session();
+        session.start();
+        session.registered().get(10, TimeUnit.SECONDS);
+        return session;
     }
 
     private BrokerSession session() {

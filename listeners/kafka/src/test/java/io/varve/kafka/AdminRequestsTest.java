@@ -34,7 +34,7 @@ import org.apache.kafka.common.errors.TopicExistsException;
 import org.apache.kafka.common.errors.UnknownTopicIdException;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -44,12 +44,8 @@ class AdminRequestsTest {
 
     private static final TestListener LISTENER = new TestListener();
 
+    @AutoClose
     private final Admin admin = LISTENER.admin();
-
-    @AfterEach
-    void disconnect() {
-        admin.close();
-    }
 
     @AfterAll
     static void stop() {

@@ -72,7 +72,7 @@ import org.apache.kafka.common.message.WriteTxnMarkersRequestData.WritableTxnMar
 import org.apache.kafka.common.message.WriteTxnMarkersRequestData.WritableTxnMarkerTopic;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -200,12 +200,8 @@ class EveryRequestTest {
                                     .setPartitionIndexes(List.of(0)))))),
             new InitProducerIdRequestData().setTransactionalId(null));
 
+    @AutoClose
     private final TestListener listener = new TestListener();
-
-    @AfterEach
-    void close() {
-        listener.close();
-    }
 
     @Test
     void shouldAnswerEveryVersionThatItAdvertises() throws IOException {

@@ -37,7 +37,7 @@ import org.apache.kafka.common.requests.AbstractResponse;
 import org.apache.kafka.common.resource.PatternType;
 import org.apache.kafka.common.resource.ResourcePattern;
 import org.apache.kafka.common.resource.ResourceType;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -46,6 +46,7 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(60)
 class ItemAuthorizationTest {
 
+    @AutoClose
     private final TestListener listener = new TestListener();
 
     /** An invalid ACL does not keep the others of its request from being created. */
@@ -66,11 +67,6 @@ class ItemAuthorizationTest {
                 .enforce()
                 .allow(anonymous, Operation.OPERATION_READ, Resource.RESOURCE_TOPIC, "orders")
                 .allow(anonymous, Operation.OPERATION_READ, Resource.RESOURCE_GROUP, "billing");
-    }
-
-    @AfterEach
-    void close() {
-        listener.close();
     }
 
     @Test

@@ -4,23 +4,18 @@ package io.varve.kafka;
 import io.varve.broker.fixture.TestBroker;
 import io.varve.broker.listener.CallObserver;
 import io.varve.broker.listener.ListenerPolicy;
+import io.varve.kafka.fixture.TestConnection;
 import io.varve.metadata.image.Endpoint;
 import io.varve.transport.EventLoops;
 import io.varve.transport.ListenerSocket;
-import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.Socket;
-import java.nio.ByteBuffer;
 import java.util.Map;
 import org.apache.kafka.clients.admin.Admin;
-import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.requests.AbstractResponse;
-import org.apache.kafka.common.requests.RequestHeader;
-import org.apache.kafka.common.requests.RequestUtils;
 
 /** The real listener on a loopback port, over a {@link TestBroker}. */
 final class TestListener implements AutoCloseable {
@@ -48,16 +43,8 @@ final class TestListener implements AutoCloseable {
 
     /** Sends one request on a connection of its own. */
     AbstractResponse ask(int version, ApiMessage request) throws IOException {
-        RequestHeader header = new RequestHeader(ApiKeys.forId(request.apiKey()), (short) version, "test", 1);
-        ByteBuffer bytes = RequestUtils.serialize(header.data(), header.headerVersion(), request, (short) version);
-        try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), listener.port())) {
-            socket.getOutputStream()
-                    .write(ByteBuffer.allocate(Integer.BYTES + bytes.remaining())
-                            .putInt(bytes.remaining())
-                            .put(bytes)
-                            .array());
-            DataInputStream in = new DataInputStream(socket.getInputStream());
-            return AbstractResponse.parseResponse(ByteBuffer.wrap(in.readNBytes(in.readInt())), header);
+        try (TestConnection connection = new TestConnection(listener.port())) {
+            return connection.ask((short) version, request);
         }
     }
 

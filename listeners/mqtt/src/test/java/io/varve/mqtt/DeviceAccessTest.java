@@ -21,7 +21,7 @@ import io.varve.proto.v1.Resource;
 import java.net.InetAddress;
 import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -30,7 +30,9 @@ import org.junit.jupiter.api.io.TempDir;
 class DeviceAccessTest {
     private static final String ANN = "10['MQTT' 05 C2 0001 [17 00] 'c' 'ann' 'secret']";
 
+    @AutoClose
     private TestDevices node;
+
     private TestSecurity security;
 
     @BeforeEach
@@ -38,11 +40,6 @@ class DeviceAccessTest {
         node = new TestDevices(directory);
         security = node.data.security;
         security.user("ann");
-    }
-
-    @AfterEach
-    void stop() {
-        node.close();
     }
 
     @Test

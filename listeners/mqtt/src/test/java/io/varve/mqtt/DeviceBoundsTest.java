@@ -22,7 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -34,16 +34,12 @@ class DeviceBoundsTest {
     private static final DeviceLimits FOUR_PACKETS_IN_HALF_A_BUDGET =
             new DeviceLimits(20_000, 1_000_000, 64, 16, 0, 3600, List.of());
 
+    @AutoClose
     private TestDevices node;
 
     @BeforeEach
     void start(@TempDir Path directory) {
         node = new TestDevices(directory);
-    }
-
-    @AfterEach
-    void stop() {
-        node.close();
     }
 
     @Test

@@ -24,23 +24,19 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What the standards require of a server's side of a connection. */
 class DeviceProtocolTest {
+    @AutoClose
     private TestDevices node;
 
     @BeforeEach
     void start(@TempDir Path directory) {
         node = new TestDevices(directory);
-    }
-
-    @AfterEach
-    void stop() {
-        node.close();
     }
 
     @Test

@@ -2,14 +2,12 @@
 package io.varve.broker.mqtt.admin;
 
 import io.varve.broker.admin.AdminErrors;
+import io.varve.broker.error.Refusals;
 import io.varve.broker.security.ClientText;
-import io.varve.proto.ErrorReasons;
 import io.varve.proto.MqttFilters;
 import io.varve.proto.v1.Error;
 import io.varve.proto.v1.ErrorReason;
-import io.varve.proto.v1.Outcome;
 import java.nio.charset.StandardCharsets;
-import java.util.Map;
 
 /** The checks of client ids, topic names and filters in requests, and the errors that quote them. A check throws a {@link io.varve.broker.error.BrokerException}. */
 final class MqttNames {
@@ -61,7 +59,7 @@ final class MqttNames {
     }
 
     private static Error error(ErrorReason reason, String message, String hint) {
-        return ErrorReasons.error(reason, message, hint, Outcome.OUTCOME_NOT_APPLIED, Map.of());
+        return Refusals.of(reason, message, hint);
     }
 
     private static String quoted(String text) {

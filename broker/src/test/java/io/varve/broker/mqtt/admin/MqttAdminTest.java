@@ -39,7 +39,7 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -47,14 +47,11 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 @Timeout(60)
 class MqttAdminTest {
+    @AutoClose
     private final TestBroker node = new TestBroker(new TestImage().nodes(1, 2), false, 1);
+
     private final MqttAdmin admin = node.broker.mqtt();
     private final Caller root = Caller.cluster();
-
-    @AfterEach
-    void close() {
-        node.close();
-    }
 
     static Error refusal(CompletableFuture<?> call) {
         Throwable failure = call.handle((answer, thrown) -> thrown).join();

@@ -9,7 +9,6 @@ import io.varve.broker.fixture.TestDataPlane;
 import io.varve.broker.queue.AcquiredRecords;
 import io.varve.broker.queue.QueueSession;
 import io.varve.broker.security.Caller;
-import io.varve.group.GroupCoordinator;
 import io.varve.group.GroupSettings;
 import io.varve.proto.v1.CreateQueueRequest;
 import io.varve.proto.v1.DeleteRecordsRequest;
@@ -41,10 +40,7 @@ final class AdminFixture implements AutoCloseable {
 
     AdminFixture(Path directory) {
         node = new TestDataPlane(directory);
-        node.image.topic(GroupCoordinator.TOPIC);
-        for (int i = 0; i < GroupSettings.PARTITIONS; i++) {
-            node.image.partition(GroupCoordinator.TOPIC, 1, List.of(1), List.of(1));
-        }
+        node.image.coordinate(GroupSettings.TOPIC);
         cluster = new TestBroker(node).topics("unread").withGroups().withQueues();
         admin = cluster.broker.queues().admin();
     }

@@ -16,13 +16,14 @@ import io.varve.proto.v1.DeleteQueuesRequest;
 import io.varve.proto.v1.ErrorReason;
 import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Administration does not leave a queue with defaults that discard records. */
 class KeptRecordsTest {
+    @AutoClose
     private AdminFixture fixture;
 
     @BeforeEach
@@ -30,11 +31,6 @@ class KeptRecordsTest {
         fixture = new AdminFixture(directory);
         fixture.node.fill(0, 1, 8);
         fixture.admin.createQueue(root(), creation().build()).join();
-    }
-
-    @AfterEach
-    void stop() {
-        fixture.close();
     }
 
     @Test

@@ -59,13 +59,15 @@ import java.util.stream.Stream;
 import org.apache.kafka.common.message.AlterShareGroupOffsetsRequestData;
 import org.apache.kafka.common.message.AlterShareGroupOffsetsRequestData.AlterShareGroupOffsetsRequestPartition;
 import org.apache.kafka.common.message.AlterShareGroupOffsetsRequestData.AlterShareGroupOffsetsRequestTopic;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class QueueAdminTest {
+    @AutoClose
     private AdminFixture fixture;
+
     private QueueAdmin admin;
 
     @BeforeEach
@@ -73,11 +75,6 @@ class QueueAdminTest {
         fixture = new AdminFixture(directory);
         admin = fixture.admin;
         fixture.node.fill(0, 10, 8);
-    }
-
-    @AfterEach
-    void stop() {
-        fixture.close();
     }
 
     // ---- create and alter

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.broker.queue.admin;
 
+import static io.varve.broker.fixture.Polling.soon;
 import static io.varve.broker.queue.admin.AdminFixture.QUEUE;
 import static io.varve.broker.queue.admin.AdminFixture.TOPIC;
 import static io.varve.broker.queue.admin.AdminFixture.acknowledge;
@@ -10,7 +11,6 @@ import static io.varve.broker.queue.admin.AdminFixture.root;
 import static io.varve.broker.queue.admin.AdminFixture.take;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
-import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import io.varve.broker.data.ReadSession;
@@ -31,10 +31,9 @@ import io.varve.proto.v1.Resource;
 import io.varve.proto.v1.StoredRecord;
 import io.varve.queue.core.Ack;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -43,7 +42,9 @@ import org.junit.jupiter.api.io.TempDir;
 class RedriveTest {
     private static final String DEAD = "dlq.mailers";
 
+    @AutoClose
     private AdminFixture fixture;
+
     private QueueSession worker;
 
     @BeforeEach
@@ -63,11 +64,6 @@ class RedriveTest {
         worker = fixture.worker();
         take(worker, 4);
         reject(0, 3);
-    }
-
-    @AfterEach
-    void stop() {
-        fixture.close();
     }
 
     @Test
@@ -167,9 +163,7 @@ class RedriveTest {
 
     private void reject(long first, long last) {
         acknowledge(worker, first, last, Ack.Action.REJECT);
-        await().pollDelay(Duration.ZERO)
-                .pollInterval(Duration.ofMillis(5))
-                .until(() -> fixture.first().getLag() == 0);
+        soon().until(() -> fixture.first().getLag() == 0);
     }
 
     private static RedriveRequest.Builder request() {

@@ -45,7 +45,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -55,6 +55,7 @@ class DeadLetterWriterTest {
     private static final QueuePartition SOURCE = new QueuePartition("mailers", TestDataPlane.TOPIC, 1);
     private static final String ENABLE = "errors.deadletterqueue.group.enable";
 
+    @AutoClose
     private TestDataPlane node;
 
     private DeadLetterWriter writer;
@@ -67,11 +68,6 @@ class DeadLetterWriterTest {
         node.image.plus(new MetadataRecord.GroupConfigRecord("mailers", GroupConfig.NATIVE_DEFAULTS));
 
         writer = writer(Duration.ofMinutes(1), Duration.ofMinutes(1));
-    }
-
-    @AfterEach
-    void stop() {
-        node.close();
     }
 
     @Test

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.broker.queue.state;
 
+import static io.varve.broker.fixture.Polling.soon;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.Message;
 import io.varve.broker.coordinator.InternalTopicCreator;
@@ -89,9 +89,7 @@ class QueueStateCallsTest {
             image.partition(STATE, 2, List.of(1, 2), List.of(1, 2));
             other.runtime().onLeading(shard, 1, new DiscardingLog());
         }
-        await().pollDelay(Duration.ZERO)
-                .pollInterval(Duration.ofMillis(5))
-                .ignoreExceptions()
+        soon().ignoreExceptions()
                 .until(() -> other.list(QueueStates.TOPIC.shards() - 1).join().isEmpty());
     }
 

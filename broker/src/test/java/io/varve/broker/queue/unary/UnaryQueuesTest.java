@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.broker.queue.unary;
 
+import static io.varve.broker.fixture.Polling.soon;
 import static io.varve.broker.fixture.TestProducer.refusal;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.Message;
 import io.varve.broker.data.AppendOptions;
@@ -40,7 +40,6 @@ import io.varve.record.BatchHeader;
 import io.varve.transport.ProduceBatch;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -410,7 +409,7 @@ class UnaryQueuesTest {
     }
 
     private static ConditionFactory soon() {
-        return await().pollDelay(Duration.ZERO).pollInterval(Duration.ofMillis(5));
+        return soon();
     }
 
     private final class Node {

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.grpc.control;
 
+import static io.varve.broker.fixture.Polling.soon;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
@@ -49,7 +49,6 @@ import io.varve.proto.v1.TopicMetadata;
 import io.varve.proto.v1.WatchMetadataRequest;
 import io.varve.proto.v1.WatchMetadataResponse;
 import io.varve.proto.v1.WorkRequest;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -297,7 +296,7 @@ class ControlServicesTest {
 
         @SuppressWarnings("unchecked")
         <R> R next() {
-            await().pollDelay(Duration.ZERO).pollInterval(Duration.ofMillis(5)).until(() -> !responses.isEmpty());
+            soon().until(() -> !responses.isEmpty());
             return (R) responses.remove();
         }
 

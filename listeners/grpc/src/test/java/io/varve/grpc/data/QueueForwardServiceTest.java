@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.grpc.data;
 
+import static io.varve.broker.fixture.Polling.soon;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import io.grpc.CallOptions;
@@ -108,7 +108,7 @@ class QueueForwardServiceTest {
     }
 
     private void awaitWorkers(int count) {
-        await().pollDelay(Duration.ZERO).pollInterval(Duration.ofMillis(5)).until(() -> workers() == count);
+        soon().until(() -> workers() == count);
     }
 
     private int workers() {

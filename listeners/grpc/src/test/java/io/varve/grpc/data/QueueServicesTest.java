@@ -2,12 +2,12 @@
 package io.varve.grpc.data;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.Status;
+import io.varve.broker.fixture.Polling;
 import io.varve.broker.fixture.TestBroker;
 import io.varve.broker.fixture.TestDataPlane;
 import io.varve.broker.security.Caller;
@@ -39,7 +39,6 @@ import io.varve.proto.v1.WorkResponse;
 import io.varve.queue.core.QueueStatus;
 import io.varve.record.BatchReader;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
@@ -399,7 +398,7 @@ class QueueServicesTest {
     }
 
     private static void soon(Callable<Boolean> condition) {
-        await().pollDelay(Duration.ZERO).pollInterval(Duration.ofMillis(5)).until(condition);
+        Polling.soon().until(condition);
     }
 
     /** A started stream on a connection of its own. */

@@ -17,12 +17,7 @@ import org.apache.kafka.common.message.DescribeProducersResponseData.ProducerSta
 import org.apache.kafka.common.message.DescribeProducersResponseData.TopicResponse;
 
 /** Lists the idempotent and transactional producers of partitions that this node leads or follows. */
-public final class DescribeProducers implements Handler<DescribeProducersRequestData> {
-    private final PartitionQueries queries;
-
-    public DescribeProducers(PartitionQueries queries) {
-        this.queries = queries;
-    }
+public record DescribeProducers(PartitionQueries queries) implements Handler<DescribeProducersRequestData> {
 
     @Override
     public void handle(Call call, DescribeProducersRequestData request) {

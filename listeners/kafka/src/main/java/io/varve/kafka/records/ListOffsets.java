@@ -21,14 +21,8 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.ListOffsetsRequest;
 
 /** Tells where partitions begin and end, and which offset a timestamp has. For read_committed they end at the last stable offset (T16). */
-public final class ListOffsets implements Handler<ListOffsetsRequestData> {
+public record ListOffsets(PartitionQueries queries) implements Handler<ListOffsetsRequestData> {
     private static final short FIRST_VERSION_WITH_EPOCHS = 4;
-
-    private final PartitionQueries queries;
-
-    public ListOffsets(PartitionQueries queries) {
-        this.queries = queries;
-    }
 
     @Override
     public void handle(Call call, ListOffsetsRequestData request) {

@@ -15,12 +15,7 @@ import org.apache.kafka.common.message.OffsetForLeaderEpochResponseData.EpochEnd
 import org.apache.kafka.common.message.OffsetForLeaderEpochResponseData.OffsetForLeaderTopicResult;
 
 /** Tells where the records of a leader epoch end. A consumer detects truncation with it. */
-public final class OffsetForLeaderEpoch implements Handler<OffsetForLeaderEpochRequestData> {
-    private final PartitionQueries queries;
-
-    public OffsetForLeaderEpoch(PartitionQueries queries) {
-        this.queries = queries;
-    }
+public record OffsetForLeaderEpoch(PartitionQueries queries) implements Handler<OffsetForLeaderEpochRequestData> {
 
     @Override
     public void handle(Call call, OffsetForLeaderEpochRequestData request) {

@@ -13,7 +13,7 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.ApiVersionsRequest;
 
 /** Tells a client which requests this node serves, and which versions of transactions and share groups the cluster uses. */
-public final class ApiVersions implements Handler<ApiVersionsRequestData> {
+public record ApiVersions(Apis apis, IntSupplier featureLevel) implements Handler<ApiVersionsRequestData> {
     private static final String TRANSACTION_VERSION = "transaction.version";
     private static final String SHARE_VERSION = "share.version";
     private static final short V1 = 1;
@@ -21,14 +21,6 @@ public final class ApiVersions implements Handler<ApiVersionsRequestData> {
 
     /** Older clients cannot parse a supported feature whose lowest level is 0. */
     private static final short FIRST_VERSION_WITH_LEVEL_ZERO = 4;
-
-    private final Apis apis;
-    private final IntSupplier featureLevel;
-
-    public ApiVersions(Apis apis, IntSupplier featureLevel) {
-        this.featureLevel = featureLevel;
-        this.apis = apis;
-    }
 
     static ApiVersionsResponseData answer(Apis apis) {
         ApiVersionCollection keys = new ApiVersionCollection();

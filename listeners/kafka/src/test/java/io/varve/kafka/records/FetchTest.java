@@ -14,12 +14,11 @@ import io.varve.broker.fixture.SoleNode;
 import io.varve.broker.fixture.TestBatch;
 import io.varve.broker.fixture.TestDataPlane;
 import io.varve.broker.security.Caller;
+import io.varve.kafka.fixture.DataListenerFixture;
 import io.varve.kafka.fixture.TestConnection;
-import io.varve.kafka.fixture.TestDataListener;
 import io.varve.metadata.image.FeatureRange;
 import io.varve.replication.protocol.PartitionState;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -30,36 +29,13 @@ import org.apache.kafka.common.message.FetchResponseData.PartitionData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-@Timeout(60)
-class FetchTest {
+class FetchTest extends DataListenerFixture {
     private static final short VERSION = 12;
     private static final int BATCH = TestBatch.of(1, 1_000).length;
-
-    @TempDir
-    private Path path;
-
-    private final TestDataPlane.Setup setup = new TestDataPlane.Setup();
-    private TestDataListener listener;
-    private TestDataPlane node;
-    private TestConnection client;
-
-    private void start() throws IOException {
-        listener = new TestDataListener(path, setup);
-        node = listener.node;
-        client = listener.connect();
-    }
-
-    @AfterEach
-    void stop() throws IOException {
-        listener.close();
-    }
 
     private PartitionData ask(FetchRequestData request) throws IOException {
         return fetched(client.ask(VERSION, request));

@@ -13,11 +13,10 @@ import static org.awaitility.Awaitility.await;
 
 import io.varve.broker.fixture.TestBatch;
 import io.varve.broker.fixture.TestDataPlane;
+import io.varve.kafka.fixture.DataListenerFixture;
 import io.varve.kafka.fixture.TestConnection;
-import io.varve.kafka.fixture.TestDataListener;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.stream.Stream;
 import org.apache.kafka.common.compress.Compression;
@@ -28,36 +27,13 @@ import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
-@Timeout(60)
-class ProduceTest {
+class ProduceTest extends DataListenerFixture {
     private static final short VERSION = 11;
-
-    @TempDir
-    private Path path;
-
-    private final TestDataPlane.Setup setup = new TestDataPlane.Setup();
-    private TestDataListener listener;
-    private TestDataPlane node;
-    private TestConnection client;
-
-    private void start() throws IOException {
-        listener = new TestDataListener(path, setup);
-        node = listener.node;
-        client = listener.connect();
-    }
-
-    @AfterEach
-    void stop() throws IOException {
-        listener.close();
-    }
 
     private static ProduceRequestData sized(int valueBytes) {
         return produce(NAME, ByteBuffer.wrap(TestBatch.of(1, valueBytes)));

@@ -45,7 +45,7 @@ import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.Record;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -63,7 +63,10 @@ class ShareFetchTest {
     private Path path;
 
     private final Map<String, String> configs = new HashMap<>();
+
+    @AutoClose
     private TestDataListener listener;
+
     private TestMember first;
     private TestMember second;
 
@@ -75,11 +78,6 @@ class ShareFetchTest {
         first = new TestMember(listener.connect(), "first");
         second = new TestMember(listener.connect(), "second");
         produce(5);
-    }
-
-    @AfterEach
-    void stop() throws IOException {
-        listener.close();
     }
 
     private void configure(String name, String value) {

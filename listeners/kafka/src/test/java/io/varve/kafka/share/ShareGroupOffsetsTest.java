@@ -32,7 +32,7 @@ import org.apache.kafka.common.message.ShareGroupHeartbeatRequestData;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -44,7 +44,9 @@ class ShareGroupOffsetsTest {
     @TempDir
     private Path path;
 
+    @AutoClose
     private TestDataListener listener;
+
     private TestConnection admin;
     private TestMember member;
 
@@ -56,11 +58,6 @@ class ShareGroupOffsetsTest {
         listener.node.fill(0, 6, 10);
         admin = listener.connect();
         member = new TestMember(listener.connect(), "member");
-    }
-
-    @AfterEach
-    void stop() throws IOException {
-        listener.close();
     }
 
     @Test

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.kafka.transactions;
 
+import static io.varve.broker.fixture.Polling.soon;
 import static io.varve.broker.fixture.TestDataPlane.NAME;
 import static io.varve.kafka.fixture.RecordRequests.batch;
 import static io.varve.kafka.fixture.RecordRequests.fetch;
@@ -10,7 +11,6 @@ import static io.varve.kafka.fixture.RecordRequests.listed;
 import static io.varve.kafka.fixture.RecordRequests.produce;
 import static io.varve.kafka.fixture.RecordRequests.produced;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import io.varve.broker.fixture.TestDataPlane;
 import io.varve.broker.security.Caller;
@@ -48,7 +48,7 @@ import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.requests.AbstractResponse;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -59,7 +59,9 @@ class TransactionRequestsTest {
     private static final String ID = "billing";
     private static final byte COMMITTED = 1;
 
+    @AutoClose
     private TestDataListener listener;
+
     private TestConnection client;
     private long producerId;
     private short epoch;
@@ -72,11 +74,6 @@ class TransactionRequestsTest {
         InitProducerIdResponseData producer = init();
         producerId = producer.producerId();
         epoch = producer.producerEpoch();
-    }
-
-    @AfterEach
-    void stop() throws IOException {
-        listener.close();
     }
 
     @Test
@@ -246,11 +243,9 @@ class TransactionRequestsTest {
     }
 
     private void awaitLastStableOffset(long offset) {
-        await().pollDelay(Duration.ZERO)
-                .pollInterval(Duration.ofMillis(5))
-                .until(() -> listed(ask(7, listOffset(NAME, -1).setIsolationLevel(COMMITTED)))
-                                .offset()
-                        == offset);
+        soon().until(() -> listed(ask(7, listOffset(NAME, -1).setIsolationLevel(COMMITTED)))
+                        .offset()
+                == offset);
     }
 
     private InitProducerIdResponseData init() throws IOException {

@@ -4,17 +4,7 @@ package io.varve.kafka.wire;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.varve.broker.fixture.TestDataPlane;
-import io.varve.broker.listener.CallObserver;
-import io.varve.broker.listener.ListenerPolicy;
-import io.varve.transport.FrameLimits;
-import io.varve.transport.FrameServer;
-import io.varve.transport.ListenerSocket;
-import java.io.DataInputStream;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
-import java.net.Socket;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -34,47 +24,21 @@ import org.apache.kafka.common.requests.ApiVersionsResponse;
 import org.apache.kafka.common.requests.HeartbeatRequest;
 import org.apache.kafka.common.requests.ProduceRequest;
 import org.apache.kafka.common.requests.RequestHeader;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** One client's connection, whose requests are answered when a test says so. */
-@Timeout(60)
-class KafkaConnectionTest {
+class KafkaConnectionTest extends ConnectionFixture {
 
-    private TestDataPlane node;
     private final List<Call> begun = new CopyOnWriteArrayList<>();
-    private FrameServer server;
-    private Socket client;
 
     @BeforeEach
     void connect(@TempDir Path path) throws IOException {
-        node = new TestDataPlane(path);
-        Apis apis = new Apis();
-        apis.serve(ApiKeys.API_VERSIONS, 0, 4, new ApiVersions(apis, () -> 1))
-                .serve(ApiKeys.PRODUCE, 0, 13, (call, request) -> begun.add(call))
-                .serve(ApiKeys.HEARTBEAT, 0, 4, (call, request) -> begun.add(call));
-        server = FrameServer.start(
-                node.eventLoops,
-                ListenerSocket.plain(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0)),
-                new FrameLimits(1 << 20, 1 << 20, Duration.ofSeconds(60)),
-                connection -> new KafkaConnection(
-                        connection,
-                        apis,
-                        new ListenerPolicy("kafka", false, false),
-                        node.security.authentication,
-                        node.plane,
-                        CallObserver.NONE));
-        client = new Socket(InetAddress.getLoopbackAddress(), server.port());
-    }
 
-    @AfterEach
-    void close() throws IOException {
-        client.close();
-        server.close();
-        node.close();
+        apis.serve(ApiKeys.PRODUCE, 0, 13, (call, request) -> begun.add(call))
+                .serve(ApiKeys.HEARTBEAT, 0, 4, (call, request) -> begun.add(call));
+        connect(path, false);
     }
 
     @Test
@@ -183,7 +147,6 @@ class KafkaConnectionTest {
     }
 
     private ByteBuffer answer() throws IOException {
-        DataInputStream in = new DataInputStream(client.getInputStream());
-        return ByteBuffer.wrap(in.readNBytes(in.readInt()));
+        return ByteBuffer.wrap(receive());
     }
 }

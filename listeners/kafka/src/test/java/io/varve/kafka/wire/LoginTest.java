@@ -5,25 +5,14 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.varve.broker.fixture.TestDataPlane;
 import io.varve.broker.fixture.TestSecurity;
-import io.varve.broker.listener.CallObserver;
-import io.varve.broker.listener.ListenerPolicy;
 import io.varve.metadata.access.ScramMechanism;
-import io.varve.transport.FrameLimits;
-import io.varve.transport.FrameServer;
-import io.varve.transport.ListenerSocket;
 import io.varve.transport.PasswordKeys;
-import java.io.DataInputStream;
 import java.io.EOFException;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
-import java.net.Socket;
 import java.net.SocketException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.Base64;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -47,58 +36,32 @@ import org.apache.kafka.common.requests.SaslHandshakeRequest;
 import org.apache.kafka.common.requests.SaslHandshakeResponse;
 import org.apache.kafka.common.security.scram.internals.ScramFormatter;
 import org.apache.kafka.common.utils.Utils;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** SASL logins with both versions of the handshake, byte for byte as clients send them. */
-@Timeout(60)
-class LoginTest {
+class LoginTest extends ConnectionFixture {
     private static final String CLIENT_NONCE = "fyko+d2lbbFgONRv9qkxdawL";
 
     private static final int THROTTLED_FROM = 6;
 
-    private TestDataPlane node;
     private final List<String> served = new CopyOnWriteArrayList<>();
-    private FrameServer server;
-    private Socket client;
     private int handshakeVersion;
 
     @BeforeEach
     void connect(@TempDir Path path) throws IOException {
-        node = new TestDataPlane(path);
-        Apis apis = new Apis();
-        KafkaConnection.serveLogin(apis);
-        apis.serve(ApiKeys.API_VERSIONS, 0, 4, new ApiVersions(apis, () -> 1))
-                .serve(ApiKeys.HEARTBEAT, 0, 4, (call, request) -> {
-                    served.add(call.caller().principal());
-                    call.answer(new HeartbeatResponseData());
-                });
-        node.security.user("alice");
-        server = FrameServer.start(
-                node.eventLoops,
-                ListenerSocket.plain(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0)),
-                new FrameLimits(1 << 20, 1 << 20, Duration.ofSeconds(60)),
-                connection -> new KafkaConnection(
-                        connection,
-                        apis,
-                        new ListenerPolicy("kafka", false, true),
-                        node.security.authentication,
-                        node.plane,
-                        CallObserver.NONE));
-        client = new Socket(InetAddress.getLoopbackAddress(), server.port());
-    }
 
-    @AfterEach
-    void close() throws IOException {
-        client.close();
-        server.close();
-        node.close();
+        KafkaConnection.serveLogin(apis);
+        apis.serve(ApiKeys.HEARTBEAT, 0, 4, (call, request) -> {
+            served.add(call.caller().principal());
+            call.answer(new HeartbeatResponseData());
+        });
+        connect(path, true);
+        node.security.user("alice");
     }
 
     @Test
@@ -293,10 +256,5 @@ class LoginTest {
                         .putInt(frame.length)
                         .put(frame)
                         .array());
-    }
-
-    private byte[] receive() throws IOException {
-        DataInputStream in = new DataInputStream(client.getInputStream());
-        return in.readNBytes(in.readInt());
     }
 }

@@ -14,7 +14,7 @@ import java.util.Set;
  * Checks the structure of a packet before Netty decodes it. Netty's decoder reports no reason codes, and its result no longer shows repeated
  * properties or reserved bits.
  */
-final class PacketChecks {
+record PacketChecks(Fields fields, boolean v5) {
     /** A property or filter of a few bytes becomes objects of over a hundred, so their number is limited too. */
     static final int PROPERTIES_MAX = 1_000;
 
@@ -24,14 +24,6 @@ final class PacketChecks {
     private static final int DUP = 8;
     private static final Set<Integer> PUBLISH_REASONS = Set.of(0, 0x10, 0x80, 0x83, 0x87, 0x90, 0x91, 0x97, 0x99);
     private static final Set<Integer> RELEASE_REASONS = Set.of(0, 0x92);
-
-    private final Fields fields;
-    private final boolean v5;
-
-    private PacketChecks(Fields fields, boolean v5) {
-        this.fields = fields;
-        this.v5 = v5;
-    }
 
     /** Throws a {@link DeviceRefusal} for an invalid packet, and clears the flags that only MQTT 3.1 allows. */
     static void check(FixedHeader header, ByteBuf packet, MqttVersion version) {
