@@ -128,7 +128,6 @@ final class Pipe {
             receiver.ended(item.end);
             return;
         }
-        network.countDelivered();
         receiver.receive(network.transfer().deliver(item.payload));
         sender.drained();
     }
