@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.it.cluster;
 
-
 import io.varve.it.load.SteadyLoad;
 import io.varve.it.process.ClusterDisks;
 import io.varve.it.process.ClusterProcesses;

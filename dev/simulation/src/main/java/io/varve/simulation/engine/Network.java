@@ -335,7 +335,6 @@ public final class Network {
         return WINDOW_BYTES;
     }
 
-
     void countLost() {
         lost++;
     }
