@@ -46,7 +46,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.ToLongFunction;
-import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -406,10 +405,6 @@ class UnaryQueuesTest {
     private void append(byte[] batch) {
         var produced = new ProduceBatch(0, TestDataPlane.TOPIC, 1, 0, Acks.ACKS_ALL, 0, here.data.buffer(batch));
         TestProducer.append(here.data, Caller.cluster(), produced, AppendOptions.DEFAULT);
-    }
-
-    private static ConditionFactory soon() {
-        return soon();
     }
 
     private final class Node {
