@@ -21,7 +21,7 @@ def run(command, **more):
     _, status, used = os.wait4(process.pid, 0)
     process.returncode = os.waitstatus_to_exitcode(status)
     if process.returncode != 0:
-        raise SystemExit(f"{' '.join(command)} ended with {process.returncode}\n{out}")
+        raise SystemExit(f"{' '.join(map(str, command))} ended with {process.returncode}\n{out}")
     return out, used.ru_utime + used.ru_stime
 
 
@@ -67,7 +67,7 @@ def ask(*arguments):
         if line == "done\n":
             return said
         said += line
-    raise SystemExit(f"{' '.join(map(str, arguments))} failed")
+    raise SystemExit(f"{' '.join(map(str, arguments))} failed: {said}")
 
 
 class KafkaClient:
