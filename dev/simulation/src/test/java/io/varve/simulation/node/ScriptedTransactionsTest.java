@@ -177,6 +177,23 @@ class ScriptedTransactionsTest {
     }
 
     @Test
+    void shouldNotAnswerAnInitWhileAnAbortMarkerIsUncommitted() {
+        int coordinator = cluster.partition(COORDINATOR).leader();
+        if (cluster.partition(TOPIC).leader() == coordinator) {
+            cluster.changeLeader(TOPIC);
+        }
+        new Transaction(init(), true).write(0);
+        int leader = cluster.partition(TOPIC).leader();
+        int thirdNode = 1 + 2 + 3 - coordinator - leader;
+        cluster.world.network().partition(leader, thirdNode); // Only the coordinator can still commit.
+
+        var answers = cluster.send(COORDINATOR, new TransactionRequest.Init(ID, TIMEOUT_MILLIS, null));
+        cluster.run(SETTLE_MILLIS);
+
+        assertThat(answers).as("T5: the answers before the marker is committed").isEmpty();
+    }
+
+    @Test
     void shouldAbortAnAbandonedTransactionUnderANewCoordinator() {
         new Transaction(init(), true).write(0);
         cluster.changeLeader(COORDINATOR);
