@@ -121,6 +121,17 @@ final class ScriptedCluster implements AutoCloseable {
                 .forEach(other -> world.network().partition(node, other));
     }
 
+    /** Cuts the link between the topic's leader and one follower, such that the other topic can still commit. */
+    void stallCommits(String topic, String other) {
+        if (partition(topic).leader() == partition(other).leader()) {
+            changeLeader(topic);
+        }
+        int leader = partition(topic).leader();
+        NODES.stream()
+                .filter(node -> node != leader && node != partition(other).leader())
+                .forEach(node -> world.network().partition(leader, node));
+    }
+
     /** Cuts the leader of the topic's partition off, and waits until every partition that it led has another leader. */
     void isolateLeader(String topic) {
         int before = partition(topic).leader();

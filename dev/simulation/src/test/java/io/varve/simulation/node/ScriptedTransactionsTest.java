@@ -178,14 +178,8 @@ class ScriptedTransactionsTest {
 
     @Test
     void shouldNotAnswerAnInitWhileAnAbortMarkerIsUncommitted() {
-        int coordinator = cluster.partition(COORDINATOR).leader();
-        if (cluster.partition(TOPIC).leader() == coordinator) {
-            cluster.changeLeader(TOPIC);
-        }
         new Transaction(init(), true).write(0);
-        int leader = cluster.partition(TOPIC).leader();
-        int thirdNode = 1 + 2 + 3 - coordinator - leader;
-        cluster.world.network().partition(leader, thirdNode); // Only the coordinator can still commit.
+        cluster.stallCommits(TOPIC, COORDINATOR);
 
         var answers = cluster.send(COORDINATOR, new TransactionRequest.Init(ID, TIMEOUT_MILLIS, null));
         cluster.run(SETTLE_MILLIS);
