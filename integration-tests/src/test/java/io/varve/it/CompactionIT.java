@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Test;
 
 @VarveCluster(settings = {"compaction.check.interval.ms=50", "tail.cache.bytes=0"})
 class CompactionIT {
-    private static final Duration PATIENCE = Duration.ofSeconds(30);
+    private static final Duration DEADLINE = Duration.ofSeconds(30);
     private static final int RECORDS = 5000;
     private static final int KEYS = 40;
 
@@ -50,7 +50,7 @@ class CompactionIT {
                 .config("delete.retention.ms", 0));
         Map<String, String> expected = produce(partition.topic());
 
-        await().atMost(PATIENCE).until(() -> read(partition).size() < RECORDS / 5);
+        await().atMost(DEADLINE).until(() -> read(partition).size() < RECORDS / 5);
 
         Map<String, String> last = new HashMap<>();
         long offset = -1;
@@ -74,7 +74,7 @@ class CompactionIT {
         produce(partition.topic());
 
         await().during(Duration.ofMillis(500))
-                .atMost(PATIENCE)
+                .atMost(DEADLINE)
                 .until(() -> read(partition).size() == RECORDS);
     }
 

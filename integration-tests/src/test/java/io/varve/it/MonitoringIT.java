@@ -35,7 +35,7 @@ import org.junit.jupiter.api.io.TempDir;
 class MonitoringIT {
     private static final Path SOURCES = Path.of(System.getProperty("varve.sources"));
     private static final Path PROMETHEUS = SOURCES.resolve("deploy/prometheus");
-    private static final Duration PATIENCE = Duration.ofSeconds(120);
+    private static final Duration DEADLINE = Duration.ofSeconds(120);
     private static final ObjectMapper JSON = new ObjectMapper();
 
     private final String address = "127.0.0.1:" + Ports.run(1);
@@ -64,7 +64,7 @@ class MonitoringIT {
                 Daemon prometheus = prometheus(nodes, directory)) {
             for (String query : queries) {
                 await(query)
-                        .atMost(PATIENCE)
+                        .atMost(DEADLINE)
                         .ignoreExceptions()
                         .untilAsserted(() -> assertThat(query(query).findValues("value"))
                                 .isNotEmpty()
@@ -83,7 +83,7 @@ class MonitoringIT {
 
             nodes.kill(3);
 
-            await().atMost(PATIENCE)
+            await().atMost(DEADLINE)
                     .untilAsserted(() -> assertThat(query("ALERTS").findValuesAsText("alertname"))
                             .contains("VarveNodeSilent", "VarvePartitionsUnderReplicated"));
             assertThat(JSON.readTree(get("http://" + address + "/api/v1/rules")).findValuesAsText("health"))

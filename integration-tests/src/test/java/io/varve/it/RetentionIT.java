@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 class RetentionIT {
-    private static final Duration PATIENCE = Duration.ofSeconds(20);
+    private static final Duration DEADLINE = Duration.ofSeconds(20);
     private static final int VALUE_BYTES = 1000;
     private static final int BATCH_BYTES = 4096;
     private static final int SEGMENT_BYTES = 32 * 1024;
@@ -41,7 +41,7 @@ class RetentionIT {
 
         produce(partition, 500, System.currentTimeMillis());
 
-        await().atMost(PATIENCE).until(() -> sizeBytes(partition) < retentionBytes + SEGMENT_BYTES);
+        await().atMost(DEADLINE).until(() -> sizeBytes(partition) < retentionBytes + SEGMENT_BYTES);
         assertThat(sizeBytes(partition)).as("no more than needed is removed").isGreaterThanOrEqualTo(retentionBytes);
         assertReadable(partition, 500);
     }
@@ -56,7 +56,7 @@ class RetentionIT {
         produce(partition, 200, now - Duration.ofMinutes(30).toMillis());
         produce(partition, 200, now);
 
-        await().atMost(PATIENCE).until(() -> beginning(partition) > 200 - RECORDS_PER_SEGMENT_MAX);
+        await().atMost(DEADLINE).until(() -> beginning(partition) > 200 - RECORDS_PER_SEGMENT_MAX);
         assertThat(beginning(partition)).as("what is young stays").isLessThanOrEqualTo(200);
         assertReadable(partition, 400);
     }
@@ -67,7 +67,7 @@ class RetentionIT {
 
         produce(partition, 200, System.currentTimeMillis());
 
-        await().during(Duration.ofMillis(500)).atMost(PATIENCE).until(() -> beginning(partition) == 0);
+        await().during(Duration.ofMillis(500)).atMost(DEADLINE).until(() -> beginning(partition) == 0);
     }
 
     private static void produce(TopicPartition partition, int records, long timeMs) {
@@ -97,7 +97,7 @@ class RetentionIT {
             long next = consumer.position(partition);
             assertThat(next).isPositive();
             while (next < end) {
-                for (ConsumerRecord<byte[], byte[]> record : consumer.poll(PATIENCE)) {
+                for (ConsumerRecord<byte[], byte[]> record : consumer.poll(DEADLINE)) {
                     assertThat(record.offset()).isEqualTo(next++);
                 }
             }

@@ -39,7 +39,7 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(300)
 class TestKitIT {
     private static final TopicPartition ORDERS = TopicPartition.of("orders", 0);
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
+    private static final Duration DEADLINE = Duration.ofSeconds(60);
     private static final Set<String> LENT = ConcurrentHashMap.newKeySet();
 
     @RepeatedTest(3)
@@ -66,7 +66,7 @@ class TestKitIT {
         var member =
                 client.consumer().group("billing").startFrom(Start.EARLIEST).build();
         member.subscribe(List.of("orders"));
-        assertThat(member.poll(PATIENCE)).hasSize(1);
+        assertThat(member.poll(DEADLINE)).hasSize(1);
         member.commit();
         server.kill(1);
     }
@@ -84,7 +84,7 @@ class TestKitIT {
         assertThat(producer.sendSync(ProducerRecord.of("orders", new byte[1])).offset())
                 .isEqualTo(1);
         server.restart();
-        await().atMost(PATIENCE)
+        await().atMost(DEADLINE)
                 .until(() -> client.admin().cluster().describeHealth().join().isHealthy());
     }
 
@@ -104,7 +104,7 @@ class TestKitIT {
                 .serverPort(address.getPort())
                 .buildBlocking();
         for (int round = 0; round < 2; round++) {
-            var connected = await().atMost(PATIENCE)
+            var connected = await().atMost(DEADLINE)
                     .ignoreExceptions()
                     .until(
                             () -> device.connectWith()
@@ -120,7 +120,7 @@ class TestKitIT {
                     .payload(new byte[1])
                     .send();
             device.disconnect();
-            await().atMost(PATIENCE)
+            await().atMost(DEADLINE)
                     .until(() -> !server.client()
                             .admin()
                             .mqtt()
@@ -197,14 +197,14 @@ class TestKitIT {
         told.add(consumer.poll(Duration.ZERO).count());
         consumer.resume(one);
         consumer.wakeup();
-        told.add(catchThrowable(() -> consumer.poll(PATIENCE)).getClass());
+        told.add(catchThrowable(() -> consumer.poll(DEADLINE)).getClass());
         while (!consumer.endOffsets(one).containsValue(consumer.position(ORDERS))) {
-            consumer.poll(PATIENCE).forEach(told::add);
+            consumer.poll(DEADLINE).forEach(told::add);
         }
         consumer.commit();
         consumer.committed(one).values().forEach(stored -> told.add(stored.offset()));
         consumer.close();
-        told.add(catchThrowable(() -> consumer.poll(PATIENCE)).getClass());
+        told.add(catchThrowable(() -> consumer.poll(DEADLINE)).getClass());
         return told;
     }
 }

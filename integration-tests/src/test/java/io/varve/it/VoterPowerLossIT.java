@@ -50,7 +50,7 @@ class VoterPowerLossIT {
     private static final UUID CLUSTER = new UUID(7, 7);
     private static final int STRUCK = 3;
     private static final int DISK_MIB = 64;
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
+    private static final Duration DEADLINE = Duration.ofSeconds(60);
     private static final RaftSettings.Tuning SNAPSHOT_OFTEN = new RaftSettings.Tuning(
             Duration.ofMillis(300), Duration.ofMillis(600), Duration.ofMinutes(10), 10, 1 << 20);
 
@@ -117,14 +117,14 @@ class VoterPowerLossIT {
 
     /** Ratis closes its files a little after it says that it is closed, and one that it could not write only as garbage. */
     private static void whenNobodyUsesIt(ThrowingRunnable what) {
-        await().atMost(PATIENCE).ignoreExceptions().untilAsserted(() -> {
+        await().atMost(DEADLINE).ignoreExceptions().untilAsserted(() -> {
             System.gc();
             what.run();
         });
     }
 
     private RatisQuorum leader() {
-        await().atMost(PATIENCE)
+        await().atMost(DEADLINE)
                 .until(() -> voters.values().stream().anyMatch(v -> v.leader().self()));
         return voters.values().stream()
                 .filter(v -> v.leader().self())
@@ -137,10 +137,10 @@ class VoterPowerLossIT {
         for (int i = 0; i < entries; i++) {
             CommandBody nothing =
                     new CommandBody.DeleteTopics(List.of(new CommandBody.TopicToDelete(new UUID(9, i), "")));
-            await().atMost(PATIENCE)
+            await().atMost(DEADLINE)
                     .ignoreExceptionsMatching(VoterPowerLossIT::ledNoMore)
                     .until(() -> {
-                        leader().submit(MetadataCommand.unfenced(nothing)).get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
+                        leader().submit(MetadataCommand.unfenced(nothing)).get(DEADLINE.toSeconds(), TimeUnit.SECONDS);
                         return true;
                     });
         }
@@ -166,7 +166,7 @@ class VoterPowerLossIT {
         // given a voter that missed what the others have in their snapshots only
         List.of(1, 2, STRUCK).forEach(this::start);
         write(3);
-        await().atMost(PATIENCE).until(() -> voter(STRUCK).image().index() > 0);
+        await().atMost(DEADLINE).until(() -> voter(STRUCK).image().index() > 0);
         stop(STRUCK);
         for (int round = 0; hasWholeLog(1) || hasWholeLog(2); round++) {
             int one = 1 + round % 2;
@@ -177,13 +177,13 @@ class VoterPowerLossIT {
         // when it is sent one, and loses its power
         long index = leader().image().index();
         start(STRUCK);
-        await().atMost(PATIENCE).until(() -> voter(STRUCK).image().index() >= index);
+        await().atMost(DEADLINE).until(() -> voter(STRUCK).image().index() >= index);
         losePower(true);
         // then it comes back, and takes part
         start(STRUCK);
         write(1);
         long newest = leader().image().index();
-        await().atMost(PATIENCE).until(() -> voter(STRUCK).image().index() >= newest);
+        await().atMost(DEADLINE).until(() -> voter(STRUCK).image().index() >= newest);
     }
 
     @Test
@@ -207,7 +207,7 @@ class VoterPowerLossIT {
                 .build();
         try {
             return RaftServerProtocolServiceGrpc.newBlockingStub(channel)
-                    .withDeadlineAfter(PATIENCE.toSeconds(), TimeUnit.SECONDS)
+                    .withDeadlineAfter(DEADLINE.toSeconds(), TimeUnit.SECONDS)
                     .requestVote(RequestVoteRequestProto.newBuilder()
                             .setServerRequest(RaftRpcRequestProto.newBuilder()
                                     .setRequestorId(peer(candidate))

@@ -10,9 +10,9 @@ import java.util.List;
 import java.util.function.Supplier;
 
 /**
- * What {@code group lag} prints, for the groups that this node looks after. <i>Thread-safe.</i>
+ * The figures of {@code group lag}, for the groups that this node coordinates. <i>Thread-safe.</i>
  *
- * @param groups as last looked at
+ * @param groups supplies the latest sample
  */
 public record GroupMetrics(Supplier<List<GroupDescription>> groups) implements MultiCollector {
 

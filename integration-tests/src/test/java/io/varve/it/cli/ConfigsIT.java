@@ -22,7 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Three processes: configs that change while they run, and are still so after all were restarted. */
 class ConfigsIT {
-    private static final Duration PATIENCE = Duration.ofSeconds(30);
+    private static final Duration DEADLINE = Duration.ofSeconds(30);
     private static final ObjectMapper JSON = new ObjectMapper();
 
     @TempDir
@@ -54,12 +54,12 @@ class ConfigsIT {
             send(producer, 20_000);
             assertThat(varve.text("topic", "alter", "orders", "--set", "max.message.bytes=10000"))
                     .contains("max.message.bytes", "1048576", "10000", "with the next batch");
-            await().atMost(PATIENCE)
+            await().atMost(DEADLINE)
                     .untilAsserted(() ->
                             assertThatThrownBy(() -> send(producer, 20_000)).hasMessageContaining("10000"));
             send(producer, 1_000);
             varve.ok("config", "unset", "topic", "orders", "max.message.bytes");
-            await().atMost(PATIENCE).untilAsserted(() -> send(producer, 20_000));
+            await().atMost(DEADLINE).untilAsserted(() -> send(producer, 20_000));
         }
         varve.ok("config", "set", "topic", "orders", "retention.ms=86400000", "min.insync.replicas=3");
         cluster.stopAll();
@@ -151,7 +151,7 @@ class ConfigsIT {
             if (varve.run("partition", "transfer-leader", "trimmed:0", "--to", String.valueOf(id))
                             .exitCode()
                     == 0) {
-                await().atMost(PATIENCE)
+                await().atMost(DEADLINE)
                         .untilAsserted(() -> assertThat(varve.text("consume", "trimmed", "-p", "0"))
                                 .isEqualTo("e\nf\ng\nh\ni\nj\n"));
             }

@@ -23,8 +23,8 @@ import org.jspecify.annotations.Nullable;
 
 /** A cluster as an operator sees it, and waits for it. Confined to one thread. */
 public final class ClusterView {
-    private static final Duration LOOK = Duration.ofMillis(50);
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
+    private static final Duration TICK = Duration.ofMillis(50);
+    private static final Duration DEADLINE = Duration.ofSeconds(60);
 
     private final VarveClient client;
     private final String topic;
@@ -189,7 +189,7 @@ public final class ClusterView {
 
     /** Waits until the condition holds. A call that fails counts as not yet. */
     private void await(String what, BooleanSupplier condition) {
-        await(what, PATIENCE, LOOK, condition);
+        await(what, DEADLINE, TICK, condition);
     }
 
     void await(String what, Duration timeout, Duration interval, BooleanSupplier condition) {

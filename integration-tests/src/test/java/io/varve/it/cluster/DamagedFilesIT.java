@@ -36,7 +36,7 @@ class DamagedFilesIT {
     private static final long SEED = Long.getLong("varve.it.seed", System.nanoTime());
     private static final SteadyLoad.Settings LOAD = new SteadyLoad.Settings(2, 600, 300);
     private static final int NODES = 3;
-    private static final Duration PATIENCE = Duration.ofSeconds(40);
+    private static final Duration DEADLINE = Duration.ofSeconds(40);
     private static final Map<String, Object> QUICK = Map.of(
             "topic.default.segment.bytes", 65_536,
             "retention.check.interval.ms", 500,
@@ -229,8 +229,8 @@ class DamagedFilesIT {
     }
 
     private void awaitTrue(String what, Condition condition) throws IOException {
-        if (!Pauses.until(PATIENCE, Duration.ofMillis(50), condition)) {
-            throw new AssertionError("not within " + PATIENCE + ": " + what + "; "
+        if (!Pauses.until(DEADLINE, Duration.ofMillis(50), condition)) {
+            throw new AssertionError("not within " + DEADLINE + ": " + what + "; "
                     + cluster.view().describe()
                     + String.join("\n", cluster.nodes().errorLines()));
         }

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** The first start of a cluster on a machine that is so busy that the first leader is replaced before anybody hears of it. */
 @Timeout(300)
 class FirstLeaderStoppedIT {
-    private static final Duration PATIENCE = Duration.ofMinutes(2);
+    private static final Duration DEADLINE = Duration.ofMinutes(2);
 
     @TempDir
     Path directory;
@@ -85,7 +85,7 @@ class FirstLeaderStoppedIT {
     }
 
     private static void await(Path file) {
-        Awaitility.await(file.toString()).atMost(PATIENCE).until(() -> Files.exists(file));
+        Awaitility.await(file.toString()).atMost(DEADLINE).until(() -> Files.exists(file));
     }
 
     private static RaftFormat format(ClusterProcesses nodes, int id) throws IOException {

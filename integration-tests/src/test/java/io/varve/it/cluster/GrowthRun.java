@@ -38,8 +38,8 @@ public final class GrowthRun {
     private static final int MEMBERS = 2;
     private static final int FOURTH = 4;
     private static final int FIFTH = 5;
-    private static final Duration LOOK = Duration.ofMillis(100);
-    private static final Duration PATIENCE = Duration.ofSeconds(120);
+    private static final Duration TICK = Duration.ofMillis(100);
+    private static final Duration DEADLINE = Duration.ofSeconds(120);
     private static final int SHOWN = 20;
 
     private final LoadedCluster cluster;
@@ -135,7 +135,7 @@ public final class GrowthRun {
         }
         Runs.requireAll(client.admin().placement().move(plan.replicas()).join());
         var placement = client.admin().placement();
-        assertThat(Pauses.until(PATIENCE, LOOK, () -> placement.list().join().isEmpty()))
+        assertThat(Pauses.until(DEADLINE, TICK, () -> placement.list().join().isEmpty()))
                 .as(() -> "still moving: " + placement.list().join())
                 .isTrue();
     }
@@ -152,7 +152,7 @@ public final class GrowthRun {
                 .map(end -> "the group has done " + done.get(end.getKey()) + " of " + end.getValue() + " records of "
                         + end.getKey())
                 .toList();
-        Pauses.until(PATIENCE, LOOK, () -> left.get().isEmpty());
+        Pauses.until(DEADLINE, TICK, () -> left.get().isEmpty());
         return left.get();
     }
 }

@@ -40,7 +40,7 @@ public final class LoadedCluster implements AutoCloseable {
 
     private static final int READERS = 2;
     private static final int FIRST_RECORDS = 200;
-    private static final Duration LOOK = Duration.ofMillis(5);
+    private static final Duration TICK = Duration.ofMillis(5);
     private static final Duration PROGRESS_TIMEOUT = Duration.ofSeconds(60);
     private static final Duration DRAIN_TIMEOUT = Duration.ofSeconds(30);
 
@@ -188,7 +188,7 @@ public final class LoadedCluster implements AutoCloseable {
     /** Returns when so many records more were acknowledged. */
     public void awaitAcknowledged(long more) {
         long target = load.acknowledged() + more;
-        if (!Pauses.until(PROGRESS_TIMEOUT, LOOK, () -> load.acknowledged() >= target)) {
+        if (!Pauses.until(PROGRESS_TIMEOUT, TICK, () -> load.acknowledged() >= target)) {
             throw new AssertionError("not within %s: %d records acknowledged after %d; failures %s; %s"
                     .formatted(PROGRESS_TIMEOUT, more, load.acknowledged(), load.failures(), view.describe()));
         }
@@ -201,7 +201,7 @@ public final class LoadedCluster implements AutoCloseable {
      */
     public Map<TopicPartition, Long> awaitTakeover(List<TopicPartition> partitions, long sinceNanos) {
         Map<TopicPartition, Long> found = new LinkedHashMap<>();
-        boolean isComplete = Pauses.until(PROGRESS_TIMEOUT, LOOK, () -> {
+        boolean isComplete = Pauses.until(PROGRESS_TIMEOUT, TICK, () -> {
             for (TopicPartition partition : partitions) {
                 if (!found.containsKey(partition)) {
                     load.times(partition)

@@ -22,8 +22,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ManyPartitionsRun {
     private static final int NODES = 3;
-    private static final Duration LOOK = Duration.ofMillis(20);
-    private static final Duration PATIENCE = Duration.ofSeconds(120);
+    private static final Duration TICK = Duration.ofMillis(20);
+    private static final Duration DEADLINE = Duration.ofSeconds(120);
 
     private final ClusterProcesses nodes;
     private final VarveClient client;
@@ -65,7 +65,7 @@ public final class ManyPartitionsRun {
                 .createTopic(NewTopic.of(topic, partitions, NODES).config("min.insync.replicas", 2))
                 .join();
         long created = since(begin);
-        view.await("leaders", PATIENCE, LOOK, () -> isLedEverywhere(view));
+        view.await("leaders", DEADLINE, TICK, () -> isLedEverywhere(view));
         long led = since(begin);
         try (Producer<byte[], byte[]> producer = client.producer().build()) {
             sendOneToEach(producer, topic);
@@ -78,8 +78,8 @@ public final class ManyPartitionsRun {
             nodes.kill(victim);
             view.await(
                     "new leaders",
-                    PATIENCE,
-                    LOOK,
+                    DEADLINE,
+                    TICK,
                     () -> isLedEverywhere(view) && !view.leaders().containsValue(victim));
             long ledAgain = since(killed);
             sendOneToEach(producer, topic);
@@ -116,7 +116,7 @@ public final class ManyPartitionsRun {
                     (stored, failure) -> count(outcomes, failure));
         }
         producer.flush();
-        new ClusterView(client, topic).await("the outcomes", PATIENCE, LOOK, () -> outcomes.getCount() == 0);
+        new ClusterView(client, topic).await("the outcomes", DEADLINE, TICK, () -> outcomes.getCount() == 0);
     }
 
     private void count(CountDownLatch outcomes, @Nullable VarveException failure) {

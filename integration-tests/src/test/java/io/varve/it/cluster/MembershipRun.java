@@ -29,8 +29,8 @@ public final class MembershipRun {
     private static final int STEP_MS_MAX = 4000;
 
     private static final int DOWN_MS_MAX = 3000;
-    private static final Duration PATIENCE = Duration.ofSeconds(120);
-    private static final Duration LOOK = Duration.ofMillis(50);
+    private static final Duration DEADLINE = Duration.ofSeconds(120);
+    private static final Duration TICK = Duration.ofMillis(50);
 
     private final LoadedCluster cluster;
     private final Path said;
@@ -100,8 +100,8 @@ public final class MembershipRun {
         try {
             while (running.isRunning() || running.exitCode() != 0) {
                 long passed = System.nanoTime() - begin;
-                if (passed > PATIENCE.toNanos()) {
-                    throw new AssertionError("not within " + PATIENCE + ": " + command + "; it said:\n"
+                if (passed > DEADLINE.toNanos()) {
+                    throw new AssertionError("not within " + DEADLINE + ": " + command + "; it said:\n"
                             + running.output() + cluster.view().describe());
                 }
                 if (!running.isRunning()) {
@@ -126,7 +126,7 @@ public final class MembershipRun {
                         cluster.nodes().launch(id);
                     }
                 }
-                Pauses.of(LOOK);
+                Pauses.of(TICK);
             }
         } finally {
             running.close();

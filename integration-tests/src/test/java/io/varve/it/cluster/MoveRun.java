@@ -31,8 +31,8 @@ public final class MoveRun {
     private static final int STEP_MS_MAX = 1500;
     private static final int DOWN_MS_MAX = 3000;
     private static final long SLOW_BYTES = 2_000_000; // in a second: more than is written
-    private static final Duration PATIENCE = Duration.ofSeconds(90);
-    private static final Duration LOOK = Duration.ofMillis(50);
+    private static final Duration DEADLINE = Duration.ofSeconds(90);
+    private static final Duration TICK = Duration.ofMillis(50);
 
     private final LoadedCluster cluster;
     private final Random random;
@@ -83,8 +83,8 @@ public final class MoveRun {
         cluster.nodes().launch(victim);
         cluster.nodes().awaitReady();
         Pauses.until(
-                PATIENCE.minusNanos(System.nanoTime() - begin),
-                LOOK,
+                DEADLINE.minusNanos(System.nanoTime() - begin),
+                TICK,
                 () -> left(wanted).isEmpty());
         List<TopicPartition> left = left(wanted);
         if (!left.isEmpty()) {

@@ -36,7 +36,7 @@ import org.jspecify.annotations.Nullable;
 public final class SecuringRun {
 
     private static final SteadyLoad.Settings LOAD = new SteadyLoad.Settings(2, 500, 500);
-    private static final Duration PATIENCE = Duration.ofMinutes(2);
+    private static final Duration DEADLINE = Duration.ofMinutes(2);
     private static final String PASSWORD = "of this run";
 
     private final ClusterProcesses nodes;
@@ -119,7 +119,7 @@ public final class SecuringRun {
         step("all trust the new authority");
         String before = asOwner("cert status").lines().toList().get(1).strip().split(" +", -1)[2];
         certify("new");
-        await().atMost(PATIENCE).until(() -> !asOwner("cert status").contains(before));
+        await().atMost(DEADLINE).until(() -> !asOwner("cert status").contains(before));
         awaitStatus("no node uses it");
         asOwner("cert revoke -y " + before);
         step("all show it, and an old certificate is revoked");
@@ -209,7 +209,7 @@ public final class SecuringRun {
     }
 
     private void awaitStatus(String words) {
-        await().atMost(PATIENCE)
+        await().atMost(DEADLINE)
                 .untilAsserted(() -> assertThat(asOwner("cert status")).contains(words));
     }
 
@@ -252,7 +252,7 @@ public final class SecuringRun {
     private String varve(String line) throws IOException {
         try (OperatorCommand command = OperatorCommand.start(
                 "", Files.createTempFile(directory, "command", ".log"), List.of(line.split(" ", -1)))) {
-            await().atMost(PATIENCE).until(() -> !command.isRunning());
+            await().atMost(DEADLINE).until(() -> !command.isRunning());
             assertThat(command.exitCode()).as("%s: %s", line, command.output()).isZero();
             return command.output().replaceAll("(?m)^waiting for .*\\R", "");
         }

@@ -37,8 +37,8 @@ public final class ThrottledMoveRun {
     private static final long MB = 1_000_000;
     private static final Duration WINDOW = Duration.ofSeconds(15);
     private static final Duration WARM_UP = Duration.ofSeconds(20);
-    private static final Duration PATIENCE = Duration.ofMinutes(5);
-    private static final Duration LOOK = Duration.ofMillis(200);
+    private static final Duration DEADLINE = Duration.ofMinutes(5);
+    private static final Duration TICK = Duration.ofMillis(200);
     private static final SteadyLoad.Settings LOAD = new SteadyLoad.Settings(1, 2000, 500);
     private static final List<List<Integer>> CLIENTS = List.of(List.of(1, 2, 3), List.of(2, 3, 4), List.of(3, 4, 1));
 
@@ -99,7 +99,7 @@ public final class ThrottledMoveRun {
         var failures = new ConcurrentLinkedQueue<VarveException>();
         long begin = System.nanoTime();
         try (Producer<byte[], byte[]> producer = client.producer()
-                .deliveryTimeout(PATIENCE)
+                .deliveryTimeout(DEADLINE)
                 .onBufferFull(BufferFull.BLOCK)
                 .build()) {
             for (long n = 0; n < bytes / RECORD_BYTES && failures.isEmpty(); n++) {
@@ -130,7 +130,7 @@ public final class ThrottledMoveRun {
             long beside = load.measureP99Micros(WINDOW);
             long left = left(round);
             while (left(round) > 0) {
-                Pauses.of(LOOK);
+                Pauses.of(TICK);
             }
             ratios.add((double) beside / alone);
             System.out.printf(

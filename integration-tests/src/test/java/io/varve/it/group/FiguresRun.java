@@ -48,7 +48,7 @@ public final class FiguresRun {
     private static final String JOINS = "joins";
     private static final Duration COMMITTING = Duration.ofSeconds(10);
     private static final Duration POLL = Duration.ofMillis(50);
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
+    private static final Duration DEADLINE = Duration.ofSeconds(60);
 
     private final ClusterProcesses nodes;
     private final VarveClient client;
@@ -222,8 +222,8 @@ public final class FiguresRun {
     }
 
     private static void awaitTrue(Pauses.Condition condition) {
-        assertThat(Pauses.until(PATIENCE, Duration.ofMillis(1), condition))
-                .as("within %s", PATIENCE)
+        assertThat(Pauses.until(DEADLINE, Duration.ofMillis(1), condition))
+                .as("within %s", DEADLINE)
                 .isTrue();
     }
 

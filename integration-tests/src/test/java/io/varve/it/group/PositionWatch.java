@@ -16,7 +16,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 
 /** Looks all the time where a group is and who leads its topic: positions must never go back. *Thread-safe.* */
 final class PositionWatch implements AutoCloseable {
-    private static final Duration LOOK = Duration.ofMillis(50);
+    private static final Duration TICK = Duration.ofMillis(50);
 
     private final VarveClient client;
     private final String group;
@@ -44,7 +44,7 @@ final class PositionWatch implements AutoCloseable {
             } catch (CompletionException | VarveException e) {
                 // asked again: a coordinator has just gone
             }
-            Pauses.of(LOOK);
+            Pauses.of(TICK);
         }
     }
 

@@ -18,7 +18,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 /** A consumer that reads partitions from their beginning on a thread of its own, and remembers everything. <i>Thread-safe.</i> */
 public final class LiveReader implements AutoCloseable {
     private static final Duration POLL = Duration.ofMillis(200);
-    private static final Duration LOOK = Duration.ofMillis(20);
+    private static final Duration TICK = Duration.ofMillis(20);
 
     private final String name;
     private final Thread thread;
@@ -52,7 +52,7 @@ public final class LiveReader implements AutoCloseable {
 
     /** Returns when so much was read, nothing more can come, or the time is up. */
     public void await(Map<TopicPartition, Long> endOffsets, Duration timeout) {
-        Pauses.until(timeout, LOOK, () -> hasReached(endOffsets) || !thread.isAlive());
+        Pauses.until(timeout, TICK, () -> hasReached(endOffsets) || !thread.isAlive());
     }
 
     @Override

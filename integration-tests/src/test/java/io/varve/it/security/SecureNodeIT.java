@@ -59,7 +59,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(240)
 class SecureNodeIT {
 
-    private static final Duration PATIENCE = Duration.ofSeconds(90);
+    private static final Duration DEADLINE = Duration.ofSeconds(90);
     private static final Duration POLL = Duration.ofMillis(100);
 
     private static SecureNode node;
@@ -115,7 +115,7 @@ class SecureNodeIT {
                             e -> assertThat(List.of(e.principal(), e.operation(), e.resource()))
                                     .containsExactly("User:newcomer", "describe", "topic:audited"));
         }
-        await().atMost(PATIENCE)
+        await().atMost(DEADLINE)
                 .untilAsserted(
                         () -> assertThat(node.log().replace("\"", ""))
                                 .contains(
@@ -198,11 +198,11 @@ class SecureNodeIT {
             assertThatThrownBy(() -> pollUntil(consumer, () -> false))
                     .isInstanceOf(AuthenticationException.class)
                     .hasMessageContaining(own.serial() + " of User:CN=billing is revoked");
-            await().atMost(PATIENCE)
+            await().atMost(DEADLINE)
                     .untilAsserted(
                             () -> assertThat(node.log()).containsPattern("closed a connection .*" + own.serial()));
             Certificates.link(own.place(), node.certificates.issue(Certificates.client("billing")));
-            await().atMost(PATIENCE)
+            await().atMost(DEADLINE)
                     .ignoreExceptions()
                     .until(() -> whoIs(client).equals("User:CN=billing"));
         }
@@ -234,7 +234,7 @@ class SecureNodeIT {
                 Files.readString(node.certificates.issue(Certificates.node(1)).certificate()));
         awaitProblem("does not match the certificate");
         Files.writeString(next.certificate(), whole);
-        await().atMost(PATIENCE)
+        await().atMost(DEADLINE)
                 .untilAsserted(
                         () -> assertThat(node.security.certificates().join().getNodes(0))
                                 .extracting(NodeCertificate::getSerial, NodeCertificate::getProblem)
@@ -242,7 +242,7 @@ class SecureNodeIT {
     }
 
     private static void awaitProblem(String words) {
-        await().atMost(PATIENCE)
+        await().atMost(DEADLINE)
                 .untilAsserted(() -> assertThat(node.admin
                                 .admin()
                                 .cluster()
@@ -376,7 +376,7 @@ class SecureNodeIT {
                     "varve.v1.LoginService/Login",
                     "",
                     LoginRequest.newBuilder().setUser("x".repeat(1 << 20)).build());
-            await().atMost(PATIENCE)
+            await().atMost(DEADLINE)
                     .untilAsserted(() -> assertThat(node.log())
                             .contains("a frame of 1048576 bytes, the limit is 16384", "Login has"));
         }
@@ -386,7 +386,7 @@ class SecureNodeIT {
     void shouldLetTheOwnerInByAnAddressThatIsNotInTheCertificate() throws IOException {
         try (VarveClient owner = VarveClient.builder()
                 .bootstrap("localhost:" + node.files.publicPort())
-                .requestTimeout(PATIENCE)
+                .requestTimeout(DEADLINE)
                 .tls(Tls.trust(node.certificates.ca()))
                 .credentials(Credentials.owner(node.files.ownerToken()))
                 .build()) {

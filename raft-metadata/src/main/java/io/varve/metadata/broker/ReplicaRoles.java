@@ -56,7 +56,7 @@ public final class ReplicaRoles {
     }
 
     /**
-     * What the metadata asks for now.
+     * Derives the roles of this node's replicas from the current metadata.
      *
      * <p>Nothing but deletions is done before an image has this node's own registration, because a voter that is behind
      * could send one that is older than what this node held in its former life, and its replicas would be put aside.
