@@ -1,10 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Runs LogLoad of dev/tools, the load generator for the log rows of dev/bench/peer."""
+"""Runs a load generator for the log rows of dev/bench/peer: LogLoad of dev/tools, or peer_librdkafka.py."""
 
 import json
 import subprocess
 
-from peer_systems import JAVA_QUIET, LIB, tool
+from peer_systems import HOME, JAVA_QUIET, LIB, tool
 
 # Both clients get the same options, and none that tunes a library. The last two prevent warnings on Java 24 and later.
 JAVA_OPTIONS = [
@@ -24,9 +24,12 @@ JAVA_OPTIONS = [
 class Generator:
     def __init__(self, library: str, java_options: list[str]) -> None:
         self.library = library
-        own_jars = ["--class-path", f"{LIB}/*"] if library == "kafka" else []  # Kafka keeps its own lz4 and logging.
-        java, *rest = tool(*own_jars, JAVA_QUIET, "LogLoad", library)
-        self.command = [java, *JAVA_OPTIONS, *java_options, *rest]
+        if library == "librdkafka":  # Only the system's Python sees Debian's python3-confluent-kafka.
+            self.command = ["/usr/bin/python3", f"{HOME}/dev/bench/peer_librdkafka.py"]
+        else:
+            own_jars = ["--class-path", f"{LIB}/*"] if library == "kafka" else []  # Kafka keeps its lz4 and logging.
+            java, *rest = tool(*own_jars, JAVA_QUIET, "LogLoad", library)
+            self.command = [java, *JAVA_OPTIONS, *java_options, *rest]
         self.start()
 
     def start(self) -> None:

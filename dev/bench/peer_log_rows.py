@@ -14,6 +14,14 @@ class Row:
     durability: str = "flushed"
     # The client that drives Varve's nodes: "varve" is Varve's own, and "shared" is Kafka's.
     client: str = "varve"
+    # The client library on both systems, if the row allows only one: "kafka" or "librdkafka".
+    library: str | None = None
+    # Further topic configs, as NAME=VALUE.
+    configs: tuple[str, ...] = ()
+    # Whether the runs take place while a node of each system is down.
+    node_down: bool = False
+    # How many times as long as the other rows' its counted runs are.
+    stretch: int = 1
     # The mode of BareCluster.java that gives the machine's limit.
     bare: str | None = None
     # The seconds of the uncounted run on each system.
@@ -23,7 +31,7 @@ class Row:
 
     @property
     def writes(self) -> bool:
-        return self.workload in ("produce", "paced", "end-to-end", "backlog")
+        return self.workload in ("produce", "paced", "end-to-end", "backlog", "fleet")
 
     @property
     def reads_backlog(self) -> bool:
@@ -32,7 +40,8 @@ class Row:
     @property
     def needs_memory(self) -> bool:
         """Whether a run adds gigabytes to the page cache."""
-        return self.workload in ("produce", "backlog")
+        is_flood = self.workload == "fleet" and "rate" not in self.options
+        return is_flood or self.workload in ("produce", "backlog", "compaction")
 
     @property
     def sends_lines(self) -> bool:
@@ -51,7 +60,8 @@ THROUGHPUT = ["MiB/s", "nodes", "client", "machine"]
 LATENCY = ["p50", "p99", "per_record", "client_per_record", "machine_per_record"]
 
 # The rows run in this order: the cold start before the warm-up, latencies before the rows that fill the page cache,
-# and the least important rows last, because they are dropped if the time runs out.
+# and the least important rows last, because they are dropped if the time runs out. The row that kills a node is the
+# very last, because it leaves that node cold.
 ROWS = {
     "restart": Row(
         "Restart all three nodes", ["seconds", "serving", "cpu", "young", "young_nodes"], "restart", overhead=0
@@ -67,6 +77,18 @@ ROWS = {
         bare="single",
         overhead=15,
     ),
+    "fleet-steady": Row(
+        "From 30 producers to a group of 6, 2,000 keyed records/s of 1 KiB, 120 partitions, Kafka's client on both",
+        LATENCY,
+        "fleet",
+        KEYED | {"producers": 30, "consumers": 6, "rate": 2000},
+        partitions=120,
+        client="shared",
+        library="kafka",
+        stretch=3,
+        warm_up=20,
+        overhead=150,
+    ),
     "backlog": Row(
         "Read a backlog from the disk, and time 2,000 writes/s beside it",
         ["p50", "p99", *THROUGHPUT, "disk"],
@@ -76,6 +98,14 @@ ROWS = {
     ),
     "consume": Row(
         "Consume 1 KiB records from the page cache, one consumer", THROUGHPUT, "consume", bare="consume", overhead=12
+    ),
+    "consume-shared": Row(
+        "Consume 1 KiB records from the page cache, one consumer, Kafka's client on both",
+        THROUGHPUT,
+        "consume",
+        client="shared",
+        bare="consume",
+        overhead=12,
     ),
     "groups": Row(
         "Four consumer groups read one topic at once", THROUGHPUT, "consume", {"groups": 4}, bare="consume", overhead=12
@@ -109,6 +139,14 @@ ROWS = {
         client="shared",
         bare="flushed",
     ),
+    "librdkafka": Row(
+        "Produce 1 KiB records, librdkafka with its defaults on both",
+        THROUGHPUT,
+        "produce",
+        client="shared",
+        library="librdkafka",
+        bare="flushed",
+    ),
     "idle": Row("Idle, after load", ["percent", "memory"], "idle", overhead=0),
     "small": Row(
         "Produce 100 B records, batches of 256 KiB, linger 10 ms",
@@ -132,15 +170,41 @@ ROWS = {
         KEYED,
         bare="flushed",
     ),
+    "compaction": Row(
+        "Compact a log of 100 B records on every node, and time 2,000 writes/s beside it, Kafka's client on both",
+        ["MiB/s", "p99", "p99_alone", "p99_factor"],
+        "compaction",
+        PACED,
+        client="shared",
+        library="kafka",
+        stretch=2,
+        overhead=400,
+    ),
+    "fleet-flood": Row(
+        "From 4 producers to a group of 2 at full speed, one node down, 120 partitions, Kafka's client on both",
+        THROUGHPUT,
+        "fleet",
+        KEYED | {"producers": 4, "consumers": 2},
+        partitions=120,
+        client="shared",
+        library="kafka",
+        node_down=True,
+        stretch=3,
+        warm_up=10,
+        overhead=300,
+    ),
 }
-DEFAULT = [name for name in ROWS if name != "keyed-6"]
+ONLY_BY_NAME = ["fleet-steady", "consume-shared", "librdkafka", "keyed-6", "compaction", "fleet-flood"]
+DEFAULT = [name for name in ROWS if name not in ONLY_BY_NAME]
 QUICK = ["restart", "paced", "end-to-end", "consume", "tuned", "default", "lz4", "keyed-600"]
 
 # Keys and a long linger give every partition of both systems the same records, in full batches.
 BACKLOG = replace(ROWS["tuned"], options=TUNED | KEYED | {"linger": 5000})
+# The writes of the row `compaction`, without the compaction.
+WITHOUT_COMPACTION = replace(ROWS["compaction"], workload="paced", figures=LATENCY)
 
-# The mixed load before the steady rows, in seconds for each system. A minute of it uses the system's own client. The
-# last three steps write little, and take more than a minute for both systems together, so latency rows can follow.
+# The mixed load before the steady rows, in seconds. Each client that a row will use runs every step, so that each of
+# Varve's listeners gets the same warm-up as Kafka. The last three steps write little, so latency rows can follow.
 WARM_UP = [
     (ROWS["tuned"], 3),
     (ROWS["keyed-6"], 6),

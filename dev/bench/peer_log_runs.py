@@ -9,13 +9,14 @@ import math
 import os
 import shlex
 import time
-from dataclasses import dataclass
+from collections.abc import Collection, Iterator
+from dataclasses import dataclass, replace
 from pathlib import Path
 
 import peer_machine as machine
 from cluster import Cluster
 from peer_generator import Generator
-from peer_log_rows import BACKLOG, ROWS, Row
+from peer_log_rows import BACKLOG, ROWS, TUNED, Row
 from peer_systems import LIB, KafkaClient, VarveClient, ask, run, tool
 from warm_memory import WarmMemory
 
@@ -23,6 +24,9 @@ REPLICAS = 3
 # A run writes at most this much, so that its replicas fit into the warm memory. It is also the size of the backlog.
 MAX_BYTES = 1_500_000_000
 COLD_BYTES = 200_000_000
+# The values in a log that is to be compacted. Below the minimum, its segments would be smaller than Kafka allows.
+DIRTY_BYTES, MIN_DIRTY_BYTES = 400_000_000, 100_000_000
+COMPACTION_TIMEOUT_SECONDS = 240
 # The time limit of a run that is meant to end at its byte limit.
 UNHURRIED_SECONDS = 90
 # CPU time is counted for this long after the last acknowledgement, to include writes that a node has deferred.
@@ -45,6 +49,9 @@ class Topic:
     row: Row
     acknowledged: int = 0
 
+    def read_back(self) -> None:
+        self.client.read_back(self.name, self.acknowledged)
+
 
 @dataclass
 class Measurement:
@@ -53,8 +60,8 @@ class Measurement:
     profile: dict[str, dict[str, list[float]]]
 
 
-def library(client: KafkaClient) -> str:
-    return "varve" if isinstance(client, VarveClient) else "kafka"
+def library(client: KafkaClient, row: Row) -> str:
+    return row.library or ("varve" if isinstance(client, VarveClient) else "kafka")
 
 
 def read_lines(path: str) -> bytes:
@@ -76,7 +83,9 @@ class Runner:
         self.directory, self.memory, self.scale = directory, memory, asked.scale
         self.clusters = {client.cluster for client in clients}
         java_options = shlex.split(asked.client_java_options)
-        self.generators = {name: Generator(name, java_options) for name in set(map(library, clients))}
+        rows = [BACKLOG, *(ROWS[name] for name in asked.rows if name in ROWS)]
+        libraries = {library(client, row) for client in clients for row in rows}
+        self.generators = {name: Generator(name, java_options) for name in libraries}
         self.max_bytes = self.scaled(MAX_BYTES // 4 if asked.quick else MAX_BYTES)
         self.numbers = itertools.count(1)
         self.topics: list[Topic] = []
@@ -91,7 +100,7 @@ class Runner:
 
     def create(self, client: KafkaClient, row: Row) -> Topic:
         topic = Topic(client, f"log-{next(self.numbers)}", row)
-        client.create(topic.name, {"partitions": row.partitions, "durability": row.durability})
+        client.create(topic.name, {"partitions": row.partitions, "durability": row.durability, "configs": row.configs})
         self.topics.append(topic)
         if row.keeps_topic and client.name == "kafka":
             ask("made", client.servers, topic.name, REPLICAS * row.partitions)
@@ -116,8 +125,47 @@ class Runner:
     def preload_backlog(self, client: KafkaClient) -> None:
         self.open(client, ROWS["consume"], None)
         with self.memory.lent():
-            self.generators[library(client)].ask("preload")
-        self.close_and_check(client, None)
+            self.generators[library(client, ROWS["consume"])].ask("preload")
+        self.close_and_check(client, ROWS["consume"], None)
+
+    def write_dirty_log(self, client: KafkaClient) -> Topic:
+        """Writes each key 40 times. The latest records and the active segments are under a tenth of the log."""
+        size = max(MIN_DIRTY_BYTES, self.scaled(DIRTY_BYTES))
+        options = TUNED | {"size": 100, "keys": size // (100 * 40)}
+        row = replace(ROWS["small"], options=options, library="kafka", configs=(f"segment.bytes={size // 95}",))
+        log = self.create(client, row)
+        self.run(client, row, log, UNHURRIED_SECONDS, max_bytes=size)
+        machine.evict_segments(self.directory)
+        return log
+
+    def compact(self, log: Topic, beside: Topic, profile: bool) -> Measurement:
+        """Compacts a log while a producer writes to another topic. It then checks the log, and deletes it."""
+        client = log.client
+        row = replace(beside.row, options=beside.row.options | {"servers": client.servers, "log": log.name})
+        measurement = self.run(client, row, beside, COMPACTION_TIMEOUT_SECONDS, profile)
+        keys, end = map(int, ask("latest", client.servers, log.name).split())
+        if (keys, end) != (log.row.options["keys"], log.acknowledged):
+            raise RuntimeError(
+                f"{client.name} acknowledged {log.acknowledged} records with {log.row.options['keys']} keys, "
+                f"but after compaction the records end at {end}, and {keys} keys have their latest one"
+            )
+        self.delete(log)
+        return measurement
+
+    @contextlib.contextmanager
+    def node_down(self, topics: Collection[Topic]) -> Iterator[None]:
+        """Kills the last node of each topic's cluster. Afterwards it deletes the topics, and lets the nodes rejoin."""
+        witnesses = [self.create(topic.client, BACKLOG) for topic in topics]
+        for topic in topics:
+            # The first consumer group makes a system create its offsets topic, which needs all nodes.
+            self.open(topic.client, topic.row, topic)
+            self.close_and_check(topic.client, topic.row, topic)
+            topic.client.cluster.kill(REPLICAS)
+        yield
+        for topic, witness in zip(topics, witnesses, strict=True):
+            self.delete(topic)
+            topic.client.cluster.start(REPLICAS)
+            ask("whole", topic.client.servers, witness.name)
 
     def prepare(self, needs_memory: bool) -> None:
         """Lets the nodes delete the previous run's files, and takes their memory while it is still warm."""
@@ -127,42 +175,49 @@ class Runner:
         os.sync()
 
     def open(self, client: KafkaClient, row: Row, topic: Topic | None) -> None:
-        generator = self.generators[library(client)]
-        servers = client.bootstrap if isinstance(client, VarveClient) else client.servers
+        generator = self.generators[library(client, row)]
+        servers = client.bootstrap if generator.library == "varve" else client.servers
         options = {"servers": servers, "partitions": row.partitions, **row.options}
         if row.sends_lines:
             options["lines"] = self.lines
         if topic:
-            generator.ask("writer", topic=topic.name, **options)
+            generator.ask("services" if row.workload == "fleet" else "writer", topic=topic.name, **options)
         if row.reads_backlog:
             generator.ask("readers", topic=self.backlogs[client.cluster].name, **options)
         elif row.workload == "end-to-end":
             generator.ask("readers", topic=topic.name, **options)
 
-    def close_and_check(self, client: KafkaClient, topic: Topic | None) -> None:
-        sent = self.generators[library(client)].ask("close")["sent"]
+    def close_and_check(self, client: KafkaClient, row: Row, topic: Topic | None) -> None:
+        generator = self.generators[library(client, row)]
+        if row.workload == "fleet":
+            generator.ask("drain")
+        sent = generator.ask("close")["sent"]
         if topic:
             topic.acknowledged += sent
-            stored = client.end(topic.name)
-            if stored != topic.acknowledged:
-                raise RuntimeError(f"{client.name} acknowledged {topic.acknowledged} records, but has {stored}")
+            client.check_end(topic.name, topic.acknowledged)
 
     def run(
-        self, client: KafkaClient, row: Row, topic: Topic | None, seconds: float, profile: bool = False
+        self,
+        client: KafkaClient,
+        row: Row,
+        topic: Topic | None,
+        seconds: float,
+        profile: bool = False,
+        max_bytes: int | None = None,
     ) -> Measurement:
         """Runs a workload once. The topic is the one that it writes to."""
         self.open(client, row, topic)
-        if row.workload == "backlog" or row.keeps_topic:
+        if row.workload in ("backlog", "compaction") or row.keeps_topic:
             machine.evict_segments(self.directory)
         self.prepare(row.needs_memory)
-        measurement = self.measure(client, row, seconds, self.max_bytes, profile)
-        self.close_and_check(client, topic)
+        measurement = self.measure(client, row, seconds, max_bytes or self.max_bytes, profile)
+        self.close_and_check(client, row, topic)
         if row.needs_memory or row.reads_backlog:
             self.filled_at = time.monotonic()
         return measurement
 
     def measure(self, client: KafkaClient, row: Row, seconds: float, max_bytes: int, profile: bool) -> Measurement:
-        generator = self.generators[library(client)]
+        generator = self.generators[library(client, row)]
         parts = {"nodes": client.cluster.pids(), "client": [generator.process.pid]}
         bystanders = [pid for cluster in self.clusters - {client.cluster} for pid in cluster.pids()]
 
@@ -210,7 +265,8 @@ class Runner:
             self.open(client, row, topic)
             figures["serving"] = time.monotonic() - began
         first = self.measure(client, row, UNHURRIED_SECONDS, size, profile=False).figures
-        self.close_and_check(client, topic)
+        self.close_and_check(client, row, topic)
+        topic.read_back()
         self.delete(topic)
         self.filled_at = time.monotonic()
         return Measurement(figures | {"young": first["MiB/s"], "young_nodes": first["nodes"]}, {"nodes": shares})

@@ -2,17 +2,18 @@
 """The schedule of the log rows of dev/bench/peer: the cold start, the warm-up, and alternated runs in a time budget."""
 
 import argparse
+import contextlib
 import time
 
 import peer_machine as machine
-from peer_log_rows import ROWS, WARM_UP, Row
-from peer_log_runs import Runner
+from peer_log_rows import ROWS, WARM_UP, WITHOUT_COMPACTION, Row
+from peer_log_runs import Measurement, Runner
 from peer_results import Results, say
 from peer_systems import KafkaClient, reset_attendant
 
 MIN_RUN_SECONDS, MAX_RUN_SECONDS = 2, 6
-# This part of the mixed load is still a minute for each system.
-QUICK_WARM_UP_SHARE = 0.85
+# The part of the mixed load that --quick keeps, by the number of clients. Together they take about two minutes.
+QUICK_WARM_UP_SHARES = {1: 0.85, 2: 0.85, 3: 0.5}
 PROFILE_SECONDS = 2
 # On some virtual machines, flushes stall for this long after the page cache has been filled.
 STALL_SECONDS = 60
@@ -32,7 +33,22 @@ class Schedule:
         return on_varve[:1] + [client for client in self.clients if client.name == "kafka"]
 
     def participants(self, row: Row) -> list[KafkaClient]:
-        return self.clients if self.asked.every_client else self.pair(row)
+        return self.clients if self.asked.every_client and not row.library else self.pair(row)
+
+    def turns(self, row: Row) -> list[tuple[KafkaClient, int | None]]:
+        """Returns the client and number of each run. Numbers below 1 do not count, and None is the profiled run."""
+        numbers = range(1 - self.asked.warmups, self.asked.runs + 1)
+        profiled = [(client, None) for client in self.pair(row) if self.asked.profile and client.name != "kafka"]
+        return [(client, number) for number in numbers for client in self.participants(row)] + profiled
+
+    def save(self, name: str, client: KafkaClient, number: int | None, measurement: Measurement) -> None:
+        if number is None:
+            self.results.write(row=name, profile=measurement.profile)
+        else:
+            self.results.put(name, client.name, number, measurement.figures)
+
+    def await_stall_end(self) -> None:
+        time.sleep(max(0, self.runner.filled_at + STALL_SECONDS * min(self.asked.scale, 1) - time.monotonic()))
 
     def scaled(self, seconds: float) -> float:
         return max(0.3, seconds * self.asked.scale)
@@ -55,7 +71,8 @@ class Schedule:
                     continue
                 longest = MIN_RUN_SECONDS if self.asked.quick else MAX_RUN_SECONDS
                 seconds = self.scaled(min(longest, max(MIN_RUN_SECONDS, self.affordable_seconds(steady[index:]))))
-                with self.results.guarded(name, round(60 + 3 * ROWS[name].overhead + 4 * self.asked.runs * seconds)):
+                seconds *= ROWS[name].stretch
+                with self.results.guarded(name, round(120 + 3 * ROWS[name].overhead + 4 * self.asked.runs * seconds)):
                     self.steady_row(name, seconds)
                 self.clean_up(steady[index + 1 :])
         finally:
@@ -64,7 +81,7 @@ class Schedule:
 
     def affordable_seconds(self, names: list[str]) -> float:
         """Returns how long a run may take if these rows are to end in time."""
-        turns = sum(len(self.participants(ROWS[name])) for name in names)
+        turns = sum(len(self.participants(ROWS[name])) * ROWS[name].stretch for name in names)
         fixed = sum(ROWS[name].overhead + 2 * PROFILE_SECONDS * self.asked.profile for name in names)
         fixed += self.asked.warmups * sum(len(self.participants(ROWS[name])) * ROWS[name].warm_up for name in names)
         return (self.asked.deadline - time.monotonic() - fixed - SHUTDOWN_SECONDS) / (turns * self.asked.runs)
@@ -85,8 +102,8 @@ class Schedule:
             if many and remaining:
                 machine.await_quiet(self.scaled(15))
 
-    def uncounted(self, row: Row, seconds: float) -> None:
-        topics = {client: self.runner.create(client, row) if row.writes else None for client in self.pair(row)}
+    def uncounted(self, row: Row, seconds: float, clients: list[KafkaClient]) -> None:
+        topics = {client: self.runner.create(client, row) if row.writes else None for client in clients}
         for client, topic in topics.items():
             figures = self.runner.run(client, row, topic, self.scaled(seconds)).figures
             self.results.put(f"warm-up ({row.workload})", client.name, 0, figures)
@@ -95,7 +112,8 @@ class Schedule:
 
     def cold_start(self) -> None:
         if self.asked.warmups:
-            self.uncounted(ROWS["default"], 1)  # Otherwise only the first run would have a cold client.
+            # Otherwise only the first run would have a cold client.
+            self.uncounted(ROWS["default"], 1, self.pair(ROWS["restart"]))
         numbers = [1] if self.asked.quick else self.numbers
         for number in numbers:
             for client in self.pair(ROWS["restart"]):
@@ -106,7 +124,9 @@ class Schedule:
 
     def warm_up(self, names: list[str]) -> None:
         steps = WARM_UP * self.asked.warmups
-        with self.results.guarded("warm-up", round(240 + 3 * sum(self.scaled(seconds) for _, seconds in steps))):
+        clients = [client for client in self.clients if any(client in self.participants(ROWS[name]) for name in names)]
+        share = QUICK_WARM_UP_SHARES[len(clients)] if self.asked.quick else 1
+        with self.results.guarded("warm-up", round(300 + 4 * sum(self.scaled(seconds) for _, seconds in steps))):
             if steps or any(ROWS[name].reads_backlog for name in names):
                 say("writing the backlogs")
                 for client in self.pair(ROWS["consume"]):
@@ -115,7 +135,7 @@ class Schedule:
                 if steps and not machine.maps_class_cache(cluster.pids()[0]):
                     self.results.note("Varve's nodes ran without their AOT cache or CDS archive.")
             for row, seconds in steps:
-                self.uncounted(row, seconds * (QUICK_WARM_UP_SHARE if self.asked.quick else 1))
+                self.uncounted(row, seconds * share, clients)
         self.clean_up(names)
 
     def steady_row(self, name: str, seconds: float) -> None:
@@ -124,33 +144,51 @@ class Schedule:
         if row.workload == "idle":
             self.idle(2 * seconds)
             return
+        if row.workload == "compaction":
+            self.compaction(seconds)
+            return
         if "p99" in row.figures:
-            time.sleep(max(0, runner.filled_at + STALL_SECONDS * min(self.asked.scale, 1) - time.monotonic()))
+            self.await_stall_end()
         if row.workload == "consume":
             for client in self.pair(row):
                 runner.preload_backlog(client)
-        clients = self.participants(row)
-        turns = [
-            (client, number) for number in range(1 - self.asked.warmups, self.asked.runs + 1) for client in clients
-        ]
-        if self.asked.profile:
-            turns += [(client, None) for client in self.pair(row) if client.name != "kafka"]
+        clients, turns = self.participants(row), self.turns(row)
         # The topics are created in advance, because Kafka's followers take up to a second to begin fetching one.
         kept = {client: runner.create(client, row) for client in clients if row.keeps_topic}
         topics = [kept.get(client) or (runner.create(client, row) if row.writes else None) for client, _ in turns]
-        for (client, number), topic in zip(turns, topics, strict=True):
-            if number is None:
-                measurement = runner.run(client, row, topic, self.scaled(PROFILE_SECONDS), profile=True)
-                self.results.write(row=name, profile=measurement.profile)
-            else:
-                length = seconds if number > 0 else self.scaled(row.warm_up)
-                self.results.put(name, client.name, number, runner.run(client, row, topic, length).figures)
-            if row.workload == "produce" and not kept:
-                runner.delete(topic)
-            if row.bare and number in self.numbers[: 1 if self.asked.quick else None] and client is clients[-1]:
-                if (row.bare, number) not in self.baselines:
-                    self.baselines[row.bare, number] = runner.bare(row.bare)
-                self.results.put(name, "bare", number, self.baselines[row.bare, number])
+        last_topics = {client: topic for (client, _), topic in zip(turns, topics, strict=True) if topic}
+        with runner.node_down(kept.values()) if row.node_down else contextlib.nullcontext():
+            for (client, number), topic in zip(turns, topics, strict=True):
+                if number is None:
+                    length = self.scaled(PROFILE_SECONDS)
+                else:
+                    length = seconds if number > 0 else self.scaled(row.warm_up)
+                self.save(name, client, number, runner.run(client, row, topic, length, profile=number is None))
+                if row.workload == "produce" and not kept:
+                    if topic is last_topics[client]:
+                        last_topics.pop(client).read_back()
+                    runner.delete(topic)
+                if row.bare and number in self.numbers[: 1 if self.asked.quick else None] and client is clients[-1]:
+                    if (row.bare, number) not in self.baselines:
+                        self.baselines[row.bare, number] = runner.bare(row.bare)
+                    self.results.put(name, "bare", number, self.baselines[row.bare, number])
+            for topic in [*last_topics.values(), *(runner.backlogs.values() if row.reads_backlog else [])]:
+                topic.read_back()
+
+    def compaction(self, seconds: float) -> None:
+        """All latencies without compaction are measured first, because writing or compacting a log stalls flushes."""
+        row, runner = ROWS["compaction"], self.runner
+        turns = self.turns(row)
+        logs = [runner.write_dirty_log(client) for client, _ in turns]
+        topics = {client: runner.create(client, row) for client in self.pair(row)}
+        self.await_stall_end()
+        alone = [runner.run(client, WITHOUT_COMPACTION, topics[client], seconds).figures["p99"] for client, _ in turns]
+        for (client, number), log, p99 in zip(turns, logs, alone, strict=True):
+            measurement = runner.compact(log, topics[client], profile=number is None)
+            measurement.figures |= {"p99_alone": p99, "p99_factor": measurement.figures["p99"] / p99}
+            self.save("compaction", client, number, measurement)
+        for topic in topics.values():
+            topic.read_back()
 
     def idle(self, seconds: float) -> None:
         """Idle systems do not compete, so both are measured at once."""

@@ -179,6 +179,8 @@ def measure(bench: Bench, system: System, name: str, number: int, scale: float) 
     if isinstance(system, Rabbit):
         del result["lost_acks"]  # RabbitMQ confirms no acknowledgement.
     else:
+        if "records_s" in options:  # The workers have left the rest of the backlog.
+            system.read_back(topic, result["sent"])
         system.delete(topic)
     shown = [figure for figure in dict.fromkeys([*row.figures, "repeats"]) if figure in result]
     bench.put(name, system.name, number, {figure: result[figure] for figure in shown})

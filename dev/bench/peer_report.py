@@ -14,6 +14,8 @@ FIGURES = {
     "MiB/s": "MiB/s",
     "p50": "p50 latency, ms",
     "p99": "p99 latency, ms",
+    "p99_alone": "p99 latency without compaction, ms",
+    "p99_factor": "p99 latency, times that without compaction",
     "nodes": "node CPU, s/GB",
     "client": "client CPU, s/GB",
     "machine": "machine CPU, s/GB",

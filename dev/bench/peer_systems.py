@@ -78,7 +78,7 @@ class KafkaClient:
 
     def create(self, topic, row):
         of_varve = ["durability=" + row.get("durability", "flushed")] if self.name == "shared" else []
-        ask("create", self.servers, topic, row.get("partitions", 6), 3, *of_varve)
+        ask("create", self.servers, topic, row.get("partitions", 6), 3, *of_varve, *row.get("configs", ()))
 
     def produce(self, topic, row):
         configs = ["acks=all"]
@@ -89,8 +89,15 @@ class KafkaClient:
         return kafka_client("produce", self.servers, topic, row["records"], row["warmup"], row.get("size", 1024),
                             row.get("rate", 0), row.get("keys", 0), *configs)  # fmt: skip
 
-    def end(self, topic):
-        return int(ask("end", self.servers, topic))
+    def check_end(self, topic, records):
+        stored = int(ask("end", self.servers, topic))
+        if stored != records:
+            raise SystemExit(f"{self.name}: {records} records were acknowledged, but {topic} has {stored}")
+
+    def read_back(self, topic, records):
+        """Fails unless the topic has this many records, and a consumer can read them all with valid checksums."""
+        self.check_end(topic, records)
+        ask("consume", self.servers, topic, records, 0)
 
     def delete(self, topic):
         ask("delete", self.servers, topic)
@@ -105,7 +112,8 @@ class VarveClient(KafkaClient):
         self.own = ["--bootstrap", bootstrap, "--dir", directory, "-o", "json"]
 
     def create(self, topic, row):
-        ask("create", self.servers, topic, row.get("partitions", 6), 3, "durability=" + row.get("durability", "flushed"))
+        ask("create", self.servers, topic, row.get("partitions", 6), 3, "durability=" + row.get("durability", "flushed"),
+            *row.get("configs", ()))  # fmt: skip
 
     def produce(self, topic, row):
         more = []
@@ -130,7 +138,7 @@ def fetch_kafka():
     tool("KafkaCommands")  # builds the load generators before any node runs
 
 
-def kafka_cluster(directory, port):
+def kafka_cluster(directory, port, compaction_check_millis):
     java = ["java", "-server", "-Xms1g", "-Xmx1g", "-XX:+UseG1GC", "-XX:MaxGCPauseMillis=20", "-XX:InitiatingHeapOccupancyPercent=35",
             "-XX:+ExplicitGCInvokesConcurrent", f"-Dlog4j2.configurationFile={LIB}/log4j2.properties", "-cp", f"{LIB}/*"]  # fmt: skip
     voters = ",".join(f"{i}@127.0.0.1:{port + 10 + i}" for i in (1, 2, 3))
@@ -152,13 +160,14 @@ offsets.topic.replication.factor=3
 group.initial.rebalance.delay.ms=0
 log.segment.delete.delay.ms=100
 log.initial.task.delay.ms=1000
+log.cleaner.backoff.ms={compaction_check_millis}
 """)
         run([*java, "-XX:TieredStopAtLevel=1", "kafka.tools.StorageTool", "format", "-t", "AAAAAAAAAAAAAAAAAAAAAQ", "-c", f"{home}/server.properties"])
         commands.append(([*java, "kafka.Kafka", f"{home}/server.properties"], home, f"{home}/log"))
     return Cluster(commands), ",".join(f"127.0.0.1:{port + i}" for i in (1, 2, 3))
 
 
-def varve_cluster(directory, port):
+def varve_cluster(directory, port, compaction_check_millis):
     """As `varve local` makes it; then the same processes by the same commands, but our own."""
     home = f"{directory}/varve"
     local = [f"{HOME}/varve", "local"]
@@ -167,6 +176,7 @@ def varve_cluster(directory, port):
     for node in json.loads(run([*local, "status", "--dir", home, "-o", "json"])[0])["nodes"]:
         with open(f"/proc/{node['pid']}/cmdline", encoding="utf-8") as line:
             arguments = line.read().split("\0")[:-1]
+        arguments = ["env", f"VARVE_NODE_COMPACTION_CHECK_INTERVAL_MS={compaction_check_millis}", *arguments]
         commands.append((arguments, os.path.realpath(f"/proc/{node['pid']}/cwd"), f"{home}/node-{node['id']}/node.log"))
     run([*local, "down", "--dir", home])
     ports = [port + 100 * i for i in range(3)]

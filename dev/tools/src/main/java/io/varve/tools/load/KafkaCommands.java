@@ -35,6 +35,7 @@ import org.apache.kafka.common.serialization.StringDeserializer;
  * prepare TOPIC..., recreate TOPIC..., delete TOPIC  creates topics with 4 partitions, deletes them first, or only deletes
  * whole TOPIC, made TOPIC REPLICAS                   waits until the replicas are in sync, or have stayed so
  * end TOPIC, committed TOPIC                         prints the sum of the end offsets, or the number of committed records
+ * latest TOPIC                                       prints how many keys have their latest record, and the end of the records
  * produce TOPIC RECORDS WARM-UP SIZE RATE KEYS CONFIG=VALUE...   prints the figures of varve bench produce
  * consume TOPIC RECORDS WARM-UP                      prints the figures of varve bench consume
  * follow TOPIC RACK                                  prints the partition, offset and key of every record
@@ -54,6 +55,7 @@ final class KafkaCommands {
             case "consume" -> consume(args[1], args[2], Long.parseLong(args[3]), Long.parseLong(args[4]));
             case "committed" ->
                 System.out.println(TopicReader.readText(args[1], args[2], TopicReader.COMMITTED, record -> {}));
+            case "latest" -> System.out.println(Compaction.latest(args[1], args[2]));
             case "follow" -> follow(args[1], args[2], args[3]);
             default -> {
                 Map<String, Object> configs = Map.of(
@@ -118,7 +120,7 @@ final class KafkaCommands {
         whole(admin, topic);
     }
 
-    private static List<Integer> nodes(Admin admin) throws Exception {
+    static List<Integer> nodes(Admin admin) throws Exception {
         return admin.describeCluster().nodes().get().stream()
                 .map(Node::id)
                 .sorted()

@@ -33,12 +33,16 @@ import org.jspecify.annotations.Nullable;
  * <pre>
  * writer servers topic partitions [size | lines] [keys batch linger buffer codec]   opens the producer
  * readers servers topic partitions [groups]   opens one consumer, or one for each group
+ * services servers topic partitions producers consumers keys   opens many producers and one consumer group
  * produce millis bytes    sends at full speed until either limit is reached
  * paced millis rate       sends at a fixed rate
  * end-to-end millis       sends a record, waits until the consumer has it, and repeats
  * consume millis          reads the topic repeatedly with every consumer
  * preload                 reads until the topic is in the page cache
  * backlog millis rate     reads the topic once, and sends at a fixed rate meanwhile
+ * compaction millis rate servers log   has the topic "log" compacted, and sends at a fixed rate meanwhile
+ * fleet millis bytes [rate]   sends from all services in turn; with a rate, times each record until it is consumed
+ * drain                   waits until the services have consumed every record
  * close                   closes the clients, and reports how many records were sent
  * threads                 reports the Linux id of every thread, because the kernel truncates their names
  * </pre>
@@ -51,6 +55,7 @@ final class LogLoad {
     private final Deque<AutoCloseable> open = new ArrayDeque<>();
     private final List<Receiver> receivers = new ArrayList<>();
     private @Nullable Sender sender;
+    private @Nullable Services services;
 
     private LogLoad(String library) {
         this.library = library;
@@ -75,6 +80,13 @@ final class LogLoad {
         return switch (command) {
             case "writer" -> openWriter(options);
             case "readers" -> openReaders(options);
+            case "services" -> openServices(options);
+            case "fleet" -> services().run(options);
+            case "drain" -> {
+                services().drain();
+                yield Map.of();
+            }
+            case "compaction" -> Compaction.run(options, sender());
             case "preload" -> {
                 inParallel(Receiver::readEverything).join();
                 yield Map.of();
@@ -94,6 +106,17 @@ final class LogLoad {
 
     private Sender sender() {
         return Objects.requireNonNull(sender, "no writer is open");
+    }
+
+    private Services services() {
+        return Objects.requireNonNull(services, "no services are open");
+    }
+
+    private Map<String, Number> openServices(Options options) throws Exception {
+        services = new Services(connect(options), options);
+        open.push(services);
+        services.start(consumerThreads);
+        return Map.of();
     }
 
     private Map<String, Number> openWriter(Options options) throws Exception {
@@ -175,8 +198,9 @@ final class LogLoad {
     }
 
     private Map<String, Number> close() throws Exception {
-        long sent = sender == null ? 0 : sender.records();
+        long sent = (sender == null ? 0 : sender.records()) + (services == null ? 0 : services.records());
         sender = null;
+        services = null;
         receivers.clear();
         while (!open.isEmpty()) {
             open.pop().close();

@@ -276,6 +276,7 @@ final class QueueLoad {
         Mark last = ended.join();
         int measured = last.count() - first.count();
         Map<String, Number> figures = latencies.percentiles();
+        figures.put("sent", total);
         figures.put("longest", latencies.millisAt(1));
         figures.put("records/s", measured * 1e9 / (last.nanos() - first.nanos()));
         figures.put("per_1000", (last.nodeNanos() - first.nodeNanos()) / 1e3 / Math.max(1, measured));
