@@ -7,7 +7,7 @@ package io.varve.storage;
  * <p><i>Immutable.</i>
  *
  * @param fromLogs the journal is used while the directory's most recent batches went to at least this many logs. With fewer, each log
- *     flushes its own segment, unless its group is very small. {@link #NEVER} disables the journal.
+ *     flushes its own segment, until the directory has had 10,000 batches. {@link #NEVER} disables the journal.
  * @param maxGroupBytes a larger group is flushed in its log's own segment, to avoid writing it twice
  * @param fileBytes the maximum size of a journal file
  * @param files the maximum number of journal files; while all are in use, logs flush their own segments

@@ -69,6 +69,13 @@ class JournalTest extends LogFixture {
     }
 
     @Test
+    void shouldWriteWholeBlocksSoThatTheKernelNeedNotReadThem() throws Exception {
+        append(Directories.LOG, 1, "a");
+
+        assertThat(files.contents(FIRST_FILE)).hasSize(4096);
+    }
+
+    @Test
     void shouldHaveWhatWasFlushedWhenTheFileOfEpochsIsLostAsWell() throws Exception {
         append(Directories.LOG, 1, "a");
         append(Directories.LOG, 2, "b");

@@ -214,7 +214,7 @@ class WriteBehindTest extends LogFixture {
         append("b", "c", "d");
         assertThat(deferredBytes()).isPositive();
 
-        append("e".repeat(20_000));
+        append("e".repeat(140_000));
         assertThat(deferredBytes()).isZero();
     }
 

@@ -41,7 +41,7 @@ public final class ActiveLogs {
         count = Math.max(inWindow, inPreviousWindow);
     }
 
-    long batches() {
+    public long batches() {
         return batches.get();
     }
 

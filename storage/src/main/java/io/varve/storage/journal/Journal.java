@@ -38,11 +38,11 @@ import org.slf4j.LoggerFactory;
 public final class Journal {
     private static final Logger LOG = LoggerFactory.getLogger(Journal.class);
 
-    /** Groups up to this size use the journal even with few logs: it overwrites blocks, so its flush has no file metadata to commit. */
-    private static final long SMALL_GROUP_BYTES = 16 << 10;
-
-    /** Small groups benefit only once a file is reused, so they use the journal only after the directory has had this many batches. */
-    private static final long SMALL_GROUPS_FROM_BATCHES = 10_000;
+    /**
+     * With few logs, the journal pays because it overwrites blocks, so that its flush has no file metadata to commit. That needs a file to be
+     * reused, so such a directory uses the journal only after this many batches.
+     */
+    private static final long FEW_LOGS_FROM_BATCHES = 10_000;
 
     /** The result of a {@link FlushRequest}. */
     public enum Outcome {
@@ -149,8 +149,7 @@ public final class Journal {
     public boolean wants(long groupBytes) {
         return writer.isUsable()
                 && groupBytes <= settings.maxGroupBytes()
-                && (activeLogs.count() >= settings.fromLogs()
-                        || (groupBytes <= SMALL_GROUP_BYTES && activeLogs.batches() >= SMALL_GROUPS_FROM_BATCHES));
+                && (activeLogs.count() >= settings.fromLogs() || activeLogs.batches() >= FEW_LOGS_FROM_BATCHES);
     }
 
     /** Returns whether writes to a segment of this size may be deferred while the journal has the batches. */

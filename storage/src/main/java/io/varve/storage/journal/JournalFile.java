@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 
 /**
@@ -19,6 +20,10 @@ import java.util.Map;
 final class JournalFile {
     /** Recovery keeps every entry on the heap, so a file of very small batches is full early. */
     private static final int MAX_ENTRIES = 64 << 10;
+
+    /** Groups are padded to whole blocks. To write a part of a block that has left the page cache, the kernel would first read it from the disk. */
+    private static final ByteBuffer PADDING =
+            ByteBuffer.allocateDirect(GroupFormat.BLOCK_BYTES).asReadOnlyBuffer();
 
     private final Path path;
     private final StoreFile file;
@@ -72,7 +77,13 @@ final class JournalFile {
     }
 
     /** Writes a group at the current position, which only {@link #flushed} advances. */
-    void write(ByteBuffer[] group) throws IOException {
+    void write(ByteBuffer header, List<ByteBuffer> batches, long groupBytes) throws IOException {
+        ByteBuffer[] group = new ByteBuffer[batches.size() + 2];
+        group[0] = header;
+        for (int i = 0; i < batches.size(); i++) {
+            group[i + 1] = batches.get(i);
+        }
+        group[group.length - 1] = PADDING.slice(0, (int) (GroupFormat.aligned(groupBytes) - groupBytes));
         long at = position;
         int done = 0;
         try {

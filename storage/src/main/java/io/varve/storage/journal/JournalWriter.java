@@ -148,12 +148,7 @@ final class JournalWriter {
         for (GroupFormat.Entry entry : entries) {
             file.recordEntry(entry);
         }
-        ByteBuffer[] group = new ByteBuffer[batches.size() + 1];
-        group[0] = header;
-        for (int i = 0; i < batches.size(); i++) {
-            group[i + 1] = batches.get(i);
-        }
-        file.write(group);
+        file.write(header, batches, bytes);
         file.force();
         file.flushed(bytes);
         flushedSequence = lastSequence;
