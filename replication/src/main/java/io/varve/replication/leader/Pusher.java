@@ -24,8 +24,11 @@ final class Pusher {
     private static final int CHUNKS_MAX = 256; // per append
     private static final int THROTTLED_APPENDS_PER_SECOND = 4;
 
-    /** How long a new high watermark waits for the next append to carry it. Only a follower's consumers need it sooner. */
-    private static final long COMMIT_DELAY_NANOS = 50_000_000;
+    /**
+     * A new high watermark that no append carries is sent at the next multiple of this interval, so that those of all partitions share a frame. Only a
+     * follower's consumers need it sooner.
+     */
+    private static final long COMMIT_INTERVAL_NANOS = 100_000_000;
 
     /** A follower retries a checkpoint that its disk refused only when it gets an event. */
     private static final long TRIM_RETRY_NANOS = 1_000_000_000L;
@@ -296,7 +299,9 @@ final class Pusher {
             commitDueSinceNanos = nowNanos;
         }
         boolean isAwaited = epoch.port.hasConsumers(follower.node); // P56
-        if (startMoved || isAwaited || nowNanos - commitDueSinceNanos >= COMMIT_DELAY_NANOS) {
+        boolean isTime = Math.floorDiv(nowNanos, COMMIT_INTERVAL_NANOS)
+                != Math.floorDiv(commitDueSinceNanos, COMMIT_INTERVAL_NANOS);
+        if (startMoved || isAwaited || isTime) {
             isCommitDue = false;
             sentHighWatermark = Math.max(effective, sentHighWatermark);
             sentLogStart = logStart;

@@ -29,7 +29,7 @@ class FollowerSessionTest extends LeaderFixture {
         stage.ack(2, 5).ack(3, 5, 0).written(5).ack(3, 5);
         stage.append(1); // which says what is committed
         stage.pass(SECOND);
-        stage.ack(2, 6).ack(3, 6).written(6).pass(49 * MILLIS);
+        stage.ack(2, 6).ack(3, 6).written(6).pass(99 * MILLIS);
         assertThat(stage.said).noneMatch(line -> line.contains("Commit"));
         stage.pass(MILLIS); // none came since
         assertThat(String.join("\n", stage.said)).isEqualTo("""
@@ -383,10 +383,21 @@ class FollowerSessionTest extends LeaderFixture {
         assertThat(stage.leader.highWatermark()).isEqualTo(4);
         assertThat(stage.said).noneMatch(line -> line.contains("Commit"));
         stage.ack(2, 4, 0);
-        stage.pass(50 * MILLIS);
+        stage.pass(100 * MILLIS);
         assertThat(stage.said).contains("2 CONTROL Commit 1 hw 4");
         stage.ack(2, 4, 4).pass(SECOND);
         assertThat(stage.said).filteredOn(line -> line.contains("Commit")).hasSize(1);
+    }
+
+    @Test
+    void shouldSendACommitAtTheSameTimeAsOtherPartitionsWheneverItBecameDue() {
+        stage.lead(List.of(1, 2)).links(2).streams(2, 0).append(1).pass(90 * MILLIS);
+
+        stage.ack(2, 1).written(1).pass(9 * MILLIS);
+        assertThat(stage.said).noneMatch(line -> line.contains("Commit"));
+
+        stage.pass(MILLIS);
+        assertThat(stage.said).contains("2 CONTROL Commit 1 hw 1");
     }
 
     @Test
@@ -407,7 +418,7 @@ class FollowerSessionTest extends LeaderFixture {
         assertThat(stage.leader.isWaiting()).isTrue();
         stage.ack(2, 1).ack(3, 1).written(1);
         assertThat(stage.leader.isWaiting()).isTrue(); // to tell them that it is committed
-        stage.pass(50 * MILLIS);
+        stage.pass(100 * MILLIS);
         assertThat(stage.leader.isWaiting()).isFalse();
     }
 

@@ -223,7 +223,7 @@ class LeadingTest {
             assertThat(rig.replica.wantsTicks())
                     .as("the follower is to hear of it")
                     .isTrue();
-            rig.replica.endOfTurn(rig.now + TimeUnit.MILLISECONDS.toNanos(50));
+            rig.replica.endOfTurn(rig.now + TimeUnit.MILLISECONDS.toNanos(100));
             assertThat(rig.replica.wantsTicks()).as("idle again").isFalse();
             rig.replica.linkDown(2, rig.now);
             rig.replica.endOfTurn(rig.now);
