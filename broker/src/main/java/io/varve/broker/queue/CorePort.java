@@ -27,8 +27,10 @@ import io.varve.queue.core.ReadResult;
 import io.varve.queue.leader.OpenCore;
 import io.varve.queue.state.StateMessages;
 import io.varve.replication.PartitionStatus;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -47,7 +49,7 @@ final class CorePort implements QueuePort {
     private final ReadSession reads;
     private final PinnedMemory pinned = new PinnedMemory();
     private @Nullable CoreReader head;
-    private @Nullable CoreReader shortRead;
+    private final Set<CoreReader> shortReads = new HashSet<>();
 
     CorePort(NodeQueues node, OpenCore core) {
         this.node = node;
@@ -160,8 +162,8 @@ final class CorePort implements QueuePort {
 
     @Override
     public void read(long offset, int maxBytes) {
-        ShortRead read = new ShortRead();
-        shortRead = read.reader;
+        ShortRead read = new ShortRead(offset);
+        shortReads.add(read.reader);
         read.reader.start(offset, 0, maxBytes);
     }
 
@@ -203,9 +205,7 @@ final class CorePort implements QueuePort {
     @Override
     public void closed(@Nullable Error cause) {
         closeHead();
-        if (shortRead != null) {
-            shortRead.close();
-        }
+        shortReads.forEach(CoreReader::close);
         reads.close();
     }
 
@@ -240,12 +240,22 @@ final class CorePort implements QueuePort {
 
     private final class ShortRead implements CoreReader.Sink {
         final CoreReader reader = new CoreReader(node, core, reads, pinned, true, this);
+        private final long start;
+
+        ShortRead(long start) {
+            this.start = start;
+        }
+
+        private void close() {
+            reader.close();
+            shortReads.remove(reader);
+        }
 
         @Override
         public void onBatches(QueueCore open, ReadResult result, boolean isAtEnd) {
             if (isAtEnd || !result.batches().isEmpty()) {
-                reader.close();
-                open.onRead(result);
+                close();
+                open.onRead(start, result);
             } else { // The reader waits for the read budget.
                 node.loop.schedule(READ_WAIT_NANOS, () -> {
                     if (!reader.isClosed()) {
@@ -260,14 +270,14 @@ final class CorePort implements QueuePort {
             if (error.getReason() == ErrorReason.ERROR_REASON_OFFSET_OUT_OF_RANGE) {
                 answerEmpty(open);
             } else {
-                reader.close();
-                open.onReadFailed(error);
+                close();
+                open.onReadFailed(start, error);
             }
         }
 
         private void answerEmpty(QueueCore open) {
-            reader.close();
-            open.onRead(new ReadResult(List.of(), logStartOffset()));
+            close();
+            open.onRead(start, new ReadResult(List.of(), logStartOffset()));
         }
     }
 }

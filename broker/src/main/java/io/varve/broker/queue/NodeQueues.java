@@ -191,7 +191,10 @@ public final class NodeQueues implements AutoCloseable {
                         "queue " + ClientText.escaped(partition.queue(), NAME_CHARS_MAX) + ", " + topic.name() + "-"
                                 + partition.partition(),
                         leaderEpoch(topic, partition.partition()),
-                        QueueConfigs.settings(image.get().groupConfig(partition.queue()), topic));
+                        QueueConfigs.settings(
+                                image.get().groupConfig(partition.queue()),
+                                topic,
+                                image.get().featureLevel()));
             } catch (BrokerException refusal) {
                 throw new CoordinatorException(refusal.error());
             }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.broker.queue;
 
+import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.GroupConfig;
 import io.varve.metadata.image.TopicImage;
 import io.varve.queue.core.QueueSettings;
@@ -9,7 +10,7 @@ import io.varve.queue.core.QueueSettings;
 public final class QueueConfigs {
     private QueueConfigs() {}
 
-    public static QueueSettings settings(GroupConfig config, TopicImage topic) {
+    public static QueueSettings settings(GroupConfig config, TopicImage topic, int featureLevel) {
         return new QueueSettings(
                 config.lockMillis(),
                 config.deliveryLimit(),
@@ -18,6 +19,7 @@ public final class QueueConfigs {
                 new QueueSettings.Backoff(config.backoffMillis(), config.backoffMaxMillis()),
                 config.deadLetterTopic().orElse(null),
                 new QueueSettings.Mode(
-                        config.readsCommitted(), topic.delayedDelivery(), config.isOrdered(), config.storesLocks()));
+                        config.readsCommitted(), topic.delayedDelivery(), config.isOrdered(), config.storesLocks()),
+                featureLevel >= FeatureRange.QUEUE_BITMAPS);
     }
 }

@@ -16,6 +16,7 @@ import io.varve.record.InvalidBatchException;
 import io.varve.storage.AbortedRange;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -141,12 +142,18 @@ final class StoredBatch implements QueueBatch {
             return null;
         }
         long acquired = 0;
-        long[] pairs = new long[2 * ranges.size()];
-        for (int i = 0; i < ranges.size(); i++) {
-            pairs[2 * i] = ranges.get(i).firstOffset();
-            pairs[2 * i + 1] = ranges.get(i).lastOffset();
-            acquired += Math.max(0, Math.min(pairs[2 * i + 1], lastOffset) - Math.max(pairs[2 * i], baseOffset) + 1);
+        long[] pairs = new long[2];
+        int length = 0;
+        for (Grant.Range range : ranges) {
+            long count = Math.min(range.lastOffset(), lastOffset) - Math.max(range.firstOffset(), baseOffset) + 1;
+            if (count > 0) {
+                pairs = length < pairs.length ? pairs : Arrays.copyOf(pairs, 2 * length);
+                pairs[length++] = range.firstOffset();
+                pairs[length++] = range.lastOffset();
+                acquired += count;
+            }
         }
+        pairs = Arrays.copyOf(pairs, length);
         BatchSlicer index = acquired * SLICE_DIVISOR <= recordCount ? slicer() : null;
         return index != null && index.sizeBytes(pairs) < sizeBytes ? index.slice(pairs) : null;
     }

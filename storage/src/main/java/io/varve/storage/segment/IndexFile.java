@@ -24,6 +24,7 @@ final class IndexFile {
     static final int VALUE_AT = Long.BYTES;
     static final int CRC_AT = VALUE_AT + Integer.BYTES;
     static final int ENTRY_BYTES = CRC_AT + Integer.BYTES;
+    private static final int BLOCK_ENTRIES = 256;
 
     private final FileStore files;
     private final Path directory;
@@ -59,22 +60,28 @@ final class IndexFile {
 
     /** Returns the last of the first {@code count} entries whose key is at most {@code key}, or an empty buffer if there is none. */
     ByteBuffer floor(long key, int count) throws IOException, DamagedIndexException {
-        ByteBuffer probe = ByteBuffer.allocate(ENTRY_BYTES);
+        ByteBuffer block = ByteBuffer.allocate(Math.min(count, BLOCK_ENTRIES) * ENTRY_BYTES)
+                .limit(0);
         ByteBuffer found = ByteBuffer.allocate(ENTRY_BYTES).limit(0);
         try (StoreFile file = files.open(path(), FileStore.Mode.READ)) {
             int low = 0;
             int high = count - 1;
+            int blockStart = -1;
             while (low <= high) {
                 int middle = (low + high) >>> 1;
-                probe.clear();
-                file.read(probe, (long) middle * ENTRY_BYTES);
-                if (!isEntry(probe.flip(), 0)) {
+                if (blockStart
+                        < 0) { // Once the remaining entries fit into the block, one read serves all further probes.
+                    blockStart = high - low < BLOCK_ENTRIES ? low : -1;
+                    block.clear().limit((blockStart < 0 ? 1 : high - low + 1) * ENTRY_BYTES);
+                    file.read(block, (long) (blockStart < 0 ? middle : low) * ENTRY_BYTES);
+                    block.flip();
+                }
+                int at = blockStart < 0 ? 0 : (middle - blockStart) * ENTRY_BYTES;
+                if (!isEntry(block, at)) {
                     throw new DamagedIndexException(path() + ": entry " + middle + " of " + count + " is damaged");
                 }
-                if (probe.getLong(0) <= key) {
-                    ByteBuffer better = found;
-                    found = probe;
-                    probe = better;
+                if (block.getLong(at) <= key) {
+                    found.clear().put(0, block, at, ENTRY_BYTES);
                     low = middle + 1;
                 } else {
                     high = middle - 1;

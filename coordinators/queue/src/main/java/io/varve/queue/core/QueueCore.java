@@ -319,7 +319,7 @@ public final class QueueCore {
         head.seek(stored.getEndOffset(), stored.getLastReadEpoch());
         writer.setStoredEndOffset(stored.getEndOffset());
         deadLetters.load(stored);
-        pages.forEach((number, page) -> {
+        PageBitmaps.apply(pages).forEach((number, page) -> {
             if (Pages.decode(number, page, stored.getEndOffset(), table, context)) {
                 writer.changed(number * Pages.OFFSETS, number * Pages.OFFSETS);
             }
@@ -421,20 +421,20 @@ public final class QueueCore {
         }
     }
 
-    public void onRead(ReadResult result) {
+    public void onRead(long offset, ReadResult result) {
         if (phase != Phase.OPEN) {
             result.batches().forEach(QueueBatch::release);
             return;
         }
         retention.advanceTo(result.logStartOffset());
         readError = result.batches().isEmpty() ? readError : null;
-        retries.onRead(result.batches());
+        retries.onRead(offset, result.batches());
     }
 
-    public void onReadFailed(Error failure) {
+    public void onReadFailed(long offset, Error failure) {
         if (phase == Phase.OPEN) {
             readError = failure;
-            onRead(new ReadResult(List.of(), context.port.logStartOffset()));
+            onRead(offset, new ReadResult(List.of(), context.port.logStartOffset()));
         }
     }
 

@@ -21,7 +21,7 @@ public interface QueuePort {
     void open();
 
     /**
-     * Stores the head and these pages atomically; a page without runs is deleted (Q3). Answered by {@link QueueCore#onWritten} or {@link
+     * Stores the head and these pages atomically; an empty page is deleted (Q3). Answered by {@link QueueCore#onWritten} or {@link
      * QueueCore#onWriteFailed}.
      */
     void write(QueueHead head, SortedMap<Long, QueuePage> pages);
@@ -42,7 +42,7 @@ public interface QueuePort {
 
     /**
      * Reads once from an offset, without waiting for new records. Answered by {@link QueueCore#onRead}, with no batches if the offset is below the log
-     * start offset, or by {@link QueueCore#onReadFailed}.
+     * start offset, or by {@link QueueCore#onReadFailed}. Several reads may be in flight, and their answers may come in any order.
      */
     void read(long offset, int maxBytes);
 

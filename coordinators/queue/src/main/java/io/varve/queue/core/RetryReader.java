@@ -4,23 +4,28 @@ package io.varve.queue.core;
 import io.varve.queue.core.QueueObserver.Outcome;
 import java.util.List;
 
-/** Reads unfinished records again, for a retry or to learn their keys, with one short read in flight (Q10, Q15). */
+/** Reads unfinished records again, for a retry or to learn their keys, in waves of short reads (Q10, Q15). */
 final class RetryReader {
     private static final long NONE = -1;
     private static final int SCAN_BYTES = 1 << 20;
 
-    /** A read covers the following ready records too if they lie within this many offsets. */
-    private static final int NEAR_OFFSETS = 64;
-
-    private static final int NEAR_BYTES = 256 << 10;
-    private static final int SINGLE_BYTES = 16 << 10;
+    private static final int MIN_READ_BYTES = 16 << 10;
+    private static final int MAX_READ_BYTES = 256 << 10;
+    /** A wave ends with the read that reaches this size, which leaves most of the cache to earlier waves. */
+    private static final int WAVE_BYTES = 1 << 20;
+    /** While records keep becoming due, waves begin at most this often, so that their records share reads, grants and acknowledgements. */
+    private static final long WAVE_INTERVAL_MILLIS = 25;
 
     private final CoreContext context;
     private final RunTable table;
     private final Transitions transitions;
     private final BatchCache cache;
-    private long readOffset = NONE;
-    private long sweptOffset; // where the latest read ended
+    private int readsInFlight;
+    private boolean hasWaveFailed;
+    private long nextWaveMillis = Long.MIN_VALUE;
+    private int batchBytes = WAVE_BYTES; // of the latest batch that was read
+    private long offsetBytes = WAVE_BYTES; // the same for each of its offsets
+    private long sweptOffset; // where the latest wave ended
     private long failedOffset = NONE;
     private long retryMillis = Long.MIN_VALUE;
 
@@ -37,14 +42,15 @@ final class RetryReader {
      * @param isStarved whether a worker waits although it was offered all records in the cache
      */
     boolean readIfNeeded(boolean isStarved) {
-        if (readOffset == NONE && context.steadyMillis >= retryMillis) {
+        if (readsInFlight == 0 && context.steadyMillis >= retryMillis) {
+            hasWaveFailed = false;
             if (!table.unscanned.isEmpty()) {
                 read(table.unscanned.first().first, SCAN_BYTES);
-            } else {
+            } else if (context.steadyMillis >= nextWaveMillis) {
                 readReady(isStarved);
             }
         }
-        return readOffset != NONE && failedOffset == NONE;
+        return readsInFlight > 0 && failedOffset == NONE;
     }
 
     /**
@@ -58,9 +64,35 @@ final class RetryReader {
         if (offset == NONE && from > 0) {
             offset = firstUncached(0, isStarved);
         }
-        if (offset != NONE) {
-            read(offset, table.hasAny(table.ready, offset + 1, offset + NEAR_OFFSETS) ? NEAR_BYTES : SINGLE_BYTES);
+        boolean mayReadSeveral = isStarved && failedOffset == NONE && !context.port.isMemoryShort();
+        int leastBytes = Math.max(MIN_READ_BYTES, batchBytes);
+        sweptOffset = offset == NONE ? sweptOffset : offset;
+        long waveBytes = 0;
+        while (offset != NONE && waveBytes < WAVE_BYTES) {
+            long last = lastNearby(offset, leastBytes / offsetBytes);
+            // The two records may lie at the far ends of their batches.
+            long bytes = last == offset ? leastBytes : (last - offset) * offsetBytes + 2L * leastBytes;
+            read(offset, (int) Math.min(bytes, MAX_READ_BYTES));
+            waveBytes += bytes;
+            offset = mayReadSeveral ? firstUncached(last + 1, true) : NONE;
         }
+        boolean isMoreDueSoon =
+                !table.delayed.isEmpty() && table.delayed.first().dueMillis - context.wallMillis < WAVE_INTERVAL_MILLIS;
+        if (mayReadSeveral && waveBytes > 0 && waveBytes < WAVE_BYTES && isMoreDueSoon) {
+            nextWaveMillis = context.steadyMillis + WAVE_INTERVAL_MILLIS;
+        }
+    }
+
+    /** Returns the last ready offset that one read from this offset should cover, because no gap before it is longer than this. */
+    private long lastNearby(long offset, long maxGap) {
+        long limit = offset + MAX_READ_BYTES / offsetBytes;
+        long last = offset;
+        for (Run run = table.from(table.ready, last + 1);
+                run != null && run.first <= last + maxGap && last < limit;
+                run = table.from(table.ready, last + 1)) {
+            last = Math.min(run.last, limit);
+        }
+        return last;
     }
 
     private long firstUncached(long from, boolean skipsCached) {
@@ -79,18 +111,17 @@ final class RetryReader {
     }
 
     private void read(long offset, int maxBytes) {
-        readOffset = offset;
+        readsInFlight++;
         context.port.read(offset, maxBytes);
     }
 
     long nextWakeMillis() {
-        return context.ifAhead(retryMillis);
+        return Math.min(context.ifAhead(retryMillis), context.ifAhead(nextWaveMillis));
     }
 
     /** Takes the references to the batches. */
-    void onRead(List<? extends QueueBatch> batches) {
-        long start = readOffset;
-        readOffset = NONE;
+    void onRead(long start, List<? extends QueueBatch> batches) {
+        readsInFlight--;
         long position =
                 batches.isEmpty() ? start : Math.min(start, batches.get(0).baseOffset());
         for (QueueBatch batch : batches) {
@@ -106,12 +137,19 @@ final class RetryReader {
             }
             vanish(position, batch.lastOffset());
             position = Math.max(position, batch.lastOffset() + 1);
+            if (batch.contents() != BatchContents.Whole.NONE) {
+                batchBytes = batch.sizeBytes();
+                offsetBytes = Math.max(1, batchBytes / (batch.lastOffset() - batch.baseOffset() + 1));
+            }
             cache.offer(batch);
         }
-        sweptOffset = position;
-        failedOffset = position <= start ? start : NONE;
-        if (failedOffset != NONE) {
+        sweptOffset = Math.max(sweptOffset, position);
+        if (position <= start) {
+            hasWaveFailed = true;
+            failedOffset = start;
             retryMillis = context.steadyMillis + CoreContext.RETRY_MILLIS;
+        } else if (!hasWaveFailed) {
+            failedOffset = NONE;
         }
         table.endScan(start, position - 1);
     }

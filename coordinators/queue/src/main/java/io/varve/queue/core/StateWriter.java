@@ -6,6 +6,7 @@ import io.varve.proto.coordinator.v1.QueuePage;
 import io.varve.proto.v1.Error;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.HashSet;
 import java.util.NavigableSet;
 import java.util.Objects;
 import java.util.Set;
@@ -44,6 +45,7 @@ final class StateWriter {
     private final RunTable table;
     private final NavigableSet<Long> changedPages = new TreeSet<>(); // since the round began
     private final NavigableSet<Long> roundPages = new TreeSet<>(); // those that are not sent yet
+    private final PageBitmaps bitmaps = new PageBitmaps();
     private final Deque<Waiter> waiters = new ArrayDeque<>();
     private @Nullable Write inFlight;
     private @Nullable Error error;
@@ -71,6 +73,15 @@ final class StateWriter {
     void changed(long first, long last) {
         for (long page = Pages.of(first); page <= Pages.of(last); page++) {
             changedPages.add(page);
+            bitmaps.discard(page);
+        }
+    }
+
+    /** Like {@link #changed}, for records that are done. */
+    void finished(long first, long last) {
+        for (long page = Pages.of(first); page <= Pages.of(last); page++) {
+            changedPages.add(page);
+            bitmaps.done(page, first, last);
         }
     }
 
@@ -128,15 +139,26 @@ final class StateWriter {
             dueMillis = CoreContext.NEVER;
         }
         SortedMap<Long, QueuePage> pages = new TreeMap<>();
+        Set<Long> written = new HashSet<>();
         int bytes = 0;
         while (!roundPages.isEmpty()) { // Q3: lower pages first
             long number = roundPages.first();
-            QueuePage page = Pages.encode(number, table, context.settings.mode().storesLocks());
+            QueuePage bitmap = table.hasAny(table.all, number * Pages.OFFSETS, (number + 1) * Pages.OFFSETS - 1)
+                    ? bitmaps.encode(number)
+                    : null;
+            QueuePage page = bitmap != null
+                    ? bitmap
+                    : Pages.encode(number, table, context.settings.mode().storesLocks());
             bytes += page.getSerializedSize() + PAGE_KEY_BYTES;
             if (bytes > PAGES_BYTES_MAX && !pages.isEmpty()) {
                 break;
             }
-            pages.put(number, page);
+            if (bitmap != null) {
+                pages.put(PageBitmaps.numberOf(number), bitmap);
+            } else {
+                addPage(number, page, pages);
+            }
+            written.add(number);
             roundPages.remove(number);
         }
         long lastChange = roundChange;
@@ -145,9 +167,19 @@ final class StateWriter {
             lastChange = storedChange;
             safeEndOffset = Math.max(storedEndOffset, Math.min(roundEndOffset, roundPages.first() * Pages.OFFSETS));
         }
-        inFlight = new Write(Set.copyOf(pages.keySet()), lastChange, safeEndOffset, context.steadyMillis);
+        inFlight = new Write(written, lastChange, safeEndOffset, context.steadyMillis);
         context.port.write(
                 heads.head(safeEndOffset, lastChange).setSequence(++sequence).build(), pages);
+    }
+
+    private void addPage(long number, QueuePage page, SortedMap<Long, QueuePage> pages) {
+        pages.put(number, page);
+        bitmaps.discard(number);
+        if (context.settings.storesBitmaps()) {
+            // Q1: the same write deletes the page's bitmap, which would otherwise make a redriven record done (I41).
+            pages.put(PageBitmaps.numberOf(number), QueuePage.getDefaultInstance());
+            bitmaps.stored(number, page);
+        }
     }
 
     void onWritten() {
@@ -166,6 +198,7 @@ final class StateWriter {
     void onWriteFailed(Error failure) {
         changedPages.addAll(Objects.requireNonNull(inFlight).pages());
         changedPages.addAll(roundPages);
+        changedPages.forEach(bitmaps::discard); // A bitmap needs its page to be stored.
         roundPages.clear();
         inFlight = null;
         error = failure;

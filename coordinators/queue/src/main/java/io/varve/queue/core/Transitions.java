@@ -36,7 +36,8 @@ final class Transitions {
 
     void finish(Run run, Outcome outcome) {
         table.remove(run);
-        store(run);
+        writer.finished(run.first, run.last);
+        writer.request(false);
         report(run, outcome);
     }
 

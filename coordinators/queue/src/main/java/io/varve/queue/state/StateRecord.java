@@ -19,6 +19,8 @@ import org.jspecify.annotations.Nullable;
 /** A record of the coordinator's log, and its encoding as a {@link QueueRecordKey} and a {@link QueueRecord} (Q1). <i>Immutable.</i> */
 public sealed interface StateRecord extends Entry {
     int VERSION = 1;
+    /** The version of a bitmap, which an earlier release must refuse to load. */
+    int BITMAP_VERSION = 2;
 
     QueuePartition partition();
 
@@ -63,12 +65,13 @@ public sealed interface StateRecord extends Entry {
             if (bytes == null) {
                 return null;
             }
-            int size = CodedOutputStream.computeInt32Size(QueueRecord.VERSION_FIELD_NUMBER, VERSION)
+            int version = number < 0 ? BITMAP_VERSION : VERSION;
+            int size = CodedOutputStream.computeInt32Size(QueueRecord.VERSION_FIELD_NUMBER, version)
                     + CodedOutputStream.computeBytesSize(QueueRecord.PAGE_FIELD_NUMBER, bytes);
             byte[] value = new byte[size];
             CodedOutputStream out = CodedOutputStream.newInstance(value);
             try {
-                out.writeInt32(QueueRecord.VERSION_FIELD_NUMBER, VERSION);
+                out.writeInt32(QueueRecord.VERSION_FIELD_NUMBER, version);
                 out.writeBytes(QueueRecord.PAGE_FIELD_NUMBER, bytes);
             } catch (IOException e) {
                 throw new IllegalStateException("a page does not fit into its computed size", e);
@@ -113,9 +116,9 @@ public sealed interface StateRecord extends Entry {
     }
 
     private static void checkVersion(long offset, int version) {
-        if (version != VERSION) {
+        if (version != VERSION && version != BITMAP_VERSION) {
             throw new IllegalArgumentException("the record at offset " + offset + " has version " + version
-                    + ", but this release reads version " + VERSION);
+                    + ", but this release reads versions " + VERSION + " and " + BITMAP_VERSION);
         }
     }
 

@@ -11,8 +11,10 @@ import io.varve.proto.internal.v1.StoredQueuePartition;
 import io.varve.proto.v1.QueueCounts;
 import io.varve.proto.v1.QueuePartitionDescription;
 import io.varve.proto.v1.QueueTotals;
+import io.varve.queue.core.PageBitmaps;
 import io.varve.queue.core.QueuePartition;
 import java.util.List;
+import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
@@ -24,20 +26,20 @@ import java.util.TreeMap;
 public record StoredPartition(QueuePartition partition, QueueHead head, List<NumberedPage> pages) {
     private static final int PAGE_OFFSETS = 1024; // Q1
 
-    /** Parses the pages. */
+    /** Parses the pages, and applies their bitmaps. */
     public SortedMap<Long, QueuePage> parsedPages() {
         SortedMap<Long, QueuePage> parsed = new TreeMap<>();
         pages.forEach(page -> parsed.put(page.getNumber(), StateMessages.parse(page)));
-        return parsed;
+        return PageBitmaps.apply(parsed);
     }
 
     /** Counts the unfinished records. This parses every page, so it should not run on the coordinator's loop. */
     public StoredQueuePartition summary(long wallMillis) {
         QueueCounts.Builder counts = QueueCounts.newBuilder();
         long firstUnfinished = head.getEndOffset();
-        for (NumberedPage page : pages) {
-            for (StoredRun run : StateMessages.parse(page).getRunsList()) {
-                long first = page.getNumber() * PAGE_OFFSETS + run.getFirst();
+        for (Map.Entry<Long, QueuePage> page : parsedPages().entrySet()) {
+            for (StoredRun run : page.getValue().getRunsList()) {
+                long first = page.getKey() * PAGE_OFFSETS + run.getFirst();
                 long count = Math.min(run.getCount(), head.getEndOffset() - first);
                 if (count > 0) {
                     firstUnfinished = Math.min(firstUnfinished, first);

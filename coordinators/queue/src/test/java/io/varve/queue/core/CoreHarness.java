@@ -40,6 +40,10 @@ final class CoreHarness implements QueuePort {
     long logStartOffset;
     long truncatedTo = -1;
     long damagedOffset = -1;
+    long writtenPageBytes;
+    int reads;
+    int mostReadsInFlight;
+    private int readsInFlight;
     boolean refusesWrites;
     boolean refusesCopies;
     boolean areAcksUrgent = true;
@@ -278,8 +282,11 @@ final class CoreHarness implements QueuePort {
             answer(asking -> asking.onWriteFailed(UNAVAILABLE));
         } else {
             head = next;
+            writtenPageBytes += changed.values().stream()
+                    .mapToInt(QueuePage::getSerializedSize)
+                    .sum();
             pages.putAll(changed);
-            pages.values().removeIf(page -> page.getRunsCount() == 0);
+            pages.values().removeIf(page -> page.getSerializedSize() == 0);
             answer(asking -> {
                 afterWrite.run();
                 asking.onWritten();
@@ -338,11 +345,14 @@ final class CoreHarness implements QueuePort {
 
     @Override
     public void read(long offset, int maxBytes) {
+        reads++;
+        mostReadsInFlight = Math.max(mostReadsInFlight, ++readsInFlight);
+        events.add(() -> readsInFlight--);
         if (offset == damagedOffset) {
-            answer(asking -> asking.onReadFailed(UNAVAILABLE));
+            answer(asking -> asking.onReadFailed(offset, UNAVAILABLE));
             return;
         }
-        answer(asking -> asking.onRead(new ReadResult(batchesFrom(offset, maxBytes), logStartOffset)));
+        answer(asking -> asking.onRead(offset, new ReadResult(batchesFrom(offset, maxBytes), logStartOffset)));
     }
 
     @Override

@@ -78,7 +78,7 @@ final class TestLeader implements LeaderHost {
 
     static QueueSettings settings(int lockMillis, boolean storesLocks) {
         QueueSettings.Mode mode = new QueueSettings.Mode(false, false, false, storesLocks);
-        return new QueueSettings(lockMillis, 0, 1_000, 1_000, QueueSettings.Backoff.NONE, null, mode);
+        return new QueueSettings(lockMillis, 0, 1_000, 1_000, QueueSettings.Backoff.NONE, null, mode, true);
     }
 
     Log log(int number) {
@@ -260,7 +260,7 @@ final class TestLeader implements LeaderHost {
 
         @Override
         public void read(long offset, int maxBytes) {
-            core.post(open -> open.onRead(batchesFrom(offset)));
+            core.post(open -> open.onRead(offset, batchesFrom(offset)));
         }
 
         @Override

@@ -348,9 +348,13 @@ class QueueStatesTest {
         QueueRecord.Builder generated = QueueRecord.newBuilder().setVersion(1).setPage(page(3));
 
         assertThat(record.value()).isEqualTo(generated.build().toByteArray());
-        ByteBuffer later = ByteBuffer.wrap(generated.setVersion(2).build().toByteArray());
+        ByteBuffer later = ByteBuffer.wrap(generated.setVersion(3).build().toByteArray());
         assertThatThrownBy(() -> StateRecord.decode(8, ByteBuffer.wrap(record.key()), later))
-                .hasMessageContaining("offset 8 has version 2");
+                .hasMessageContaining("offset 8 has version 3");
+        StateRecord bitmap = new StateRecord.Page(FIRST, -1, page(3).toByteString());
+        assertThat(bitmap.value())
+                .as("earlier releases refuse a bitmap")
+                .isEqualTo(generated.setVersion(2).build().toByteArray());
     }
 
     private OpenQueueStateResponse open(QueuePartition partition) {

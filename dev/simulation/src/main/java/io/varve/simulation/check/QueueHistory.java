@@ -114,6 +114,9 @@ final class QueueHistory {
             for (StoredRun run : page.getRunsList()) {
                 long first = number * PAGE_OFFSETS + run.getFirst();
                 for (long offset = first; offset < Math.min(first + run.getCount(), head.getEndOffset()); offset++) {
+                    if (isMarkedDone(offset)) {
+                        continue;
+                    }
                     unfinished.put(offset, run);
                     if (!run.equals(before.get(offset))) {
                         changed.put(offset, run);
@@ -126,6 +129,15 @@ final class QueueHistory {
         }
         state = new State(head, unfinished, changed);
         return state;
+    }
+
+    /** Reads the bitmaps of Q1 without the product's code. */
+    private boolean isMarkedDone(long offset) {
+        QueuePage bitmap = pages.get(-1 - offset / PAGE_OFFSETS);
+        int bit = (int) (offset % PAGE_OFFSETS);
+        return bitmap != null
+                && bit / Byte.SIZE < bitmap.getDone().size()
+                && (bitmap.getDone().byteAt(bit / Byte.SIZE) & (1 << (bit % Byte.SIZE))) != 0;
     }
 
     String describe(long offset) {

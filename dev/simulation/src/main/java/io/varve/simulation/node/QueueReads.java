@@ -212,25 +212,27 @@ final class QueueReads {
     /** A reader that ends with its first answer. */
     private final class Single implements ReadListener {
         private final PartitionReader reader;
+        private final long offset;
         private boolean isAnswered;
 
         Single(long offset, int maxBytes) {
+            this.offset = offset;
             this.reader = open(offset, 0, maxBytes, this);
         }
 
         @Override
         public void onDelivery(Delivery delivery) {
             Copy copy = Copy.of(delivery);
-            answer(open -> open.onRead(result(copy)));
+            answer(open -> open.onRead(offset, result(copy)));
         }
 
         @Override
         public void onEnd(RejectReason reason, String message) {
             answer(open -> {
                 if (reason == RejectReason.OFFSET_OUT_OF_RANGE) {
-                    open.onRead(nothing());
+                    open.onRead(offset, nothing());
                 } else {
-                    open.onReadFailed(error(reason, message));
+                    open.onReadFailed(offset, error(reason, message));
                 }
             });
         }
