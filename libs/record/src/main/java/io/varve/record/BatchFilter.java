@@ -31,26 +31,30 @@ public final class BatchFilter {
         int size = BatchHeader.SIZE_BYTES;
         int count = 0;
         int seen = 0;
-        int firstAt = -1;
+        // The latest run of retained records, which is copied only if the batch changes.
+        int runAt = 0;
+        int runBytes = 0;
         while (records.next()) {
-            firstAt = seen == 0 ? records.recordAt() : firstAt;
             seen++;
-            int length = records.recordEnd() - records.recordAt();
-            boolean keeps = choice.keeps(records);
-            if (!keeps && kept == null) { // the first one to go: all before it stay
-                kept = new byte[BatchHeader.SIZE_BYTES + recordsBytes(batch, at, memory)];
-                memory.get(firstAt, kept, size, records.recordAt() - firstAt);
-                size += records.recordAt() - firstAt;
+            if (!choice.keeps(records)) {
+                continue;
             }
-            if (keeps) {
-                if (kept != null) {
-                    memory.get(records.recordAt(), kept, size, length);
-                    size += length;
-                }
-                count++;
+            if (runBytes > 0 && records.recordAt() != runAt + runBytes) {
+                kept = kept != null ? kept : new byte[BatchHeader.SIZE_BYTES + recordsBytes(batch, at, memory)];
+                memory.get(runAt, kept, size, runBytes);
+                size += runBytes;
+                runBytes = 0;
             }
+            runAt = runBytes == 0 ? records.recordAt() : runAt;
+            runBytes = records.recordEnd() - runAt;
+            count++;
         }
-        return kept == null ? null : rebuilt(batch, at, kept, size, count);
+        if (count == seen) {
+            return null;
+        }
+        kept = kept != null ? kept : new byte[size + runBytes];
+        memory.get(runAt, kept, size, runBytes);
+        return rebuilt(batch, at, kept, size + runBytes, count);
     }
 
     /**

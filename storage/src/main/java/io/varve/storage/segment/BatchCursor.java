@@ -83,6 +83,7 @@ final class BatchCursor {
     }
 
     private void advance(BatchScan scan, long untilPosition, Visitor visitor) throws IOException {
+        scan.limitReadAhead(untilPosition);
         while (scan.position() < untilPosition && scan.next()) {
             if (!visitor.visit(scan.batch(), scan.at())) {
                 stopped = true;

@@ -24,6 +24,7 @@ final class BatchScan implements AutoCloseable {
     private ByteBuf memory;
     private ByteBuffer buffer;
     private long bufferPosition;
+    private long readAheadEnd = Long.MAX_VALUE;
     private long position;
     private long offset;
     private int sizeBytes;
@@ -40,6 +41,12 @@ final class BatchScan implements AutoCloseable {
                 (int) Math.max(BatchHeader.SIZE_BYTES, Math.min(BUFFER_BYTES, limit - position)));
         buffer = memory.nioBuffer(0, memory.capacity());
         buffer.limit(0);
+        bufferPosition = position;
+    }
+
+    /** Reads no more than the current batch beyond this position, for a caller that will stop there. */
+    void limitReadAhead(long endPosition) {
+        readAheadEnd = endPosition;
     }
 
     /** Loads and verifies the next batch. Returns false at the limit and at the first invalid batch. */
@@ -49,14 +56,14 @@ final class BatchScan implements AutoCloseable {
         }
         long remaining = limit - position;
         if (available() < BatchHeader.SIZE_BYTES) {
-            load(remaining);
+            load(BatchHeader.SIZE_BYTES);
         }
         if (available() >= BatchHeader.SIZE_BYTES) {
             long size = (long) buffer.getInt(at() + BatchHeader.LENGTH_AT) + BatchHeader.PREFIX_BYTES;
             // No memory is allocated for an impossible length. The check below rejects it.
             if (size > available() && size <= remaining && size <= maxBatchBytes) {
                 reserve((int) size);
-                load(remaining);
+                load((int) size);
             }
         }
         problem = BatchVerifier.problem(buffer, at(), available(), maxBatchBytes, offset, chain);
@@ -72,14 +79,18 @@ final class BatchScan implements AutoCloseable {
         if (size > memory.capacity()) {
             memory.release();
             memory = UnpooledByteBufAllocator.DEFAULT.directBuffer(size);
-            buffer = memory.nioBuffer(0, memory.capacity());
+            buffer = memory.nioBuffer(0, memory.capacity()).limit(0);
+            bufferPosition = position;
         }
     }
 
-    private void load(long remaining) throws IOException {
-        buffer.clear().limit((int) Math.min(buffer.capacity(), remaining));
-        int read = file.read(buffer, position);
-        buffer.position(0).limit(read);
+    /** Moves the unread bytes to the front of the buffer, and reads on behind them. */
+    private void load(int neededBytes) throws IOException {
+        int kept = buffer.position(at()).compact().position();
+        long wanted = Math.min(Math.max(neededBytes, readAheadEnd - position), limit - position);
+        buffer.limit((int) Math.min(buffer.capacity(), wanted));
+        int read = file.read(buffer, position + kept);
+        buffer.position(0).limit(kept + read);
         bufferPosition = position;
     }
 

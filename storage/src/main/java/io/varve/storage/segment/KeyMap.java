@@ -4,8 +4,8 @@ package io.varve.storage.segment;
 import io.varve.storage.CompactionRequest;
 
 /**
- * Maps the hash of each key to its highest offset. It is a single array with open addressing and a fixed size, and allocates no object per
- * key.
+ * Maps the hash of each key to its highest offset. It is a single array with open addressing, and allocates no object per key. It grows up to its
+ * limit, so that a log with few keys gets a map that fits into the processor's caches.
  *
  * <p><i>Confined to one thread.</i>
  */
@@ -15,16 +15,41 @@ final class KeyMap {
     private static final int SLOT_LONGS = 3;
     private static final int SLOT_BYTES = SLOT_LONGS * Long.BYTES;
 
+    private static final int MIN_SLOTS = 4096;
+    /** The old array exists beside the new one while the map grows, and this factor keeps it small. */
+    private static final int GROWTH = 8;
+
     // Each slot has the two halves of the hash, which are both 0 if it is free, and the offset.
-    private final long[] slots;
-    private final int capacity;
+    private long[] slots;
+    private int capacity;
+    private final int maxCapacity;
     private final long maxKeys;
     private long keys;
 
     KeyMap(long bytes) {
-        capacity = (int) Math.min(bytes / SLOT_BYTES, Integer.MAX_VALUE / SLOT_LONGS - 1);
+        maxCapacity = (int) Math.min(bytes / SLOT_BYTES, Integer.MAX_VALUE / SLOT_LONGS - 1);
+        maxKeys = Math.min(bytes / CompactionRequest.BYTES_PER_KEY, maxCapacity - 1L);
+        capacity = capacityAbove(Math.min(MIN_SLOTS, maxCapacity) - 1);
         slots = new long[capacity * SLOT_LONGS];
-        maxKeys = Math.min(bytes / CompactionRequest.BYTES_PER_KEY, capacity - 1L);
+    }
+
+    private int capacityAbove(int slotCount) {
+        int result = maxCapacity;
+        while (result / GROWTH > slotCount) {
+            result /= GROWTH;
+        }
+        return result;
+    }
+
+    private void grow() {
+        long[] old = slots;
+        capacity = capacityAbove(capacity);
+        slots = new long[capacity * SLOT_LONGS];
+        for (int at = 0; at < old.length; at += SLOT_LONGS) {
+            if (old[at + 1] != 0) {
+                System.arraycopy(old, at, slots, find(old[at], old[at + 1]), SLOT_LONGS);
+            }
+        }
     }
 
     long keys() {
@@ -33,7 +58,10 @@ final class KeyMap {
 
     /** Records the key's offset unless a higher one is known. Returns false, and records nothing, if the key is new and the map is full. */
     boolean put(KeyHash hash, long offset) {
-        int at = find(hash);
+        if (capacity < maxCapacity && keys >= capacity / 2) {
+            grow();
+        }
+        int at = find(hash.high(), low(hash));
         if (isFree(at)) {
             if (keys == maxKeys) {
                 return false;
@@ -50,13 +78,11 @@ final class KeyMap {
 
     /** Returns the key's highest offset, or {@link #ABSENT}. */
     long get(KeyHash hash) {
-        int at = find(hash);
+        int at = find(hash.high(), low(hash));
         return isFree(at) ? ABSENT : slots[at + 2];
     }
 
-    private int find(KeyHash hash) {
-        long high = hash.high();
-        long low = low(hash);
+    private int find(long high, long low) {
         int slot = (int) Math.multiplyHigh(high >>> 1, (long) capacity << 1);
         while (true) {
             int at = slot * SLOT_LONGS;
