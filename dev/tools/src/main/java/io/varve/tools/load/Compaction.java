@@ -63,7 +63,7 @@ final class Compaction {
     }
 
     /** Returns the size of all replicas together. */
-    private static long sizeBytes(Admin admin, List<Integer> nodes, String topic) throws Exception {
+    static long sizeBytes(Admin admin, List<Integer> nodes, String topic) throws Exception {
         return admin.describeLogDirs(nodes).allDescriptions().get().values().stream()
                 .flatMap(directories -> directories.values().stream())
                 .flatMap(directory -> directory.replicaInfos().entrySet().stream())
@@ -92,7 +92,8 @@ final class Compaction {
             reader.seekToLogStart();
             reader.readToEnd();
         }
-        long keys = keysSinceGap.values().stream().flatMap(Set::stream).distinct().count();
+        long keys =
+                keysSinceGap.values().stream().flatMap(Set::stream).distinct().count();
         return keys + " " + ends.values().stream().mapToLong(Long::longValue).sum();
     }
 }

@@ -35,6 +35,7 @@ import org.apache.kafka.common.serialization.StringDeserializer;
  * prepare TOPIC..., recreate TOPIC..., delete TOPIC  creates topics with 4 partitions, deletes them first, or only deletes
  * whole TOPIC, made TOPIC REPLICAS                   waits until the replicas are in sync, or have stayed so
  * end TOPIC, committed TOPIC                         prints the sum of the end offsets, or the number of committed records
+ * size TOPIC                                         prints the bytes of all replicas together
  * latest TOPIC                                       prints how many keys have their latest record, and the end of the records
  * produce TOPIC RECORDS WARM-UP SIZE RATE KEYS CONFIG=VALUE...   prints the figures of varve bench produce
  * consume TOPIC RECORDS WARM-UP                      prints the figures of varve bench consume
@@ -88,6 +89,7 @@ final class KafkaCommands {
             case "whole" -> whole(admin, name);
             case "made" -> made(admin, name, Integer.parseInt(args[3]));
             case "end" -> System.out.println(end(admin, names));
+            case "size" -> System.out.println(Compaction.sizeBytes(admin, nodes(admin), name));
             case "user" -> createUser(admin, name, args[3]);
             case "offsets" ->
                 admin.listConsumerGroupOffsets(name)
