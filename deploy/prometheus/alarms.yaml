@@ -109,6 +109,12 @@ groups:
         for: 5m
         labels: {severity: ticket}
         annotations: {summary: "a periodic task, such as retention or compaction, is failing on {{ $labels.instance }}"}
+      # The lowest value of each half hour hides the rise and fall of single passes.
+      - alert: VarveCompactionFallsBehind
+        expr: min_over_time(varve_compaction_backlog_bytes[30m]) > (min_over_time(varve_compaction_backlog_bytes[30m] offset 30m) > 0)
+        for: 15m
+        labels: {severity: ticket}
+        annotations: {summary: "the compaction backlog of {{ $labels.instance }} has grown to {{ $value | humanize1024 }}B"}
       - alert: VarveDiskFills
         expr: varve_disk_throttle_seconds > 0 or varve_disk_free_bytes / varve_disk_total_bytes < 0.1
         for: 5m

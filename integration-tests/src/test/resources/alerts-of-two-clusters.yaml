@@ -134,3 +134,13 @@ tests:
             exp_annotations:
               summary: "1 has no memory left for groups; raise VARVE_MEMORY, which state.memory.bytes follows"
               holders: "x: 2kiB; y: 1kiB; "
+  - name: compaction is behind only if its backlog grows for an hour
+    interval: 1m
+    input_series:
+      - {series: 'varve_compaction_backlog_bytes{LABEL="a", instance="growing"}', values: 1000+1000x90}
+      - {series: 'varve_compaction_backlog_bytes{LABEL="a", instance="shrinking"}', values: 100000-1000x90}
+      - {series: 'varve_compaction_backlog_bytes{LABEL="b", instance="new"}', values: 0x40 5000x50}
+    promql_expr_test:
+      - expr: count by (instance) (ALERTS{alertname="VarveCompactionFallsBehind"})
+        eval_time: 90m
+        exp_samples: [{labels: '{instance="growing"}', value: 1}]

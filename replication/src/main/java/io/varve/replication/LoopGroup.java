@@ -4,6 +4,7 @@ package io.varve.replication;
 import io.varve.loop.Loop;
 import io.varve.loop.LoopThread;
 import io.varve.replication.port.NodePush;
+import io.varve.replication.port.ReplicationCounters;
 import io.varve.storage.TailBudget;
 import java.util.ArrayList;
 import java.util.List;
@@ -36,6 +37,10 @@ public final class LoopGroup implements AutoCloseable {
         for (int i = 0; i < loops; i++) {
             this.loops.add(new PartitionLoop("partition-loop-" + i, factory, tail, push));
         }
+    }
+
+    public ReplicationCounters counters() {
+        return loops.get(0).push().counters();
     }
 
     /** Chooses the loop for a new partition, by round robin. */

@@ -17,6 +17,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 
@@ -55,6 +56,7 @@ public final class PartitionReader {
     private boolean reading; // whether a cold read is in flight
     private boolean paused; // The last read was not permitted, or its permit is still pending.
     private long readStartNanos;
+    private long unpacedEndOffset; // Reads below it do not wait for the background pace.
 
     PartitionReader(ReadSource source, ReadRequest request, ReadListener listener) {
         this.source = source;
@@ -327,7 +329,10 @@ public final class PartitionReader {
         readStartNanos = System.nanoTime();
         long from = position;
         BacklogReads backlog = source.runtime().backlog();
-        Executor threads = listener.isUrgent() ? source.runtime().coldReads() : backlog.threads();
+        // The first delivery must come promptly, and most short reads need no second one.
+        boolean isPaced = announced && !listener.isUrgent() && position >= unpacedEndOffset;
+        Executor unpaced = listener.isUrgent() ? source.runtime().coldReads() : backlog.threads();
+        Executor threads = isPaced ? backlog.pacedThreads() : unpaced;
         threads.execute(() -> {
             ByteBuf batches = null;
             List<AbortedRange> aborted = List.of();
@@ -335,6 +340,7 @@ public final class PartitionReader {
             try {
                 int maxBytes = closed ? 0 : listener.permit(wantedBytes);
                 if (maxBytes > 0) {
+                    LockSupport.parkNanos(isPaced ? backlog.pace().delayNanos() : 0);
                     int rebuilds = source.aborted().rebuilds();
                     batches = source.log()
                             .read(from, maxBytes, visibleEnd, source.runtime().allocator(), backlog.cache());
@@ -348,6 +354,7 @@ public final class PartitionReader {
                         }
                     }
                     listener.onRead(batches.capacity());
+                    backlog.pace().charge(batches.readableBytes());
                     source.loop().push().counters().missedTail(Reader.CONSUMER, batches.readableBytes());
                 }
             } catch (Throwable t) {
@@ -360,7 +367,14 @@ public final class PartitionReader {
             ByteBuf read = batches;
             List<AbortedRange> found = aborted;
             Throwable cause = failure;
-            source.loop().post(() -> finishColdGuarded(read, found, cause));
+            source.loop().post(() -> {
+                if (isPaced && read != null) {
+                    // The pace never lets a reader fall further behind: it may read twice what was appended while it
+                    // waited.
+                    unpacedEndOffset = from + 2 * (visibleEnd() - visibleEnd);
+                }
+                finishColdGuarded(read, found, cause);
+            });
         });
     }
 

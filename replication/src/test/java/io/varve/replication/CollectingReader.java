@@ -13,6 +13,7 @@ import org.jspecify.annotations.Nullable;
 /** Checks that what is delivered is valid and dense, and counts it. Deliveries come on the loop; the test looks from outside. */
 final class CollectingReader implements ReadListener {
     private final List<String> baseOffsets = new ArrayList<>();
+    volatile int maxReadBytes = Integer.MAX_VALUE; // volatile: set by the test
     private long nextOffset = -1;
     private long bytes;
     private long unconsumed;
@@ -20,6 +21,11 @@ final class CollectingReader implements ReadListener {
     private @Nullable RejectReason ended;
     private String endMessage = "";
     private @Nullable Throwable broken;
+
+    @Override
+    public int permit(int wantedBytes) {
+        return Math.min(wantedBytes, maxReadBytes);
+    }
 
     @Override
     public synchronized void onDelivery(Delivery delivery) {

@@ -75,6 +75,30 @@ class PartitionReaderTest extends PartitionFixture {
     }
 
     @Test
+    void shouldWaitForThePaceOnlyWhileItGainsOnTheEndOfTheLog() {
+        house = new ReplicaHouse(0);
+        Queue<Runnable> paced = new ConcurrentLinkedQueue<>();
+        house.pacedGate = paced::add;
+        Partition partition = house.lead(0, 1);
+        for (int batch = 0; batch < 20; batch++) {
+            get(append(partition, TestBatches.of(1)));
+        }
+        CollectingReader reader = new CollectingReader();
+        reader.maxReadBytes = 1; // one batch for each read
+        partition.read(new ReadRequest(0, 0, MUCH, WINDOW), reader);
+        await().until(() -> paced.size() == 1);
+        assertThat(reader.nextOffset()).as("the first read does not wait").isEqualTo(1);
+
+        for (int batch = 0; batch < 3; batch++) {
+            get(append(partition, TestBatches.of(1)));
+        }
+        paced.remove().run();
+
+        await().until(() -> paced.size() == 1);
+        assertThat(reader.nextOffset()).isEqualTo(1 + 2 * 3);
+    }
+
+    @Test
     void shouldLeadAppendAndLoadWhileTheReadsOfConsumersAreQueued() {
         house = new ReplicaHouse(0);
         Queue<Runnable> queued = new ConcurrentLinkedQueue<>();

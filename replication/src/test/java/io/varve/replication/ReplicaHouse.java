@@ -57,6 +57,7 @@ final class ReplicaHouse implements AutoCloseable {
     private final Queue<Runnable> held = new ConcurrentLinkedQueue<>();
     private final DataDirectory directory;
     private volatile Executor ioGate = io; // volatile: set by the test, read by loops
+    volatile Executor pacedGate = cold; // volatile: set by the test, read by loops
     volatile Executor backlogGate = cold; // volatile: set by the test, read by loops
 
     ReplicaHouse(long tailCacheBytes) {
@@ -113,7 +114,11 @@ final class ReplicaHouse implements AutoCloseable {
                     node,
                     new AnswersOnly(),
                     ReplicaProbe.NONE,
-                    new BacklogReads(task -> backlogGate.execute(task), ReadCache.NONE));
+                    new BacklogReads(
+                            task -> backlogGate.execute(task),
+                            task -> pacedGate.execute(task),
+                            new BackgroundPace(() -> 0),
+                            ReadCache.NONE));
             Partition partition = Partition.open(
                     "t-" + number,
                     new ReplicaSettings(

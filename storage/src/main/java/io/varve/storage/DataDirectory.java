@@ -117,6 +117,9 @@ public interface DataDirectory extends AutoCloseable {
     /** Returns the number of bytes that this process can still write to the file system. */
     long freeBytes() throws LogException;
 
+    /** Returns how many batches the logs with {@link Durability#FLUSHED} have received since the directory was opened. */
+    long flushedLogBatches();
+
     /**
      * Returns why the directory is offline, or empty if it is online. A failed flush takes the directory and all its
      * logs offline (P36).

@@ -233,6 +233,9 @@ public interface PartitionLog {
     /** Returns whether a pass is due for the segments below {@code stableOffset}. This method may block on file I/O. */
     boolean isCompactionDue(long nowMillis, long stableOffset);
 
+    /** Returns the uncompacted bytes of the segments that the next pass would cover, or 0 if none is due. It reads no file. */
+    long compactionBacklogBytes(long nowMillis, long stableOffset);
+
     /**
      * Starts a compaction pass if one is due according to {@link LogSettings#compaction} and none is running. The pass
      * covers only sealed segments below the last stable offset. The caller must close it. This method may block on file

@@ -26,6 +26,7 @@ import java.util.Objects;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -51,7 +52,8 @@ public final class PartitionWriter {
         /** The size of the batch, or of its conversion if that is larger. */
         int sizeBytes;
 
-        private @Nullable TopicBytes counters;
+        private @Nullable PartitionWriter writer;
+        private long startNanos;
 
         /** Receives the partition's answer. */
         protected abstract void onAnswer(AppendResult result);
@@ -65,8 +67,7 @@ public final class PartitionWriter {
         @Override
         public final void onResult(AppendResult result) {
             if (result instanceof AppendResult.Appended) {
-                Objects.requireNonNull(counters)
-                        .produced(Objects.requireNonNull(partition).id().topicId(), sizeBytes);
+                Objects.requireNonNull(writer).appended(this);
             }
             onAnswer(result);
         }
@@ -76,17 +77,30 @@ public final class PartitionWriter {
     private final int maxBatchBytes;
     private final ByteBufAllocator allocator;
     private final LongSupplier nanoTime;
+    private final LongConsumer onAppended;
     private final TopicBytes topicBytes = new TopicBytes();
 
     /**
      * @param maxBatchBytes the node's limit, which applies in addition to that of a topic
      * @param nanoTime the clock of the partitions' loops
+     * @param onAppended receives the latency of each client's batch in nanoseconds, on any thread
      */
-    public PartitionWriter(AppendGate disk, int maxBatchBytes, ByteBufAllocator allocator, LongSupplier nanoTime) {
+    public PartitionWriter(
+            AppendGate disk,
+            int maxBatchBytes,
+            ByteBufAllocator allocator,
+            LongSupplier nanoTime,
+            LongConsumer onAppended) {
+        this.onAppended = onAppended;
         this.disk = disk;
         this.maxBatchBytes = maxBatchBytes;
         this.allocator = allocator;
         this.nanoTime = nanoTime;
+    }
+
+    private void appended(Write write) {
+        topicBytes.produced(Objects.requireNonNull(write.partition).id().topicId(), write.sizeBytes);
+        onAppended.accept(nanoTime.getAsLong() - write.startNanos);
     }
 
     AppendGate disk() {
@@ -177,7 +191,8 @@ public final class PartitionWriter {
         public void append(Append append, @Nullable BatchCodec codec) {
             Write write = (Write) append.completion();
             Partition partition = Objects.requireNonNull(write.partition);
-            write.counters = topicBytes;
+            write.writer = PartitionWriter.this;
+            write.startNanos = nanoTime.getAsLong();
             write.sizeBytes = append.chunk().sizeBytes();
             boolean matches =
                     codec == null || codec == BatchHeader.codec(append.chunk().nioBuffer(), 0);

@@ -94,8 +94,8 @@ public final class ClusterNode implements AutoCloseable {
         var push = new PushStep(base);
         var features = new Features(new FeatureContext(base, disk, metrics, health), furtherFeatures);
         this.partitions = new PartitionsStep(base, push, features, changes, () -> stopWanted, this::metadataLost);
-        var upkeep = new UpkeepStep(base, partitions, disk, health);
-        var scrub = new ScrubStep(config.storage().scrub(), data, metrics, tasks);
+        var upkeep = new UpkeepStep(base, partitions, disk, health, metrics);
+        var scrub = new ScrubStep(config.storage().scrub(), data, metrics, base.threads());
         var services = new ServicesStep(partitions, features, changes, disk, loaded.settings());
         this.listeners = new ListenersStep(base, addresses, services, calls);
         List<NodeStep> sequence = new ArrayList<>(List.of(certificate, http, addresses, threads, data, peers));
@@ -244,6 +244,7 @@ public final class ClusterNode implements AutoCloseable {
         gauges.bindDisk(disk, config.storage().directory());
         gauges.bindMetadata(partitions.partitions().follower());
         gauges.bindChunks();
+        gauges.bindFlushes(base.data().directory());
         PushMetrics.bind(metrics.registry(), base.threads().push());
         gauges.bindAccess(listeners::refusedConnections, base.access()::unchecked);
         Runnable follower = metrics.refusals()

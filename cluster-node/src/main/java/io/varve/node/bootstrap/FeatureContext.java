@@ -54,8 +54,12 @@ public final class FeatureContext {
         this.base = base;
         this.metrics = metrics;
         this.health = health;
-        this.writer =
-                new PartitionWriter(disk, base.config().memory().maxBatchBytes(), BufferPool.DEFAULT, System::nanoTime);
+        this.writer = new PartitionWriter(
+                disk,
+                base.config().memory().maxBatchBytes(),
+                BufferPool.DEFAULT,
+                System::nanoTime,
+                base.threads().pace()::committed);
         this.peers =
                 new GrpcPeerCalls(base.nodeId(), node -> base.peers().channels().channel(node, PeerChannels.Use.CALLS));
         this.router = new LeaderRouter(peers, base::image);

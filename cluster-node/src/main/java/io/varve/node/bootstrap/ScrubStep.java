@@ -2,11 +2,11 @@
 package io.varve.node.bootstrap;
 
 import io.varve.metadata.runtime.SteadyTimer;
-import io.varve.metadata.runtime.TaskWatch;
 import io.varve.node.config.ScrubConfig;
 import io.varve.node.metrics.NodeGauges;
 import io.varve.node.metrics.NodeMetrics;
 import io.varve.node.upkeep.Scrubber;
+import io.varve.replication.BackgroundPace;
 import java.util.concurrent.TimeUnit;
 
 /** Reads again what is on the disk, on a thread of its own that nobody waits for. */
@@ -17,10 +17,12 @@ final class ScrubStep implements NodeStep {
     private final ScrubConfig config;
     private final DataDirectoryStep data;
     private final NodeMetrics metrics;
+    private final BackgroundPace pace;
     private final SteadyTimer timer;
 
-    ScrubStep(ScrubConfig config, DataDirectoryStep data, NodeMetrics metrics, TaskWatch tasks) {
-        this.timer = new SteadyTimer("scrub", tasks);
+    ScrubStep(ScrubConfig config, DataDirectoryStep data, NodeMetrics metrics, ThreadsStep threads) {
+        this.timer = new SteadyTimer("scrub", threads.tasks());
+        this.pace = threads.pace();
         this.config = config;
         this.data = data;
         this.metrics = metrics;
@@ -33,7 +35,7 @@ final class ScrubStep implements NodeStep {
 
     @Override
     public void start() {
-        Scrubber scrubber = new Scrubber(data.directory(), config);
+        Scrubber scrubber = new Scrubber(data.directory(), config, pace);
         new NodeGauges(metrics.registry()).bindScrub(scrubber);
         scrubber.start(timer);
     }

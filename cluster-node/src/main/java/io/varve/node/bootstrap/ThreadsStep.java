@@ -9,6 +9,7 @@ import io.varve.node.config.MemoryPlan;
 import io.varve.node.config.NodeConfig;
 import io.varve.node.push.NetworkLoop;
 import io.varve.node.upkeep.ProducerEviction;
+import io.varve.replication.BackgroundPace;
 import io.varve.replication.BacklogReads;
 import io.varve.replication.LoopGroup;
 import io.varve.replication.port.CatchUps;
@@ -39,6 +40,7 @@ final class ThreadsStep implements NodeStep {
     private final ReadCache readCache;
     private final NodePush push =
             new NodePush(CatchUps.PLACES, MemoryPlan.CURRENT.livePushBytes(), MemoryPlan.CURRENT.catchUpPushBytes());
+    private final BackgroundPace pace = new BackgroundPace(System::nanoTime);
     private final StateMemory stateMemory;
     private final ProducerMemory producerMemory;
     private @Nullable LoopGroup loops;
@@ -46,6 +48,7 @@ final class ThreadsStep implements NodeStep {
     private @Nullable EventLoops control;
     private @Nullable ExecutorService coldReads;
     private @Nullable ExecutorService backlogReads;
+    private @Nullable ExecutorService pacedReads;
     private @Nullable ExecutorService calls;
     private @Nullable ExecutorService codecs;
     private @Nullable ExecutorService voterNotes;
@@ -79,11 +82,13 @@ final class ThreadsStep implements NodeStep {
                 push);
         coldReads = ThreadPools.fixed("cold-read", config.threads().coldReads());
         backlogReads = ThreadPools.fixed("backlog-read", config.threads().coldReads());
+        pacedReads = ThreadPools.fixed("paced-read", config.threads().coldReads());
         calls = ThreadPools.fixed("call", 2 * config.threads().network());
         codecs = ThreadPools.fixed("codec", codecThreads());
         voterNotes = ThreadPools.fixed("voter-note", VOTER_NOTES);
         timer = new SteadyTimer("timer", tasks);
         timer.every("evicting idle producers", ProducerEviction.INTERVAL, new ProducerEviction(producerMemory)::run);
+        timer.every("pacing background work", BackgroundPace.INTERVAL, pace::adjust);
     }
 
     /** One per core, as far as the heap allows. */
@@ -122,7 +127,12 @@ final class ThreadsStep implements NodeStep {
     }
 
     BacklogReads backlogReads() {
-        return new BacklogReads(Objects.requireNonNull(backlogReads), readCache);
+        return new BacklogReads(
+                Objects.requireNonNull(backlogReads), Objects.requireNonNull(pacedReads), pace, readCache);
+    }
+
+    BackgroundPace pace() {
+        return pace;
     }
 
     /** Runs unary calls and frames their answers. */
@@ -165,6 +175,7 @@ final class ThreadsStep implements NodeStep {
         loops().close();
         ThreadPools.stop("cold-read", coldReads());
         ThreadPools.stop("backlog-read", Objects.requireNonNull(backlogReads));
+        ThreadPools.stop("paced-read", Objects.requireNonNull(pacedReads));
         readCache.close();
     }
 }

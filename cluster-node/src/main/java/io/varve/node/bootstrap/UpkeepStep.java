@@ -7,11 +7,14 @@ import io.varve.node.config.CompactionConfig;
 import io.varve.node.config.NodeConfig;
 import io.varve.node.debug.TopicNamesFile;
 import io.varve.node.health.NodeHealth;
+import io.varve.node.metrics.NodeGauges;
+import io.varve.node.metrics.NodeMetrics;
 import io.varve.node.upkeep.CodecCheck;
 import io.varve.node.upkeep.Compactor;
 import io.varve.node.upkeep.DiskWatch;
 import io.varve.node.upkeep.NodeRetentionClock;
 import io.varve.node.upkeep.Upkeep;
+import io.varve.replication.BackgroundPace;
 import io.varve.storage.LogException;
 import io.varve.storage.file.RealFiles;
 import java.time.Duration;
@@ -30,6 +33,8 @@ final class UpkeepStep implements NodeStep {
     private final DiskWatch disk;
     private final NodeHealth health;
     private final StateMemory memory;
+    private final BackgroundPace pace;
+    private final NodeMetrics metrics;
     private final SteadyTimer timer;
     /** Its own: a pass may take long, and sleeps between its steps. */
     private final SteadyTimer compactionTimer;
@@ -37,7 +42,9 @@ final class UpkeepStep implements NodeStep {
     private @Nullable Compactor compactor;
     private final TopicNamesFile names;
 
-    UpkeepStep(CoreSteps base, PartitionsStep partitions, DiskWatch disk, NodeHealth health) {
+    UpkeepStep(CoreSteps base, PartitionsStep partitions, DiskWatch disk, NodeHealth health, NodeMetrics metrics) {
+        this.pace = base.threads().pace();
+        this.metrics = metrics;
         this.memory = base.threads().stateMemory();
         this.health = health;
         this.config = base.config();
@@ -82,8 +89,9 @@ final class UpkeepStep implements NodeStep {
     private void startCompaction() {
         CompactionConfig compaction = config.timers().compaction();
         Compactor starting =
-                new Compactor(compaction, partitions.partitions().table(), disk, memory, InstantSource.system());
+                new Compactor(compaction, partitions.partitions().table(), disk, memory, pace, InstantSource.system());
         compactor = starting;
+        new NodeGauges(metrics.registry()).bindBackgroundWork(starting, pace);
         compactionTimer.every("compaction", compaction.checkInterval(), starting::look);
     }
 

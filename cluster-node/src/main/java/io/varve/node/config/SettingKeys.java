@@ -252,21 +252,21 @@ final class SettingKeys {
             "How often the node looks for logs that are due for compaction. Lower it for compacted topics"
                     + " whose keys are overwritten very quickly.");
     static final SettingKey<Long> COMPACTION_RATE = bytes(
-                    "compaction.bytes.per.second",
-                    Math.min(256, Math.max(32, 8 * cores())) * MIB,
-                    64 << 10,
-                    64 * GIB,
-                    "The maximum rate at which compaction reads and writes, both counted together. Raise it to"
-                            + " finish compaction sooner, or lower it to leave more disk bandwidth to clients.")
-            .withDefaultNote("8 MiB per core, from 32 to 256 MiB");
+            "compaction.bytes.per.second",
+            64 * GIB,
+            64 << 10,
+            64 * GIB,
+            "The maximum rate at which compaction reads and writes, both counted together. Compaction"
+                    + " yields to producers by itself, so lower this only to save disk bandwidth for other programs.");
     static final SettingKey<Long> COMPACTION_KEY_MAP = bytes(
-            "compaction.key.map.bytes",
-            32 * MIB,
-            MIB,
-            16 * GIB,
-            "The heap memory for the key map of a compaction pass, which needs 30 bytes per key. A"
-                    + " partition with more keys is compacted in several passes. Raise it to need fewer passes."
-                    + " A pass takes at most half of the unused state memory, or else 4 MiB.");
+                    "compaction.key.map.bytes",
+                    Math.min(512 * MIB, Math.max(32 * MIB, MemoryPlan.CURRENT.heapBytes() / 8)),
+                    MIB,
+                    16 * GIB,
+                    "The heap memory for the key map of a compaction pass, which needs 30 bytes per key. A"
+                            + " partition with more keys is compacted in several passes. Raise it to need fewer passes."
+                            + " A pass takes at most half of the unused state memory, or else 4 MiB.")
+            .withDefaultNote("1/8 of the heap, from 32 to 512 MiB");
     static final SettingKey<Long> SCRUB_RATE = bytes(
             "scrub.bytes.per.second",
             8 * MIB,

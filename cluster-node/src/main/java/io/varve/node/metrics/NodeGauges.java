@@ -6,10 +6,13 @@ import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.varve.node.logging.NodeLogging;
 import io.varve.node.partition.MetadataFollower;
+import io.varve.node.upkeep.Compactor;
 import io.varve.node.upkeep.DiskWatch;
 import io.varve.node.upkeep.Scrubber;
 import io.varve.node.upkeep.TaskHealth;
+import io.varve.replication.BackgroundPace;
 import io.varve.storage.Chunk;
+import io.varve.storage.DataDirectory;
 import java.io.File;
 import java.nio.file.Path;
 import java.util.function.DoubleSupplier;
@@ -48,11 +51,35 @@ public final class NodeGauges {
                 () -> disk.now().state() == DiskWatch.State.OFFLINE ? 1 : 0);
     }
 
+    public void bindFlushes(DataDirectory directory) {
+        count(
+                "varve.flush.batches",
+                "Batches that were appended to replicas with durability=flushed. Divide by the number of flushes to see how well they are grouped.",
+                directory,
+                DataDirectory::flushedLogBatches);
+    }
+
     public void bindMetadata(MetadataFollower follower) {
         gauge(
                 "varve.metadata.applied.index",
                 "Index of the metadata log that all replicas on this node have applied.",
                 follower::appliedIndex);
+    }
+
+    public void bindBackgroundWork(Compactor compactor, BackgroundPace pace) {
+        gauge(
+                "varve.compaction.backlog.bytes",
+                "Uncompacted bytes of the logs that are due for compaction.",
+                compactor::backlogBytes);
+        count(
+                "varve.compaction.io.bytes",
+                "Bytes that compaction has read and written.",
+                compactor,
+                Compactor::movedBytes);
+        gauge(
+                "varve.background.limit.bytes.per.second",
+                "Rate that backlog reads, compaction and scrubbing may share; 0 while there is no limit.",
+                () -> Double.isInfinite(pace.bytesPerSecond()) ? 0 : pace.bytesPerSecond());
     }
 
     public void bindScrub(Scrubber scrubber) {

@@ -6,6 +6,7 @@ import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.varve.replication.port.NodePush;
 import io.varve.replication.port.PushBudget;
+import io.varve.replication.port.ReplicationCounters;
 import io.varve.replication.port.ReplicationCounters.Reader;
 import io.varve.replication.port.ReplicationCounters.Removal;
 import java.util.Locale;
@@ -17,6 +18,12 @@ public final class PushMetrics {
     public static void bind(MeterRegistry registry, NodePush push) {
         bind(registry, "live", push.live());
         bind(registry, "catch_up", push.catchUp());
+        FunctionCounter.builder("varve.push.frames", push.counters(), ReplicationCounters::frames)
+                .description("Messages with batches that were sent to other nodes.")
+                .register(registry);
+        FunctionCounter.builder("varve.push.batches", push.counters(), ReplicationCounters::frameBatches)
+                .description("Batches that were sent to other nodes, counted once for each follower.")
+                .register(registry);
         for (Reader reader : Reader.values()) {
             FunctionCounter.builder("varve.tail.cache.missed.bytes", push.counters(), all -> all.missedBytes(reader))
                     .description("Bytes that were read from files because the tail cache did not have them.")

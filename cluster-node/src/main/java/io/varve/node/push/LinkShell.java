@@ -217,8 +217,21 @@ final class LinkShell implements PeerLinkPort, PeerTransport.Events {
             frame.release();
             return;
         }
+        world.loops().counters().frameSent(batchCount(frame));
         stream.write(frame);
         written.add(kind);
+    }
+
+    private static int batchCount(PeerFrame frame) {
+        int batches = 0;
+        if (frame instanceof PeerFrame.Messages all) {
+            for (ReplicaMessage message : all.messages()) {
+                batches += message instanceof ReplicaMessage.Append append
+                        ? append.chunks().size()
+                        : 0;
+            }
+        }
+        return batches;
     }
 
     @Override

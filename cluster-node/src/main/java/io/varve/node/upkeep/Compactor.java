@@ -5,6 +5,7 @@ import io.varve.memory.StateMemory;
 import io.varve.node.config.CompactionConfig;
 import io.varve.node.partition.HostedPartition;
 import io.varve.node.partition.PartitionTable;
+import io.varve.replication.BackgroundPace;
 import io.varve.replication.Partition;
 import io.varve.replication.StableLog;
 import io.varve.storage.CompactionPass;
@@ -12,30 +13,36 @@ import io.varve.storage.CompactionReport;
 import io.varve.storage.CompactionRequest;
 import io.varve.storage.LogException;
 import io.varve.storage.LogException.Kind;
+import io.varve.storage.PartitionLog;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.LongAdder;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Compacts the logs that are due, one after another and little by little, so that a node that has a lot to compact still serves. One thread does it,
- * which sleeps between steps as the rate says.
+ * Compacts the logs that are due, one after another and in small steps. Between steps it waits for the {@link BackgroundPace}, but never for so long
+ * that the backlog would grow.
  *
- * <p>{@link #look} is <i>confined to one thread</i>; {@link #stop} is <i>thread-safe</i>
+ * <p>{@link #look} is <i>confined to one thread</i>; the other methods are <i>thread-safe</i>.
  */
 public final class Compactor {
 
     private static final Logger LOG = LoggerFactory.getLogger(Compactor.class);
-    private static final long MOST_STEP_BYTES = 1 << 20;
+    private static final long MAX_STEP_BYTES = 2 << 20;
     private static final long STEPS_PER_SECOND = 10;
     /** The pause while a finished segment waits for the log's writes, or a question for the partition's loop. */
-    private static final long WAIT_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
+    private static final long WAIT_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
+
+    private static final long SURVEY_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     /** How long a partition's loop may take to answer. A loop that has stopped never does. */
     private static final long ANSWER_SECONDS = 30;
@@ -44,7 +51,10 @@ public final class Compactor {
     private final PartitionTable partitions;
     private final DiskWatch disk;
     private final StateMemory memory;
+    private final BackgroundPace pace;
     private final InstantSource clock;
+    private final CompactionBacklog backlog = new CompactionBacklog(System.nanoTime());
+    private final LongAdder movedBytes = new LongAdder();
     private final CountDownLatch stopped = new CountDownLatch(1);
 
     public Compactor(
@@ -52,29 +62,63 @@ public final class Compactor {
             PartitionTable partitions,
             DiskWatch disk,
             StateMemory memory,
+            BackgroundPace pace,
             InstantSource clock) {
         this.config = config;
         this.partitions = partitions;
         this.disk = disk;
         this.memory = memory;
+        this.pace = pace;
         this.clock = clock;
     }
 
     /**
-     * Gives every log that is due one pass. What goes wrong with one log keeps no other from its turn.
+     * Compacts until no log is due. Every log that is due gets one pass per round, and a failure in one log does not affect the others.
      *
-     * @throws CompactionFailure in the end, for all that failed
+     * @throws CompactionFailure after a round in which logs have failed
      */
     public void look() throws InterruptedException, CompactionFailure {
+        boolean hasAdvanced = true;
+        while (hasAdvanced) {
+            survey();
+            hasAdvanced = round();
+        }
+    }
+
+    /** Returns the uncompacted bytes of the logs that are due. */
+    public long backlogBytes() {
+        return backlog.bytes();
+    }
+
+    /** Returns the bytes that all passes have read and written. */
+    public long movedBytes() {
+        return movedBytes.sum();
+    }
+
+    private void survey() {
+        Map<PartitionLog, Long> logs = new HashMap<>();
+        for (HostedPartition hosted : partitions.all()) {
+            if (hosted.log().settings().compaction().enabled()) {
+                logs.put(hosted.log(), hosted.partition().highWatermark());
+            }
+        }
+        backlog.survey(logs, clock.millis(), System.nanoTime());
+    }
+
+    /** Returns whether a log is compacted further than before. */
+    private boolean round() throws InterruptedException, CompactionFailure {
         List<String> failed = new ArrayList<>();
         Throwable first = null;
+        boolean hasAdvanced = false;
         for (HostedPartition hosted : partitions.all()) {
             DiskWatch.State space = disk.now().state();
             if (stopped.getCount() == 0 || space == DiskWatch.State.FULL || space == DiskWatch.State.OFFLINE) {
                 break; // it needs space before it gives some back
             }
             try {
+                long before = hosted.log().compactedEndOffset();
                 compact(hosted);
+                hasAdvanced |= hosted.log().compactedEndOffset() > before;
             } catch (InterruptedException e) {
                 throw e;
             } catch (
@@ -93,6 +137,7 @@ public final class Compactor {
         if (first != null) {
             throw new CompactionFailure(failed, first);
         }
+        return hasAdvanced;
     }
 
     /** Logs that could not be compacted; they are tried again. */
@@ -116,13 +161,17 @@ public final class Compactor {
         if (due.isEmpty()) {
             return;
         }
-        long stepBytes = Math.min(MOST_STEP_BYTES, config.bytesPerSecond() / STEPS_PER_SECOND);
+        long stepBytes = Math.min(MAX_STEP_BYTES, config.bytesPerSecond() / STEPS_PER_SECOND);
         try (CompactionPass pass = due.get()) {
             while (!pass.isDone()) {
                 long began = System.nanoTime();
                 long bytes = pass.step(stepBytes, clock.millis());
-                long mayTake = bytes == 0 ? WAIT_NANOS : (long) (1e9 * bytes / config.bytesPerSecond());
-                if (stopped.await(mayTake - (System.nanoTime() - began), TimeUnit.NANOSECONDS)) {
+                movedBytes.add(bytes);
+                pace.charge(bytes);
+                if (began - backlog.surveyNanos() >= SURVEY_NANOS) {
+                    survey();
+                }
+                if (stopped.await(pauseNanos(bytes, System.nanoTime() - began), TimeUnit.NANOSECONDS)) {
                     return;
                 }
             }
@@ -130,6 +179,15 @@ public final class Compactor {
             hosted.partition().abortedRecordsRemoved(previousEndOffset);
             tell(hosted, pass.report());
         }
+    }
+
+    private long pauseNanos(long bytes, long stepNanos) {
+        if (bytes == 0) {
+            return WAIT_NANOS;
+        }
+        double shortest = 1e9 * bytes / config.bytesPerSecond() - stepNanos;
+        double longest = 1e9 * bytes / backlog.neededBytesPerSecond() - stepNanos;
+        return (long) Math.max(shortest, Math.min(longest, (double) pace.delayNanos()));
     }
 
     /** Returns empty if no pass is due, or if the replica cannot tell its last stable offset now. */

@@ -3,6 +3,7 @@ package io.varve.node.upkeep;
 
 import io.varve.metadata.runtime.SteadyTimer;
 import io.varve.node.config.ScrubConfig;
+import io.varve.replication.BackgroundPace;
 import io.varve.storage.DataDirectory;
 import io.varve.storage.LogException;
 import io.varve.storage.LogException.Kind;
@@ -31,6 +32,7 @@ public final class Scrubber {
 
     private final DataDirectory directory;
     private final ScrubConfig config;
+    private final BackgroundPace pace;
     private final LongAdder bytes = new LongAdder();
     private final LongAdder passes = new LongAdder();
     private final LongAdder repaired = new LongAdder();
@@ -43,7 +45,8 @@ public final class Scrubber {
     private long damagedBefore;
     private volatile int leftInPass; // volatile: written by steps, read by metrics
 
-    public Scrubber(DataDirectory directory, ScrubConfig config) {
+    public Scrubber(DataDirectory directory, ScrubConfig config, BackgroundPace pace) {
+        this.pace = pace;
         this.directory = directory;
         this.config = config;
     }
@@ -99,7 +102,8 @@ public final class Scrubber {
             if (done.finished()) {
                 skip();
             }
-            return done.bytes() * NANOS_PER_SECOND / config.bytesPerSecond();
+            pace.charge(done.bytes());
+            return Math.max(done.bytes() * NANOS_PER_SECOND / config.bytesPerSecond(), pace.delayNanos());
         } catch (LogException e) {
             if (e.kind() == Kind.DAMAGED) {
                 damaged.increment();

@@ -12,6 +12,7 @@ import io.varve.node.health.NodeHealth;
 import io.varve.node.upkeep.Compactor;
 import io.varve.node.upkeep.DiskWatch;
 import io.varve.node.upkeep.TaskHealth;
+import io.varve.replication.BackgroundPace;
 import io.varve.replication.LoopGroup;
 import io.varve.replication.Partition;
 import io.varve.replication.PartitionRuntime;
@@ -62,6 +63,7 @@ class CompactionOfManyTest {
                     table,
                     disk,
                     StateMemory.unbounded(),
+                    new BackgroundPace(System::nanoTime),
                     InstantSource.system());
 
             timer.every("compaction", Duration.ofMillis(1), compactor::look);

@@ -103,6 +103,21 @@ class CompactionOfTransactionsTest {
                 .isEqualTo(2);
     }
 
+    @Test
+    void shouldReportItsBacklogUntilAPassHasRemovedIt(@TempDir Path directory) throws Exception {
+        append(data(-1, "old"), data(-1, "new"));
+        log.roll().join();
+        Compactor stopped = TestReplicas.compactor(partition, log, directory, 5000);
+        stopped.stop();
+
+        stopped.look();
+        assertThat(stopped.backlogBytes()).isEqualTo(log.sizeBytes());
+
+        compactor.look();
+        assertThat(compactor.backlogBytes()).isZero();
+        assertThat(compactor.movedBytes()).isGreaterThan(stopped.backlogBytes());
+    }
+
     private void compact() throws Exception {
         log.roll().join();
         compactor.look();

@@ -8,6 +8,7 @@ import io.varve.node.config.DiskConfig;
 import io.varve.node.health.NodeHealth;
 import io.varve.node.upkeep.Compactor;
 import io.varve.node.upkeep.DiskWatch;
+import io.varve.replication.BackgroundPace;
 import io.varve.replication.LoopGroup;
 import io.varve.replication.NodeFacts;
 import io.varve.replication.Partition;
@@ -59,7 +60,12 @@ public final class TestReplicas {
                 new DiskConfig(0, 0, Duration.ofSeconds(1)), 1, watchedDirectory, new NodeHealth(), why -> {});
         var config = new CompactionConfig(Duration.ofSeconds(1), 1 << 30, 1 << 20);
         return new Compactor(
-                config, table, disk, StateMemory.unbounded(), InstantSource.fixed(Instant.ofEpochMilli(nowMillis)));
+                config,
+                table,
+                disk,
+                StateMemory.unbounded(),
+                new BackgroundPace(System::nanoTime),
+                InstantSource.fixed(Instant.ofEpochMilli(nowMillis)));
     }
 
     /** A node of which nothing matters but its broker epoch, 0 for none. */

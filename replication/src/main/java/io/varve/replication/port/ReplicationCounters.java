@@ -4,6 +4,7 @@ package io.varve.replication.port;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.LongAdder;
 
 /** Counts the events of a node's partitions that explain slow replication. <i>Thread-safe.</i> */
 public final class ReplicationCounters {
@@ -27,9 +28,27 @@ public final class ReplicationCounters {
 
     private record Cause(int follower, Removal reason) {}
 
+    private final LongAdder frames = new LongAdder();
+    private final LongAdder frameBatches = new LongAdder();
     private final Map<Cause, Removals> recent = new LinkedHashMap<>(); // guarded by this
     private final long[] missedBytes = new long[Reader.values().length]; // guarded by this
     private final long[] removals = new long[Removal.values().length]; // guarded by this
+
+    /** Counts a frame to a follower node, unless it has no batches. */
+    public void frameSent(int batches) {
+        if (batches > 0) {
+            frames.increment();
+            frameBatches.add(batches);
+        }
+    }
+
+    public long frames() {
+        return frames.sum();
+    }
+
+    public long frameBatches() {
+        return frameBatches.sum();
+    }
 
     public synchronized void missedTail(Reader reader, long bytes) {
         missedBytes[reader.ordinal()] += bytes;

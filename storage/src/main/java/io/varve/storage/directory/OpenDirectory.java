@@ -294,6 +294,11 @@ public final class OpenDirectory implements DataDirectory, LogHome {
     }
 
     @Override
+    public long flushedLogBatches() {
+        return journal.activeLogs().batches();
+    }
+
+    @Override
     public Journal journal() {
         return journal;
     }

@@ -17,8 +17,9 @@ import org.slf4j.LoggerFactory;
  * @param segments the segments from the log's start on, oldest first
  * @param dirtyFrom the first offset that has not been compacted yet
  * @param dirtyUntil the end offset of the last segment
+ * @param dirtyBytes the size of the segments that are not fully compacted
  */
-record CompactionPlan(List<Segment> segments, long dirtyFrom, long dirtyUntil) {
+record CompactionPlan(List<Segment> segments, long dirtyFrom, long dirtyUntil, long dirtyBytes) {
     private static final Logger LOG = LoggerFactory.getLogger(CompactionPlan.class);
 
     /** If a compaction lag is configured, establishes the age of the oldest segment that an earlier release has indexed. Blocks on files; one segment for each check bounds the reading. */
@@ -80,7 +81,7 @@ record CompactionPlan(List<Segment> segments, long dirtyFrom, long dirtyUntil) {
         long until = clean.get(clean.size() - 1).endOffset();
         long start = Math.max(clean.get(0).baseOffset(), state.offsets.start());
         long from = Math.min(Math.max(mark.compactedTo(), start), until);
-        return Optional.of(new CompactionPlan(List.copyOf(clean), from, until));
+        return Optional.of(new CompactionPlan(List.copyOf(clean), from, until, dirtyBytes));
     }
 
     /** Divides the segments below {@code endOffset} into groups of adjacent segments, each of which is rewritten into one segment. */

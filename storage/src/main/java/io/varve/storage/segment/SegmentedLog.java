@@ -346,6 +346,13 @@ public final class SegmentedLog implements PartitionLog {
     }
 
     @Override
+    public long compactionBacklogBytes(long nowMillis, long stableOffset) {
+        return CompactionPlan.find(state, nowMillis, stableOffset)
+                .map(CompactionPlan::dirtyBytes)
+                .orElse(0L);
+    }
+
+    @Override
     public Optional<CompactionPass> compaction(CompactionRequest request) {
         CompactionPlan.verifyTimes(state, reads);
         Optional<CompactionPlan> plan = CompactionPlan.find(

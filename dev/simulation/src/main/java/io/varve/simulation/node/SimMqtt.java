@@ -64,7 +64,7 @@ final class SimMqtt {
         PartitionLogs logs = new PartitionLogs(
                 (topicId, partition) -> node.partition(new LogId(topicId, partition)),
                 node.replicas()::heard,
-                new PartitionWriter(OPEN, BATCH_BYTES, ReplicaWatch.HEAP, node.loop()::nowNanos),
+                new PartitionWriter(OPEN, BATCH_BYTES, ReplicaWatch.HEAP, node.loop()::nowNanos, nanos -> {}),
                 convert -> node.loop().post("convert", convert),
                 parse -> node.loop().post("parse", parse));
         MqttNode cores = new MqttNode(

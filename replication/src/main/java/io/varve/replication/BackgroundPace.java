@@ -1,0 +1,108 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.replication;
+
+import java.time.Duration;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.LongSupplier;
+
+/**
+ * The rate that backlog reads, compaction and scrubbing share on a node. It falls while commits take much longer than they do without that work, and
+ * rises otherwise. A node without producers has no limit. Each user reports the bytes that it has moved, and waits for {@link #delayNanos} before it
+ * moves more. <i>Thread-safe.</i>
+ */
+public final class BackgroundPace {
+    /** How often {@link #adjust} must be called. */
+    public static final Duration INTERVAL = Duration.ofMillis(100);
+
+    static final double MIN_BYTES_PER_SECOND = 32 << 20;
+    private static final double START_BYTES_PER_SECOND = 128 << 20;
+    private static final double INCREASE = 1.1;
+    private static final double DECREASE = 0.7;
+    /** Commits are slow if their mean latency exceeds this multiple of the baseline, plus the margin. */
+    private static final double SLOW_FACTOR = 2;
+
+    private static final long SLOW_MARGIN_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
+    private static final double BASELINE_WEIGHT = 1.0 / 16;
+    /** Fewer commits say too little. Without this many in the longest window, the node counts as having no producers. */
+    private static final int MIN_COMMITS = 5;
+
+    private static final long MAX_WINDOW_NANOS = TimeUnit.SECONDS.toNanos(1);
+    /** Work that must not wait is counted too, and could otherwise stop all other work. */
+    static final long MAX_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+    /** A user may make up for this much unused time, so that the time of its own I/O does not lower the rate. */
+    private static final long BURST_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+
+    private final LongSupplier clock;
+    private final LongAdder commits = new LongAdder();
+    private final LongAdder commitNanos = new LongAdder();
+
+    // Guarded by this.
+    private double bytesPerSecond = Double.POSITIVE_INFINITY;
+    private double baselineNanos = Double.NaN;
+    private long windowStartNanos;
+    private long windowBytes;
+    private long paidUntilNanos;
+
+    /** Until {@link #adjust} is called, the pace has no limit. */
+    public BackgroundPace(LongSupplier clock) {
+        this.clock = clock;
+        this.windowStartNanos = clock.getAsLong();
+        this.paidUntilNanos = windowStartNanos;
+    }
+
+    /** Records the latency of a producer's batch. It takes no lock. */
+    public void committed(long nanos) {
+        commitNanos.add(nanos);
+        commits.increment();
+    }
+
+    /** Records bytes that were read or written in the background. */
+    public synchronized void charge(long bytes) {
+        long now = clock.getAsLong();
+        long owedNanos = Math.max(-BURST_NANOS, paidUntilNanos - now) + (long) (1e9 * bytes / bytesPerSecond);
+        paidUntilNanos = now + Math.min(owedNanos, MAX_DELAY_NANOS);
+        windowBytes += bytes;
+    }
+
+    /** Returns how long background work should wait before its next step. */
+    public synchronized long delayNanos() {
+        return Math.max(0, paidUntilNanos - clock.getAsLong());
+    }
+
+    /** Returns the current limit, which is infinite on a node without producers. */
+    public synchronized double bytesPerSecond() {
+        return bytesPerSecond;
+    }
+
+    /** Adapts the rate to the commits since the previous adjustment. */
+    public synchronized void adjust() {
+        long now = clock.getAsLong();
+        long windowNanos = now - windowStartNanos;
+        if (commits.sum() < MIN_COMMITS && windowNanos < MAX_WINDOW_NANOS) {
+            return;
+        }
+        long count = commits.sumThenReset();
+        double totalNanos = (double) commitNanos.sumThenReset();
+        double usedPerSecond = 1e9 * windowBytes / Math.max(1, windowNanos);
+        bytesPerSecond = count < MIN_COMMITS ? Double.POSITIVE_INFINITY : nextRate(totalNanos / count, usedPerSecond);
+        windowStartNanos = now;
+        windowBytes = 0;
+    }
+
+    private double nextRate(double latencyNanos, double usedPerSecond) {
+        // A latency that persists with so little background work has another cause, such as busier producers.
+        boolean isUndisturbed = Math.min(usedPerSecond, bytesPerSecond) <= MIN_BYTES_PER_SECOND;
+        if (Double.isNaN(baselineNanos)) {
+            baselineNanos = latencyNanos;
+        } else if (isUndisturbed || latencyNanos < baselineNanos) {
+            // A single stall must not raise the baseline for seconds.
+            baselineNanos += BASELINE_WEIGHT * (Math.min(latencyNanos, SLOW_FACTOR * baselineNanos) - baselineNanos);
+        }
+        // An unused rate must not grow, or the next reader would begin at full speed.
+        double limit = Math.max(START_BYTES_PER_SECOND, 2 * usedPerSecond);
+        double rate = Double.isInfinite(bytesPerSecond) ? START_BYTES_PER_SECOND : bytesPerSecond;
+        boolean isSlow = latencyNanos > SLOW_FACTOR * baselineNanos + SLOW_MARGIN_NANOS;
+        return Math.max(MIN_BYTES_PER_SECOND, Math.min(limit, rate * (isSlow ? DECREASE : INCREASE)));
+    }
+}

@@ -1,0 +1,103 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.replication;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.concurrent.TimeUnit;
+import java.util.function.DoubleUnaryOperator;
+import org.junit.jupiter.api.Test;
+
+class BackgroundPaceTest {
+
+    private static final double MIB = 1 << 20;
+    private static final long STEP_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
+    private static final long STEPS_PER_WINDOW = BackgroundPace.INTERVAL.toNanos() / STEP_NANOS;
+
+    private long nowNanos;
+    private final BackgroundPace pace = new BackgroundPace(() -> nowNanos);
+
+    /**
+     * Runs a reader that could read 1,000 MiB/s, and returns the MiB/s that it got.
+     *
+     * @param commitMillis the commit latency at a rate of reads in MiB/s; NaN for no producer
+     */
+    private double run(int seconds, boolean reads, DoubleUnaryOperator commitMillis) {
+        long total = 0;
+        for (int window = 0; window < 10 * seconds; window++) {
+            long mebibytes = 0;
+            for (int step = 0; step < STEPS_PER_WINDOW; step++, nowNanos += STEP_NANOS) {
+                if (reads && pace.delayNanos() == 0) {
+                    pace.charge((long) MIB);
+                    mebibytes++;
+                }
+            }
+            double millis = commitMillis.applyAsDouble(10.0 * mebibytes);
+            for (int commit = 0; commit < 20 && !Double.isNaN(millis); commit++) {
+                pace.committed((long) (1e6 * millis));
+            }
+            pace.adjust();
+            total += mebibytes;
+        }
+        return (double) total / seconds;
+    }
+
+    @Test
+    void shouldNotLimitANodeWithoutProducers() {
+        run(5, true, rate -> rate > 100 ? 50 : 1);
+
+        run(2, true, rate -> Double.NaN);
+
+        assertThat(run(1, true, rate -> Double.NaN)).isEqualTo(1_000);
+    }
+
+    @Test
+    void shouldSettleBelowTheRateAtWhichCommitsBecomeSlow() {
+        run(5, false, rate -> 1);
+
+        assertThat(run(60, true, rate -> rate > 400 ? 50 : 1)).isBetween(280.0, 400.0);
+    }
+
+    @Test
+    void shouldReachFullSpeedIfCommitsAreUnaffected() {
+        run(3, true, rate -> 30);
+
+        assertThat(run(1, true, rate -> 30)).isEqualTo(1_000);
+    }
+
+    @Test
+    void shouldRecoverWhenCommitsAreSlowForAnotherReason() {
+        run(5, false, rate -> 1);
+
+        assertThat(run(3, true, rate -> 100)).isBetween(32.0, 50.0);
+
+        run(15, true, rate -> 100);
+        assertThat(run(1, true, rate -> 100)).isEqualTo(1_000);
+    }
+
+    @Test
+    void shouldNotTakeASingleStallForTheNormalLatency() {
+        run(5, false, rate -> 1);
+        for (int commit = 0; commit < 20; commit++) {
+            pace.committed(TimeUnit.SECONDS.toNanos(5));
+        }
+        pace.adjust();
+
+        assertThat(run(3, true, rate -> rate > 200 ? 10 : 1)).isLessThan(200);
+    }
+
+    @Test
+    void shouldStartANewReaderSlowlyBesideProducers() {
+        run(60, false, rate -> 1);
+
+        assertThat(pace.bytesPerSecond()).isEqualTo(128 * MIB);
+    }
+
+    @Test
+    void shouldBoundTheDelayThatOtherWorkCauses() {
+        run(1, false, rate -> 1);
+
+        pace.charge(1L << 40);
+
+        assertThat(pace.delayNanos()).isEqualTo(BackgroundPace.MAX_DELAY_NANOS);
+    }
+}
