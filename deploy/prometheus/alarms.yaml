@@ -111,7 +111,7 @@ groups:
         annotations: {summary: "a periodic task, such as retention or compaction, is failing on {{ $labels.instance }}"}
       # The lowest value of each half hour hides the rise and fall of single passes.
       - alert: VarveCompactionFallsBehind
-        expr: min_over_time(varve_compaction_backlog_bytes[30m]) > (min_over_time(varve_compaction_backlog_bytes[30m] offset 30m) > 0)
+        expr: min_over_time(varve_compaction_backlog_bytes[30m]) > (min_over_time(varve_compaction_backlog_bytes[30m] offset 30m) > 0) + 256 * 2^20
         for: 15m
         labels: {severity: ticket}
         annotations: {summary: "the compaction backlog of {{ $labels.instance }} has grown to {{ $value | humanize1024 }}B"}

@@ -137,9 +137,9 @@ tests:
   - name: compaction is behind only if its backlog grows for an hour
     interval: 1m
     input_series:
-      - {series: 'varve_compaction_backlog_bytes{LABEL="a", instance="growing"}', values: 1000+1000x90}
-      - {series: 'varve_compaction_backlog_bytes{LABEL="a", instance="shrinking"}', values: 100000-1000x90}
-      - {series: 'varve_compaction_backlog_bytes{LABEL="b", instance="new"}', values: 0x40 5000x50}
+      - {series: 'varve_compaction_backlog_bytes{LABEL="a", instance="growing"}', values: 1000+20000000x90}
+      - {series: 'varve_compaction_backlog_bytes{LABEL="a", instance="flat"}', values: 5000000000+1000x90}
+      - {series: 'varve_compaction_backlog_bytes{LABEL="b", instance="new"}', values: 0x40 5000000000x50}
     promql_expr_test:
       - expr: count by (instance) (ALERTS{alertname="VarveCompactionFallsBehind"})
         eval_time: 90m

@@ -8,14 +8,17 @@ import java.util.function.LongSupplier;
 
 /**
  * The rate that backlog reads, compaction and scrubbing share on a node. It falls while commits take much longer than they do without that work, and
- * rises otherwise. A node without producers has no limit. Each user reports the bytes that it has moved, and waits for {@link #delayNanos} before it
- * moves more. <i>Thread-safe.</i>
+ * rises otherwise. A node without producers has no limit. Each user {@linkplain #charge reports} the bytes that it has moved,
+ * and learns how long to pause. <i>Thread-safe.</i>
  */
 public final class BackgroundPace {
     /** How often {@link #adjust} must be called. */
     public static final Duration INTERVAL = Duration.ofMillis(100);
 
-    static final double MIN_BYTES_PER_SECOND = 32 << 20;
+    /** The longest pause, which keeps thousands of readers responsive although they then exceed the rate. */
+    public static final long MAX_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(2);
+
+    private static final double MIN_BYTES_PER_SECOND = 32 << 20;
     private static final double START_BYTES_PER_SECOND = 128 << 20;
     private static final double INCREASE = 1.1;
     private static final double DECREASE = 0.7;
@@ -28,8 +31,6 @@ public final class BackgroundPace {
     private static final int MIN_COMMITS = 5;
 
     private static final long MAX_WINDOW_NANOS = TimeUnit.SECONDS.toNanos(1);
-    /** Work that must not wait is counted too, and could otherwise stop all other work. */
-    static final long MAX_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
     /** A user may make up for this much unused time, so that the time of its own I/O does not lower the rate. */
     private static final long BURST_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
@@ -57,17 +58,19 @@ public final class BackgroundPace {
         commits.increment();
     }
 
-    /** Records bytes that were read or written in the background. */
-    public synchronized void charge(long bytes) {
+    /**
+     * Records bytes that were read or written in the background, and returns how long to pause before moving more.
+     *
+     * @param maxPauseNanos work that cannot wait for its turn takes nothing from the share of the others
+     */
+    public synchronized long charge(long bytes, long maxPauseNanos) {
+        windowBytes += bytes;
         long now = clock.getAsLong();
         long owedNanos = Math.max(-BURST_NANOS, paidUntilNanos - now) + (long) (1e9 * bytes / bytesPerSecond);
-        paidUntilNanos = now + Math.min(owedNanos, MAX_DELAY_NANOS);
-        windowBytes += bytes;
-    }
-
-    /** Returns how long background work should wait before its next step. */
-    public synchronized long delayNanos() {
-        return Math.max(0, paidUntilNanos - clock.getAsLong());
+        if (owedNanos <= maxPauseNanos) {
+            paidUntilNanos = now + owedNanos;
+        }
+        return Math.max(0, Math.min(owedNanos, maxPauseNanos));
     }
 
     /** Returns the current limit, which is infinite on a node without producers. */

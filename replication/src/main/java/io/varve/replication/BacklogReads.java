@@ -8,12 +8,11 @@ import java.util.concurrent.Executor;
  * What the consumers that are behind the tail cache share on a node. <i>Thread-safe.</i>
  *
  * @param threads run their file reads, of which thousands can be queued; nothing that a producer waits for may run here
- * @param pacedThreads run the reads that wait for the pace, so that the others do not queue behind them
  */
-public record BacklogReads(Executor threads, Executor pacedThreads, BackgroundPace pace, ReadCache cache) {
+public record BacklogReads(Executor threads, BackgroundPace pace, ReadCache cache) {
 
     /** Creates reads that never wait for a pace. */
     public BacklogReads(Executor threads, ReadCache cache) {
-        this(threads, threads, new BackgroundPace(() -> 0), cache);
+        this(threads, new BackgroundPace(() -> 0), cache);
     }
 }

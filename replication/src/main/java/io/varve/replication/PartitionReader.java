@@ -17,7 +17,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 
@@ -41,6 +40,7 @@ public final class PartitionReader {
     private final ReadRequest request;
     private final ReadListener listener;
     private final IntPredicate canFollowerServe;
+    private final ReaderPace pace;
     private final AtomicLong grantedBytes;
     private final AtomicLong consumedBytes = new AtomicLong();
     private final List<Chunk> gathered = new ArrayList<>();
@@ -53,15 +53,15 @@ public final class PartitionReader {
     private boolean announced;
     private boolean epochChecked; // whether the consumer's last read epoch was checked against the log
     private boolean ended;
-    private boolean reading; // whether a cold read is in flight
+    private boolean reading; // whether a cold read, or the pause before one, is in progress
     private boolean paused; // The last read was not permitted, or its permit is still pending.
     private long readStartNanos;
-    private long unpacedEndOffset; // Reads below it do not wait for the background pace.
 
     PartitionReader(ReadSource source, ReadRequest request, ReadListener listener) {
         this.source = source;
         this.request = request;
         this.listener = listener;
+        this.pace = new ReaderPace(source.runtime().backlog().pace());
         this.canFollowerServe = node -> source.canFollowerServe(node, position);
         this.grantedBytes = new AtomicLong(request.creditBytes());
         this.position = request.offset();
@@ -261,9 +261,12 @@ public final class PartitionReader {
                 ? source.tail().find(position)
                 : null;
         if (first == null || first.endOffset() > visibleEnd) {
-            readCold(wantedBytes, visibleEnd, ranges);
+            if (!pausesForPace()) {
+                readCold(wantedBytes, visibleEnd, ranges);
+            }
             return;
         }
+        pace.caughtUp();
         int maxBytes = listener.permit(wantedBytes);
         if (maxBytes == 0) {
             paused = true;
@@ -323,16 +326,26 @@ public final class PartitionReader {
                 aborted);
     }
 
+    /** The pause comes before the listener's permit, so the reader holds no memory and no turn of its connection meanwhile. */
+    private boolean pausesForPace() {
+        long nanos = pace.takePauseNanos(source.loop().nowNanos());
+        if (nanos > 0) {
+            reading = true;
+            source.loop().schedule(nanos, () -> {
+                reading = false;
+                pumpGuarded();
+            });
+        }
+        return nanos > 0;
+    }
+
     private void readCold(int wantedBytes, long visibleEnd, AbortedRanges.@Nullable View ranges) {
         reading = true;
         paused = true; // Set in advance, so that a resume that overtakes the refusal is not lost.
         readStartNanos = System.nanoTime();
         long from = position;
         BacklogReads backlog = source.runtime().backlog();
-        // The first delivery must come promptly, and most short reads need no second one.
-        boolean isPaced = announced && !listener.isUrgent() && position >= unpacedEndOffset;
-        Executor unpaced = listener.isUrgent() ? source.runtime().coldReads() : backlog.threads();
-        Executor threads = isPaced ? backlog.pacedThreads() : unpaced;
+        Executor threads = listener.isUrgent() ? source.runtime().coldReads() : backlog.threads();
         threads.execute(() -> {
             ByteBuf batches = null;
             List<AbortedRange> aborted = List.of();
@@ -340,7 +353,6 @@ public final class PartitionReader {
             try {
                 int maxBytes = closed ? 0 : listener.permit(wantedBytes);
                 if (maxBytes > 0) {
-                    LockSupport.parkNanos(isPaced ? backlog.pace().delayNanos() : 0);
                     int rebuilds = source.aborted().rebuilds();
                     batches = source.log()
                             .read(from, maxBytes, visibleEnd, source.runtime().allocator(), backlog.cache());
@@ -354,7 +366,6 @@ public final class PartitionReader {
                         }
                     }
                     listener.onRead(batches.capacity());
-                    backlog.pace().charge(batches.readableBytes());
                     source.loop().push().counters().missedTail(Reader.CONSUMER, batches.readableBytes());
                 }
             } catch (Throwable t) {
@@ -367,14 +378,7 @@ public final class PartitionReader {
             ByteBuf read = batches;
             List<AbortedRange> found = aborted;
             Throwable cause = failure;
-            source.loop().post(() -> {
-                if (isPaced && read != null) {
-                    // The pace never lets a reader fall further behind: it may read twice what was appended while it
-                    // waited.
-                    unpacedEndOffset = from + 2 * (visibleEnd() - visibleEnd);
-                }
-                finishColdGuarded(read, found, cause);
-            });
+            source.loop().post(() -> finishColdGuarded(read, found, cause));
         });
     }
 
@@ -422,6 +426,9 @@ public final class PartitionReader {
         }
         position = end;
         paused = false;
+        if (!listener.isUrgent()) {
+            pace.read(batches.readableBytes(), visibleEnd() - end, source.loop().nowNanos());
+        }
         deliver(batches, aborted, System.nanoTime() - readStartNanos);
         pump();
     }

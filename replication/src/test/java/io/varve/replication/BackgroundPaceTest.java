@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.concurrent.TimeUnit;
 import java.util.function.DoubleUnaryOperator;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
 class BackgroundPaceTest {
@@ -14,6 +15,7 @@ class BackgroundPaceTest {
     private static final long STEPS_PER_WINDOW = BackgroundPace.INTERVAL.toNanos() / STEP_NANOS;
 
     private long nowNanos;
+    private long resumeNanos;
     private final BackgroundPace pace = new BackgroundPace(() -> nowNanos);
 
     /**
@@ -26,8 +28,8 @@ class BackgroundPaceTest {
         for (int window = 0; window < 10 * seconds; window++) {
             long mebibytes = 0;
             for (int step = 0; step < STEPS_PER_WINDOW; step++, nowNanos += STEP_NANOS) {
-                if (reads && pace.delayNanos() == 0) {
-                    pace.charge((long) MIB);
+                if (reads && nowNanos >= resumeNanos) {
+                    resumeNanos = nowNanos + pace.charge((long) MIB, BackgroundPace.MAX_PAUSE_NANOS);
                     mebibytes++;
                 }
             }
@@ -93,11 +95,23 @@ class BackgroundPaceTest {
     }
 
     @Test
-    void shouldBoundTheDelayThatOtherWorkCauses() {
+    void shouldNotDelayOthersForWorkThatCannotWait() {
         run(1, false, rate -> 1);
 
-        pace.charge(1L << 40);
+        assertThat(pace.charge(1L << 40, 1_000)).isEqualTo(1_000);
 
-        assertThat(pace.delayNanos()).isEqualTo(BackgroundPace.MAX_DELAY_NANOS);
+        assertThat(pace.charge(1, BackgroundPace.MAX_PAUSE_NANOS)).isZero();
+    }
+
+    @Test
+    void shouldPauseAReaderOnlyWhenItsLagIsSmallerThanEver() {
+        run(1, false, rate -> 1);
+        ReaderPace reader = new ReaderPace(pace);
+
+        assertThat(LongStream.of(1_000, 1_500, 1_000, 999, 0, 5_000).mapToObj(lag -> {
+                    reader.read(8 << 20, lag, nowNanos);
+                    return reader.takePauseNanos(nowNanos) > 0;
+                }))
+                .containsExactly(true, false, false, true, false, true);
     }
 }

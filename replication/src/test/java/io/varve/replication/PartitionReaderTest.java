@@ -75,27 +75,24 @@ class PartitionReaderTest extends PartitionFixture {
     }
 
     @Test
-    void shouldWaitForThePaceOnlyWhileItGainsOnTheEndOfTheLog() {
+    void shouldContinueAfterEachPauseForThePace() {
         house = new ReplicaHouse(0);
-        Queue<Runnable> paced = new ConcurrentLinkedQueue<>();
-        house.pacedGate = paced::add;
+        for (int commit = 0; commit < 10; commit++) {
+            house.pace.committed(1);
+        }
+        house.pace.adjust();
+        long owedNanos = house.pace.charge(2 << 20, Long.MAX_VALUE); // Its clock stands still, so every read pauses.
         Partition partition = house.lead(0, 1);
-        for (int batch = 0; batch < 20; batch++) {
+        for (int batch = 0; batch < 5; batch++) {
             get(append(partition, TestBatches.of(1)));
         }
         CollectingReader reader = new CollectingReader();
         reader.maxReadBytes = 1; // one batch for each read
+
         partition.read(new ReadRequest(0, 0, MUCH, WINDOW), reader);
-        await().until(() -> paced.size() == 1);
-        assertThat(reader.nextOffset()).as("the first read does not wait").isEqualTo(1);
 
-        for (int batch = 0; batch < 3; batch++) {
-            get(append(partition, TestBatches.of(1)));
-        }
-        paced.remove().run();
-
-        await().until(() -> paced.size() == 1);
-        assertThat(reader.nextOffset()).isEqualTo(1 + 2 * 3);
+        await().until(() -> reader.nextOffset() == 5);
+        assertThat(house.pace.charge(0, Long.MAX_VALUE)).isGreaterThan(owedNanos);
     }
 
     @Test

@@ -46,6 +46,7 @@ final class ReplicaHouse implements AutoCloseable {
     static final Duration TIMEOUT = Duration.ofSeconds(10);
 
     final SimFs files;
+    final BackgroundPace pace = new BackgroundPace(() -> 0);
     final TestNode node = new TestNode();
     final List<String> events = new CopyOnWriteArrayList<>();
     private static final int IO_THREADS = 2;
@@ -57,7 +58,6 @@ final class ReplicaHouse implements AutoCloseable {
     private final Queue<Runnable> held = new ConcurrentLinkedQueue<>();
     private final DataDirectory directory;
     private volatile Executor ioGate = io; // volatile: set by the test, read by loops
-    volatile Executor pacedGate = cold; // volatile: set by the test, read by loops
     volatile Executor backlogGate = cold; // volatile: set by the test, read by loops
 
     ReplicaHouse(long tailCacheBytes) {
@@ -114,11 +114,7 @@ final class ReplicaHouse implements AutoCloseable {
                     node,
                     new AnswersOnly(),
                     ReplicaProbe.NONE,
-                    new BacklogReads(
-                            task -> backlogGate.execute(task),
-                            task -> pacedGate.execute(task),
-                            new BackgroundPace(() -> 0),
-                            ReadCache.NONE));
+                    new BacklogReads(task -> backlogGate.execute(task), pace, ReadCache.NONE));
             Partition partition = Partition.open(
                     "t-" + number,
                     new ReplicaSettings(

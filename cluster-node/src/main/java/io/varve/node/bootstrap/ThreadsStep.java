@@ -48,7 +48,6 @@ final class ThreadsStep implements NodeStep {
     private @Nullable EventLoops control;
     private @Nullable ExecutorService coldReads;
     private @Nullable ExecutorService backlogReads;
-    private @Nullable ExecutorService pacedReads;
     private @Nullable ExecutorService calls;
     private @Nullable ExecutorService codecs;
     private @Nullable ExecutorService voterNotes;
@@ -82,7 +81,6 @@ final class ThreadsStep implements NodeStep {
                 push);
         coldReads = ThreadPools.fixed("cold-read", config.threads().coldReads());
         backlogReads = ThreadPools.fixed("backlog-read", config.threads().coldReads());
-        pacedReads = ThreadPools.fixed("paced-read", config.threads().coldReads());
         calls = ThreadPools.fixed("call", 2 * config.threads().network());
         codecs = ThreadPools.fixed("codec", codecThreads());
         voterNotes = ThreadPools.fixed("voter-note", VOTER_NOTES);
@@ -127,8 +125,7 @@ final class ThreadsStep implements NodeStep {
     }
 
     BacklogReads backlogReads() {
-        return new BacklogReads(
-                Objects.requireNonNull(backlogReads), Objects.requireNonNull(pacedReads), pace, readCache);
+        return new BacklogReads(Objects.requireNonNull(backlogReads), pace, readCache);
     }
 
     BackgroundPace pace() {
@@ -175,7 +172,6 @@ final class ThreadsStep implements NodeStep {
         loops().close();
         ThreadPools.stop("cold-read", coldReads());
         ThreadPools.stop("backlog-read", Objects.requireNonNull(backlogReads));
-        ThreadPools.stop("paced-read", Objects.requireNonNull(pacedReads));
         readCache.close();
     }
 }

@@ -92,7 +92,7 @@ final class UpkeepStep implements NodeStep {
                 new Compactor(compaction, partitions.partitions().table(), disk, memory, pace, InstantSource.system());
         compactor = starting;
         new NodeGauges(metrics.registry()).bindBackgroundWork(starting, pace);
-        compactionTimer.every("compaction", compaction.checkInterval(), starting::look);
+        compactionTimer.paced("compaction", compaction.checkInterval(), compaction.checkInterval(), starting::look);
     }
 
     @Override

@@ -257,16 +257,16 @@ final class SettingKeys {
             64 << 10,
             64 * GIB,
             "The maximum rate at which compaction reads and writes, both counted together. Compaction"
-                    + " yields to producers by itself, so lower this only to save disk bandwidth for other programs.");
+                    + " yields to the producers of this node's leaders by itself, so few nodes need this limit.");
     static final SettingKey<Long> COMPACTION_KEY_MAP = bytes(
                     "compaction.key.map.bytes",
-                    Math.min(512 * MIB, Math.max(32 * MIB, MemoryPlan.CURRENT.heapBytes() / 8)),
+                    Math.min(512 * MIB, Math.max(32 * MIB, MemoryPlan.CURRENT.heapBytes() / 16)),
                     MIB,
                     16 * GIB,
                     "The heap memory for the key map of a compaction pass, which needs 30 bytes per key. A"
                             + " partition with more keys is compacted in several passes. Raise it to need fewer passes."
                             + " A pass takes at most half of the unused state memory, or else 4 MiB.")
-            .withDefaultNote("1/8 of the heap, from 32 to 512 MiB");
+            .withDefaultNote("1/16 of the heap, from 32 to 512 MiB");
     static final SettingKey<Long> SCRUB_RATE = bytes(
             "scrub.bytes.per.second",
             8 * MIB,

@@ -14,6 +14,7 @@ import io.varve.storage.CompactionRequest;
 import io.varve.storage.LogException;
 import io.varve.storage.LogException.Kind;
 import io.varve.storage.PartitionLog;
+import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -72,19 +73,6 @@ public final class Compactor {
         this.clock = clock;
     }
 
-    /**
-     * Compacts until no log is due. Every log that is due gets one pass per round, and a failure in one log does not affect the others.
-     *
-     * @throws CompactionFailure after a round in which logs have failed
-     */
-    public void look() throws InterruptedException, CompactionFailure {
-        boolean hasAdvanced = true;
-        while (hasAdvanced) {
-            survey();
-            hasAdvanced = round();
-        }
-    }
-
     /** Returns the uncompacted bytes of the logs that are due. */
     public long backlogBytes() {
         return backlog.bytes();
@@ -105,8 +93,14 @@ public final class Compactor {
         backlog.survey(logs, clock.millis(), System.nanoTime());
     }
 
-    /** Returns whether a log is compacted further than before. */
-    private boolean round() throws InterruptedException, CompactionFailure {
+    /**
+     * Gives every log that is due one pass. A failure in one log does not affect the others.
+     *
+     * @return how long to pause before the next call; zero if a log is compacted further than before
+     * @throws CompactionFailure at the end, for all logs that have failed
+     */
+    public Duration look() throws InterruptedException, CompactionFailure {
+        survey();
         List<String> failed = new ArrayList<>();
         Throwable first = null;
         boolean hasAdvanced = false;
@@ -137,7 +131,7 @@ public final class Compactor {
         if (first != null) {
             throw new CompactionFailure(failed, first);
         }
-        return hasAdvanced;
+        return hasAdvanced ? Duration.ZERO : config.checkInterval();
     }
 
     /** Logs that could not be compacted; they are tried again. */
@@ -167,7 +161,6 @@ public final class Compactor {
                 long began = System.nanoTime();
                 long bytes = pass.step(stepBytes, clock.millis());
                 movedBytes.add(bytes);
-                pace.charge(bytes);
                 if (began - backlog.surveyNanos() >= SURVEY_NANOS) {
                     survey();
                 }
@@ -187,7 +180,8 @@ public final class Compactor {
         }
         double shortest = 1e9 * bytes / config.bytesPerSecond() - stepNanos;
         double longest = 1e9 * bytes / backlog.neededBytesPerSecond() - stepNanos;
-        return (long) Math.max(shortest, Math.min(longest, (double) pace.delayNanos()));
+        return (long) Math.max(shortest, (double)
+                pace.charge(bytes, (long) Math.min(longest, (double) BackgroundPace.MAX_PAUSE_NANOS)));
     }
 
     /** Returns empty if no pass is due, or if the replica cannot tell its last stable offset now. */

@@ -102,8 +102,8 @@ public final class Scrubber {
             if (done.finished()) {
                 skip();
             }
-            pace.charge(done.bytes());
-            return Math.max(done.bytes() * NANOS_PER_SECOND / config.bytesPerSecond(), pace.delayNanos());
+            long pauseNanos = pace.charge(done.bytes(), BackgroundPace.MAX_PAUSE_NANOS);
+            return Math.max(done.bytes() * NANOS_PER_SECOND / config.bytesPerSecond(), pauseNanos);
         } catch (LogException e) {
             if (e.kind() == Kind.DAMAGED) {
                 damaged.increment();

@@ -113,7 +113,8 @@ class CompactionOfTransactionsTest {
         stopped.look();
         assertThat(stopped.backlogBytes()).isEqualTo(log.sizeBytes());
 
-        compactor.look();
+        assertThat(compactor.look()).isZero();
+        assertThat(compactor.look()).isPositive();
         assertThat(compactor.backlogBytes()).isZero();
         assertThat(compactor.movedBytes()).isGreaterThan(stopped.backlogBytes());
     }

@@ -31,6 +31,7 @@ final class StreamsAggregation {
 
     private static final String STORE = "totals";
     private static final int VALUE_BYTES = 100;
+    private static final long STALL_MILLIS = 30_000;
 
     private final AtomicLong processed = new AtomicLong();
     private final CountDownLatch running = new CountDownLatch(1);
@@ -109,10 +110,14 @@ final class StreamsAggregation {
             }
             writer.flush();
         }
-        while (processed.get() < records) {
-            Thread.sleep(100);
+        for (long before = -1; processed.get() < records; Thread.sleep(STALL_MILLIS)) {
+            if (processed.get() == before) {
+                throw new IllegalStateException(
+                        "Kafka Streams has stalled after " + before + " of " + records + " records");
+            }
+            before = processed.get();
         }
-        return Map.of("records", records, "seconds", (System.nanoTime() - startNanos) / 1e9);
+        return Map.of("records", records);
     }
 
     private Map<String, Number> restore(KafkaStreams streams) throws InterruptedException {
