@@ -22,9 +22,10 @@ final class RetryReader {
     private final BatchCache cache;
     private int readsInFlight;
     private boolean hasWaveFailed;
+    private boolean isSweepComplete; // whether the latest wave reached the highest ready record
     private long nextWaveMillis = Long.MIN_VALUE;
-    private int batchBytes = WAVE_BYTES; // of the latest batch that was read
-    private long offsetBytes = WAVE_BYTES; // the same for each of its offsets
+    private int batchBytes = WAVE_BYTES; // the largest of the recent batches
+    private long offsetBytes = WAVE_BYTES; // the size of each offset in the latest batch
     private long sweptOffset; // where the latest wave ended
     private long failedOffset = NONE;
     private long retryMillis = Long.MIN_VALUE;
@@ -59,7 +60,7 @@ final class RetryReader {
      * stop all retries.
      */
     private void readReady(boolean isStarved) {
-        long from = Math.max(failedOffset + 1, isStarved ? sweptOffset : 0);
+        long from = Math.max(failedOffset + 1, isStarved && !isSweepComplete ? sweptOffset : 0);
         long offset = firstUncached(from, isStarved);
         if (offset == NONE && from > 0) {
             offset = firstUncached(0, isStarved);
@@ -69,13 +70,14 @@ final class RetryReader {
         sweptOffset = offset == NONE ? sweptOffset : offset;
         long waveBytes = 0;
         while (offset != NONE && waveBytes < WAVE_BYTES) {
-            long last = lastNearby(offset, leastBytes / offsetBytes);
+            long last = lastNearby(offset, leastBytes);
             // The two records may lie at the far ends of their batches.
             long bytes = last == offset ? leastBytes : (last - offset) * offsetBytes + 2L * leastBytes;
             read(offset, (int) Math.min(bytes, MAX_READ_BYTES));
             waveBytes += bytes;
             offset = mayReadSeveral ? firstUncached(last + 1, true) : NONE;
         }
+        isSweepComplete = mayReadSeveral && offset == NONE;
         boolean isMoreDueSoon =
                 !table.delayed.isEmpty() && table.delayed.first().dueMillis - context.wallMillis < WAVE_INTERVAL_MILLIS;
         if (mayReadSeveral && waveBytes > 0 && waveBytes < WAVE_BYTES && isMoreDueSoon) {
@@ -83,9 +85,10 @@ final class RetryReader {
         }
     }
 
-    /** Returns the last ready offset that one read from this offset should cover, because no gap before it is longer than this. */
-    private long lastNearby(long offset, long maxGap) {
-        long limit = offset + MAX_READ_BYTES / offsetBytes;
+    /** Returns the last ready offset that one read from this offset should cover, because no gap before it is longer than the smallest read. */
+    private long lastNearby(long offset, int leastBytes) {
+        long maxGap = leastBytes / offsetBytes;
+        long limit = offset + Math.max(0, MAX_READ_BYTES - 2L * leastBytes) / offsetBytes;
         long last = offset;
         for (Run run = table.from(table.ready, last + 1);
                 run != null && run.first <= last + maxGap && last < limit;
@@ -138,8 +141,8 @@ final class RetryReader {
             vanish(position, batch.lastOffset());
             position = Math.max(position, batch.lastOffset() + 1);
             if (batch.contents() != BatchContents.Whole.NONE) {
-                batchBytes = batch.sizeBytes();
-                offsetBytes = Math.max(1, batchBytes / (batch.lastOffset() - batch.baseOffset() + 1));
+                batchBytes = Math.max(batch.sizeBytes(), batchBytes - batchBytes / 8);
+                offsetBytes = Math.max(1, batch.sizeBytes() / (batch.lastOffset() - batch.baseOffset() + 1));
             }
             cache.offer(batch);
         }

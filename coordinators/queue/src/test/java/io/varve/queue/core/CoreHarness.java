@@ -134,6 +134,14 @@ final class CoreHarness implements QueuePort {
             return offsets;
         }
 
+        /** Asks for any number of records while this time passes. */
+        List<Long> takeFor(long millis) {
+            wanted = Integer.MAX_VALUE;
+            core.wake(this);
+            advance(millis);
+            return take(0);
+        }
+
         Grant last() {
             return grants.get(grants.size() - 1);
         }

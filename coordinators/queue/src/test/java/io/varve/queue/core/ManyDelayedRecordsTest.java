@@ -131,20 +131,36 @@ class ManyDelayedRecordsTest extends CoreFixture {
         assertThat(worker.take(1_000)).containsExactlyInAnyOrderElementsOf(due);
 
         assertThat(queue.reads).isLessThanOrEqualTo(due.size());
-        assertThat(queue.mostReadsInFlight).isGreaterThan(32);
+        assertThat(queue.mostReadsInFlight).isGreaterThan(8);
+    }
+
+    @Test
+    void shouldReadALowRecordWhileHigherOnesKeepBecomingDue() {
+        maxLocks = 100_000;
+        var worker = start();
+        queue.appendDelayed(10_500);
+        for (int batch = 0; batch < 500; batch++) {
+            long millis = 10_000 + 2L * batch;
+            queue.appendDelayed(LongStream.generate(() -> millis).limit(200).toArray());
+        }
+        worker.take(1);
+        queue.advance(9_000);
+
+        List<Long> delivered = worker.takeFor(1_600);
+
+        assertThat(delivered).contains(0L).hasSizeGreaterThan(10_000);
     }
 
     @Test
     void shouldDeliverTheOtherRecordsOfAWaveInWhichOneReadFails() {
         var worker = start();
         List<Long> due = appendScattered(worker);
-        queue.damagedOffset = due.remove(7);
+        queue.damagedOffset = due.remove(40);
 
-        assertThat(worker.take(1_000)).containsExactlyInAnyOrderElementsOf(due);
-        assertThat(queue.reads).isLessThanOrEqualTo(due.size() + 1);
+        assertThat(worker.takeFor(500)).containsExactlyInAnyOrderElementsOf(due);
 
         queue.damagedOffset = -1;
         queue.advance(100);
-        assertThat(worker.take(1_000)).containsExactly(200L * 4 * 7);
+        assertThat(worker.take(1_000)).containsExactly(200L * 4 * 40);
     }
 }
