@@ -27,7 +27,7 @@ public final class BackgroundPace {
 
     private static final long SLOW_MARGIN_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
     private static final double BASELINE_WEIGHT = 1.0 / 16;
-    /** Fewer commits say too little. Without this many in the longest window, the node counts as having no producers. */
+    /** Fewer commits say too little. Without this many in the longest window, and none that is slow, the node has no limit. */
     private static final int MIN_COMMITS = 5;
 
     private static final long MAX_WINDOW_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -88,9 +88,16 @@ public final class BackgroundPace {
         long count = commits.sumThenReset();
         double totalNanos = (double) commitNanos.sumThenReset();
         double usedPerSecond = 1e9 * windowBytes / Math.max(1, windowNanos);
-        bytesPerSecond = count < MIN_COMMITS ? Double.POSITIVE_INFINITY : nextRate(totalNanos / count, usedPerSecond);
+        double latencyNanos = totalNanos / Math.max(1, count);
+        // Commits may be few because they are slow.
+        boolean hasProducers = count >= MIN_COMMITS || isSlow(latencyNanos);
+        bytesPerSecond = hasProducers ? nextRate(latencyNanos, usedPerSecond) : Double.POSITIVE_INFINITY;
         windowStartNanos = now;
         windowBytes = 0;
+    }
+
+    private boolean isSlow(double latencyNanos) {
+        return latencyNanos > SLOW_FACTOR * baselineNanos + SLOW_MARGIN_NANOS;
     }
 
     private double nextRate(double latencyNanos, double usedPerSecond) {
@@ -105,7 +112,6 @@ public final class BackgroundPace {
         // An unused rate must not grow, or the next reader would begin at full speed.
         double limit = Math.max(START_BYTES_PER_SECOND, 2 * usedPerSecond);
         double rate = Double.isInfinite(bytesPerSecond) ? START_BYTES_PER_SECOND : bytesPerSecond;
-        boolean isSlow = latencyNanos > SLOW_FACTOR * baselineNanos + SLOW_MARGIN_NANOS;
-        return Math.max(MIN_BYTES_PER_SECOND, Math.min(limit, rate * (isSlow ? DECREASE : INCREASE)));
+        return Math.max(MIN_BYTES_PER_SECOND, Math.min(limit, rate * (isSlow(latencyNanos) ? DECREASE : INCREASE)));
     }
 }

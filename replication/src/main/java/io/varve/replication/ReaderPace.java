@@ -2,15 +2,17 @@
 package io.varve.replication;
 
 /**
- * Decides when one reader of the files pauses for the {@link BackgroundPace}. It pauses only after a read that leaves it closer to the end of the log than
- * it was before its previous pause, so the pace never makes its lag grow. <i>Confined to the partition loop.</i>
+ * Decides when one reader of the files pauses for the {@link BackgroundPace}. Before it pauses again, it may gain twice the lag that its previous pause has
+ * cost, so the pace leaves it twice the speed of its partition's producers. Its first read never causes a pause. <i>Confined to the partition loop.</i>
  */
 final class ReaderPace {
 
     private final BackgroundPace shared;
-    private long smallestLag = Long.MAX_VALUE;
+    private long targetLag; // The reader pauses only below it.
+    private long peakLag; // the largest lag since the target was reached
     private long resumeNanos;
     private boolean mustPause;
+    private boolean hasPaused;
 
     ReaderPace(BackgroundPace shared) {
         this.shared = shared;
@@ -18,26 +20,34 @@ final class ReaderPace {
 
     /** Records a read from the files, which has left the reader this many offsets behind. */
     void read(int bytes, long lag, long nowNanos) {
-        boolean hasGained = lag > 0 && lag < smallestLag;
+        if (lag > peakLag) { // Lag that no pause has caused, as of a slow consumer, earns no exemption.
+            targetLag += hasPaused ? peakLag - lag : lag - peakLag;
+            peakLag = lag;
+        }
+        boolean hasGained = lag > 0 && lag < targetLag;
+        if (hasGained || lag <= 0) {
+            targetLag = lag;
+            peakLag = lag;
+        }
         long pauseNanos = shared.charge(bytes, hasGained ? BackgroundPace.MAX_PAUSE_NANOS : 0);
         mustPause = pauseNanos > 0;
+        hasPaused = false;
         resumeNanos = nowNanos + pauseNanos;
-        smallestLag = Math.min(lag, smallestLag);
-        if (lag <= 0) {
-            caughtUp();
-        }
     }
 
-    /** Records that the reader has left the files. If it falls behind again, its next backlog is paced from the start. */
+    /** Records that the reader has reached the tail cache. */
     void caughtUp() {
-        smallestLag = Long.MAX_VALUE;
+        targetLag = 0;
+        peakLag = 0;
         mustPause = false;
+        hasPaused = false;
     }
 
     /** Returns how long to pause before the next read from the files, and counts that pause as taken. */
     long takePauseNanos(long nowNanos) {
         long nanos = mustPause ? Math.max(0, resumeNanos - nowNanos) : 0;
         mustPause = false;
+        hasPaused |= nanos > 0;
         return nanos;
     }
 }

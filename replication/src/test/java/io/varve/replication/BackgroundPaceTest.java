@@ -3,9 +3,10 @@ package io.varve.replication;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.DoubleUnaryOperator;
-import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
 class BackgroundPaceTest {
@@ -104,14 +105,37 @@ class BackgroundPaceTest {
     }
 
     @Test
-    void shouldPauseAReaderOnlyWhenItsLagIsSmallerThanEver() {
+    void shouldKeepTheLimitWhileCommitsAreFewBecauseTheyAreSlow() {
+        run(1, false, rate -> 1);
+        nowNanos += TimeUnit.SECONDS.toNanos(1);
+
+        pace.committed(TimeUnit.SECONDS.toNanos(1));
+        pace.adjust();
+
+        assertThat(pace.bytesPerSecond()).isLessThan(128 * MIB);
+    }
+
+    @Test
+    void shouldLetAReaderGainTwiceWhatAPauseHasCost() {
+        assertThat(pausesAfter(1_000, 990, 1_090, 990, 890, 880)).containsExactly(990L, 880L);
+    }
+
+    @Test
+    void shouldPaceAReaderThatHasFallenBehindByItself() {
+        assertThat(pausesAfter(10, 5_000, 1_000_000, 999_000, 0)).containsExactly(999_000L);
+    }
+
+    /** Returns the lags at which a reader pauses. */
+    private List<Long> pausesAfter(long... lags) {
         run(1, false, rate -> 1);
         ReaderPace reader = new ReaderPace(pace);
-
-        assertThat(LongStream.of(1_000, 1_500, 1_000, 999, 0, 5_000).mapToObj(lag -> {
-                    reader.read(8 << 20, lag, nowNanos);
-                    return reader.takePauseNanos(nowNanos) > 0;
-                }))
-                .containsExactly(true, false, false, true, false, true);
+        List<Long> pauses = new ArrayList<>();
+        for (long lag : lags) {
+            reader.read(8 << 20, lag, nowNanos);
+            if (reader.takePauseNanos(nowNanos) > 0) {
+                pauses.add(lag);
+            }
+        }
+        return pauses;
     }
 }

@@ -24,7 +24,7 @@ final class RetryReader {
     private boolean hasWaveFailed;
     private boolean isSweepComplete; // whether the latest wave reached the highest ready record
     private long nextWaveMillis = Long.MIN_VALUE;
-    private int batchBytes = WAVE_BYTES; // the largest of the recent batches
+    private int batchBytes = WAVE_BYTES; // the largest batch, halved with each wave
     private long offsetBytes = WAVE_BYTES; // the size of each offset in the latest batch
     private long sweptOffset; // where the latest wave ended
     private long failedOffset = NONE;
@@ -69,15 +69,16 @@ final class RetryReader {
         int leastBytes = Math.max(MIN_READ_BYTES, batchBytes);
         sweptOffset = offset == NONE ? sweptOffset : offset;
         long waveBytes = 0;
-        while (offset != NONE && waveBytes < WAVE_BYTES) {
+        while (offset != NONE && waveBytes < (mayReadSeveral ? WAVE_BYTES : 1)) {
             long last = lastNearby(offset, leastBytes);
             // The two records may lie at the far ends of their batches.
             long bytes = last == offset ? leastBytes : (last - offset) * offsetBytes + 2L * leastBytes;
             read(offset, (int) Math.min(bytes, MAX_READ_BYTES));
             waveBytes += bytes;
-            offset = mayReadSeveral ? firstUncached(last + 1, true) : NONE;
+            offset = firstUncached(last + 1, true);
         }
-        isSweepComplete = mayReadSeveral && offset == NONE;
+        isSweepComplete = offset == NONE;
+        batchBytes -= waveBytes > 0 ? batchBytes / 2 : 0;
         boolean isMoreDueSoon =
                 !table.delayed.isEmpty() && table.delayed.first().dueMillis - context.wallMillis < WAVE_INTERVAL_MILLIS;
         if (mayReadSeveral && waveBytes > 0 && waveBytes < WAVE_BYTES && isMoreDueSoon) {
@@ -141,7 +142,7 @@ final class RetryReader {
             vanish(position, batch.lastOffset());
             position = Math.max(position, batch.lastOffset() + 1);
             if (batch.contents() != BatchContents.Whole.NONE) {
-                batchBytes = Math.max(batch.sizeBytes(), batchBytes - batchBytes / 8);
+                batchBytes = Math.max(batch.sizeBytes(), batchBytes);
                 offsetBytes = Math.max(1, batch.sizeBytes() / (batch.lastOffset() - batch.baseOffset() + 1));
             }
             cache.offer(batch);
