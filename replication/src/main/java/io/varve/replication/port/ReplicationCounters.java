@@ -4,7 +4,6 @@ package io.varve.replication.port;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.atomic.LongAdder;
 
 /** Counts the events of a node's partitions that explain slow replication. <i>Thread-safe.</i> */
 public final class ReplicationCounters {
@@ -28,26 +27,26 @@ public final class ReplicationCounters {
 
     private record Cause(int follower, Removal reason) {}
 
-    private final LongAdder frames = new LongAdder();
-    private final LongAdder frameBatches = new LongAdder();
+    private long frames; // guarded by this
+    private long frameBatches; // guarded by this
     private final Map<Cause, Removals> recent = new LinkedHashMap<>(); // guarded by this
     private final long[] missedBytes = new long[Reader.values().length]; // guarded by this
     private final long[] removals = new long[Removal.values().length]; // guarded by this
 
     /** Counts a frame to a follower node, unless it has no batches. */
-    public void frameSent(int batches) {
+    public synchronized void frameSent(int batches) {
         if (batches > 0) {
-            frames.increment();
-            frameBatches.add(batches);
+            frames++;
+            frameBatches += batches;
         }
     }
 
-    public long frames() {
-        return frames.sum();
+    public synchronized long frames() {
+        return frames;
     }
 
-    public long frameBatches() {
-        return frameBatches.sum();
+    public synchronized long frameBatches() {
+        return frameBatches;
     }
 
     public synchronized void missedTail(Reader reader, long bytes) {
