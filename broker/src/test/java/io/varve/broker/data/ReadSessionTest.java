@@ -162,7 +162,12 @@ class ReadSessionTest {
         reader.open(1, 0, WINDOW);
         await().until(() -> reader.emptyDeliveries() == 1);
 
-        List<Integer> order = Stream.generate(reader::takeFrom).limit(BATCHES).toList();
+        List<Integer> order = Stream.generate(() -> {
+                    await().until(node.cold::isIdle); // A reader gets in line only when its thread has run.
+                    return reader.takeFrom();
+                })
+                .limit(BATCHES)
+                .toList();
 
         assertThat(Collections.frequency(order, 1)).as("%s", order).isGreaterThan(BATCHES / 4);
     }
