@@ -27,7 +27,7 @@ public final class BackgroundPace {
 
     private static final long SLOW_MARGIN_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
     private static final double BASELINE_WEIGHT = 1.0 / 16;
-    /** Fewer commits say too little. Without this many in the longest window, and none that is slow, the node has no limit. */
+    /** A window needs this many commits. If the longest window has fewer and they are not slow, the node has no limit. */
     private static final int MIN_COMMITS = 5;
 
     private static final long MAX_WINDOW_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -61,7 +61,7 @@ public final class BackgroundPace {
     /**
      * Records bytes that were read or written in the background, and returns how long to pause before moving more.
      *
-     * @param maxPauseNanos work that cannot wait for its turn takes nothing from the share of the others
+     * @param maxPauseNanos the longest pause that the caller can afford; bytes that would need a longer one do not delay other callers
      */
     public synchronized long charge(long bytes, long maxPauseNanos) {
         windowBytes += bytes;

@@ -20,7 +20,8 @@ final class ReaderPace {
 
     /** Records a read from the files, which has left the reader this many offsets behind. */
     void read(int bytes, long lag, long nowNanos) {
-        if (lag > peakLag) { // Lag that no pause has caused, as of a slow consumer, earns no exemption.
+        // If a pause has raised the lag, the target falls by as much. If a slow consumer has, the target rises with it.
+        if (lag > peakLag) {
             targetLag += hasPaused ? peakLag - lag : lag - peakLag;
             peakLag = lag;
         }

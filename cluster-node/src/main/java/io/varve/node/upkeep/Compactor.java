@@ -180,8 +180,8 @@ public final class Compactor {
         }
         double shortest = 1e9 * bytes / config.bytesPerSecond() - stepNanos;
         double longest = 1e9 * bytes / backlog.neededBytesPerSecond() - stepNanos;
-        return (long) Math.max(shortest, (double)
-                pace.charge(bytes, (long) Math.min(longest, (double) BackgroundPace.MAX_PAUSE_NANOS)));
+        long paced = pace.charge(bytes, Math.min((long) longest, BackgroundPace.MAX_PAUSE_NANOS));
+        return Math.max((long) shortest, paced);
     }
 
     /** Returns empty if no pass is due, or if the replica cannot tell its last stable offset now. */
