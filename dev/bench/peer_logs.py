@@ -13,7 +13,7 @@ from peer_systems import KafkaClient, reset_attendant
 
 MIN_RUN_SECONDS, MAX_RUN_SECONDS = 2, 6
 # The part of the mixed load that --quick keeps, by the number of clients. Together they take about two minutes.
-QUICK_WARM_UP_SHARES = {1: 0.85, 2: 0.85, 3: 0.5}
+QUICK_WARM_UP_SHARES = {1: 0.85, 2: 0.85, 3: 0.5, 4: 0.4, 5: 0.3}
 PROFILE_SECONDS = 2
 # On some virtual machines, flushes stall for this long after the page cache has been filled.
 STALL_SECONDS = 60
@@ -28,9 +28,10 @@ class Schedule:
         self.baselines: dict[tuple[str, int], dict[str, float]] = {}
 
     def pair(self, row: Row) -> list[KafkaClient]:
-        """Returns one client for each system: the row's, or the other one if --clients excludes that."""
-        on_varve = sorted((c for c in self.clients if c.name != "kafka"), key=lambda c: c.name != row.client)
-        return on_varve[:1] + [client for client in self.clients if client.name == "kafka"]
+        """Returns one client for each cluster: the row's, or the other one if --clients excludes that."""
+        chosen = {client.cluster: client for client in self.clients}
+        chosen |= {client.cluster: client for client in self.clients if client.name == row.client}
+        return list(chosen.values())
 
     def participants(self, row: Row) -> list[KafkaClient]:
         return self.clients if self.asked.every_client and not row.library else self.pair(row)
@@ -43,9 +44,9 @@ class Schedule:
 
     def save(self, name: str, client: KafkaClient, number: int | None, measurement: Measurement) -> None:
         if number is None:
-            self.results.write(row=name, profile=measurement.profile)
+            self.results.write(row=name, system=client.label, profile=measurement.profile)
         else:
-            self.results.put(name, client.name, number, measurement.figures)
+            self.results.put(name, client.label, number, measurement.figures)
 
     def await_stall_end(self) -> None:
         time.sleep(max(0, self.runner.filled_at + STALL_SECONDS * min(self.asked.scale, 1) - time.monotonic()))
@@ -106,7 +107,7 @@ class Schedule:
         topics = {client: self.runner.create(client, row) if row.writes else None for client in clients}
         for client, topic in topics.items():
             figures = self.runner.run(client, row, topic, self.scaled(seconds)).figures
-            self.results.put(f"warm-up ({row.workload})", client.name, 0, figures)
+            self.results.put(f"warm-up ({row.workload})", client.label, 0, figures)
             if topic:
                 self.runner.delete(topic)
 
@@ -118,15 +119,15 @@ class Schedule:
         for number in numbers:
             for client in self.pair(ROWS["restart"]):
                 measurement = self.runner.restart(client)
-                self.results.put("restart", client.name, number, measurement.figures)
+                self.results.put("restart", client.label, number, measurement.figures)
                 if self.asked.profile and client.name != "kafka" and number == numbers[-1]:
-                    self.results.write(row="restart", profile=measurement.profile)
+                    self.save("restart", client, None, measurement)
 
     def warm_up(self, names: list[str]) -> None:
         steps = WARM_UP * self.asked.warmups
         clients = [client for client in self.clients if any(client in self.participants(ROWS[name]) for name in names)]
         share = QUICK_WARM_UP_SHARES[len(clients)] if self.asked.quick else 1
-        with self.results.guarded("warm-up", round(300 + 4 * sum(self.scaled(seconds) for _, seconds in steps))):
+        with self.results.guarded("warm-up", round(300 + 8 * sum(self.scaled(seconds) for _, seconds in steps))):
             if steps or any(ROWS[name].reads_backlog for name in names):
                 say("writing the backlogs")
                 for client in self.pair(ROWS["consume"]):
@@ -191,7 +192,7 @@ class Schedule:
             topic.read_back()
 
     def idle(self, seconds: float) -> None:
-        """Idle systems do not compete, so both are measured at once."""
+        """Idle systems do not compete, so all are measured at once."""
         time.sleep(self.scaled(ROWS["idle"].warm_up))
         for number in self.numbers:
             before = {client: client.cluster.cpu_seconds() for client in self.pair(ROWS["idle"])}
@@ -199,5 +200,5 @@ class Schedule:
             for client, earlier in before.items():
                 percent = 100 * (client.cluster.cpu_seconds() - earlier) / seconds
                 self.results.put(
-                    "idle", client.name, number, {"percent": percent, "memory": client.cluster.memory_mib()}
+                    "idle", client.label, number, {"percent": percent, "memory": client.cluster.memory_mib()}
                 )

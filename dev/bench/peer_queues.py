@@ -183,7 +183,7 @@ def measure(bench: Bench, system: System, name: str, number: int, scale: float) 
             system.read_back(topic, result["sent"])
         system.delete(topic)
     shown = [figure for figure in dict.fromkeys([*row.figures, "repeats"]) if figure in result]
-    bench.put(name, system.name, number, {figure: result[figure] for figure in shown})
+    bench.put(name, system.label, number, {figure: result[figure] for figure in shown})
 
 
 def find_rabbit(bench: Bench, names: list[str], asked: argparse.Namespace) -> Rabbit | None:

@@ -25,7 +25,7 @@ def missing_programs(directory: str | None) -> list[str]:
 class Rabbit:
     """Uses `port` for epmd, the next three for clients, and three from `port` + 11 for Erlang's distribution."""
 
-    name = "rabbit"
+    name = label = "rabbit"
     plugins = ""
 
     def __init__(self, installation: str | None, directory: str, port: int, nodes: int = 3) -> None:

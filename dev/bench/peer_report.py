@@ -110,12 +110,15 @@ class Report:
             varve, shared, bare, rabbit = (
                 self.runs[row, figure, name] for name in ("varve", "shared", "bare", "rabbit")
             )
+            before = self.runs[row, figure, f"{layout.client}-before"]
             ahead = [] if figure in NOT_COMPARED else leads(figure, ours, kafka)
             cells = {
                 "Varve": spread(ours.values()),
                 "Kafka": spread(kafka.values()),
                 "ratio": ratio_with_spread(ours, kafka) if ahead else "",
                 "Varve ahead": f"{sum(ahead)} of {len(ahead)}" if ahead else "",
+                "before": spread(before.values()),
+                "ratio to before": ratio_with_spread(ours, before),
                 "Kafka's client on Varve": "" if shared is ours else spread(shared.values()),
                 "Varve's client": "" if varve is ours else spread(varve.values()),
                 "baseline": spread(bare.values()),
@@ -153,6 +156,7 @@ class Report:
                 ]
                 yield {
                     "row": f"`{entry['row']}`",
+                    "system": entry.get("system", ""),
                     "process": part,
                     "% of its CPU time (in the kernel)": ", ".join(shares),
                 }

@@ -73,8 +73,9 @@ def ask(*arguments):
 class KafkaClient:
     """Kafka's own, for either cluster."""
 
-    def __init__(self, name, cluster, servers):
-        self.name, self.cluster, self.servers = name, cluster, servers
+    def __init__(self, name, cluster, servers, is_before=False):
+        self.name, self.cluster, self.servers, self.is_before = name, cluster, servers, is_before
+        self.label = f"{name}-before" if is_before else name
 
     def create(self, topic, row):
         of_varve = ["durability=" + row.get("durability", "flushed")] if self.name == "shared" else []
@@ -106,8 +107,8 @@ class KafkaClient:
 class VarveClient(KafkaClient):
     """Varve's own for records; topics are made and looked at as everybody's are."""
 
-    def __init__(self, cluster, servers, bootstrap, directory):
-        super().__init__("varve", cluster, servers)
+    def __init__(self, cluster, servers, bootstrap, directory, is_before):
+        super().__init__("varve", cluster, servers, is_before)
         self.bootstrap = bootstrap
         self.own = ["--bootstrap", bootstrap, "--dir", directory, "-o", "json"]
 
@@ -167,10 +168,10 @@ log.cleaner.backoff.ms={compaction_check_millis}
     return Cluster(commands), ",".join(f"127.0.0.1:{port + i}" for i in (1, 2, 3))
 
 
-def varve_cluster(directory, port, compaction_check_millis):
+def varve_cluster(directory, port, compaction_check_millis, checkout=HOME):
     """As `varve local` makes it; then the same processes by the same commands, but our own."""
     home = f"{directory}/varve"
-    local = [f"{HOME}/varve", "local"]
+    local = [f"{checkout}/varve", "local"]
     run([*local, "up", "--dir", home, "--port-base", str(port)])
     commands = []
     for node in json.loads(run([*local, "status", "--dir", home, "-o", "json"])[0])["nodes"]:

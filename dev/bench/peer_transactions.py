@@ -60,7 +60,7 @@ def commit(bench: Bench, name: str, numbers: Iterable[int], seconds: int) -> Non
             check_and_delete(client, topic, result["records"])
             figures = {figure: result[figure] for figure in ("per_second", "p50", "p99")}
             figures["per_transaction"] = 1000 * result["node_seconds"] / result["transactions"]
-            bench.put(name, client.name, number, figures)
+            bench.put(name, client.label, number, figures)
 
 
 def copy(bench: Bench, numbers: Iterable[int]) -> None:
@@ -76,7 +76,7 @@ def copy(bench: Bench, numbers: Iterable[int]) -> None:
             result = generate(bench, client, "copy", arguments, 130 * INPUT["records"])
             check_and_delete(client, output, result["records"])
             nodes = result["node_seconds"] / (result["records"] * INPUT["size"] / 1e9)
-            bench.put("streams", client.name, number, {"records/s": result["records/s"], "nodes": nodes})
+            bench.put("streams", client.label, number, {"records/s": result["records/s"], "nodes": nodes})
     for client, topic in inputs.items():
         client.delete(topic)
 
