@@ -103,10 +103,11 @@ final class KafkaCommands {
     /** Leaders and followers take turns, so that every run has the same balance. */
     private static void create(Admin admin, String topic, int partitions, int replicas, Options configs)
             throws Exception {
-        while (nodes(admin).size() < replicas) {
-            Thread.sleep(50); // The nodes are still starting.
-        }
         List<Integer> nodes = nodes(admin);
+        while (nodes.size() < replicas) {
+            Thread.sleep(50); // The nodes are still starting.
+            nodes = nodes(admin);
+        }
         Map<Integer, List<Integer>> placement = new HashMap<>();
         for (int p = 0; p < partitions; p++) {
             List<Integer> chosen = new ArrayList<>();
