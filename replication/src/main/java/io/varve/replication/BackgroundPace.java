@@ -18,8 +18,8 @@ public final class BackgroundPace {
     /** The longest pause, which keeps thousands of readers responsive although they then exceed the rate. */
     public static final long MAX_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(2);
 
-    private static final double MIN_BYTES_PER_SECOND = 32 << 20;
-    private static final double START_BYTES_PER_SECOND = 128 << 20;
+    private static final double MIN_BYTES_PER_SECOND = 16 << 20;
+    private static final double START_BYTES_PER_SECOND = 64 << 20;
     private static final double INCREASE = 1.1;
     private static final double DECREASE = 0.7;
     /** Commits are slow if their mean latency exceeds this multiple of the baseline, plus the margin. */
@@ -27,6 +27,10 @@ public final class BackgroundPace {
 
     private static final long SLOW_MARGIN_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
     private static final double BASELINE_WEIGHT = 1.0 / 16;
+    /** The baseline is measured anew this often, at the minimum rate, because background work may never pause by itself. */
+    private static final long PROBE_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(30);
+
+    private static final int PROBE_WINDOWS = 3;
     /** A window needs this many commits. If the longest window has fewer and they are not slow, the node has no limit. */
     private static final int MIN_COMMITS = 5;
 
@@ -41,6 +45,8 @@ public final class BackgroundPace {
     // Guarded by this.
     private double bytesPerSecond = Double.POSITIVE_INFINITY;
     private double baselineNanos = Double.NaN;
+    private long nextProbeNanos;
+    private int probeWindowsLeft;
     private long windowStartNanos;
     private long windowBytes;
     private long paidUntilNanos;
@@ -49,6 +55,7 @@ public final class BackgroundPace {
     public BackgroundPace(LongSupplier clock) {
         this.clock = clock;
         this.windowStartNanos = clock.getAsLong();
+        this.nextProbeNanos = windowStartNanos;
         this.paidUntilNanos = windowStartNanos;
     }
 
@@ -66,7 +73,7 @@ public final class BackgroundPace {
     public synchronized long charge(long bytes, long maxPauseNanos) {
         windowBytes += bytes;
         long now = clock.getAsLong();
-        long owedNanos = Math.max(-BURST_NANOS, paidUntilNanos - now) + (long) (1e9 * bytes / bytesPerSecond);
+        long owedNanos = Math.max(-BURST_NANOS, paidUntilNanos - now) + (long) (1e9 * bytes / bytesPerSecond());
         if (owedNanos <= maxPauseNanos) {
             paidUntilNanos = now + owedNanos;
         }
@@ -75,7 +82,7 @@ public final class BackgroundPace {
 
     /** Returns the current limit, which is infinite on a node without producers. */
     public synchronized double bytesPerSecond() {
-        return bytesPerSecond;
+        return probeWindowsLeft > 0 ? MIN_BYTES_PER_SECOND : bytesPerSecond;
     }
 
     /** Adapts the rate to the commits since the previous adjustment. */
@@ -90,8 +97,20 @@ public final class BackgroundPace {
         double usedPerSecond = 1e9 * windowBytes / Math.max(1, windowNanos);
         double latencyNanos = totalNanos / Math.max(1, count);
         // Commits may be few because they are slow.
-        boolean hasProducers = count >= MIN_COMMITS || isSlow(latencyNanos);
-        bytesPerSecond = hasProducers ? nextRate(latencyNanos, usedPerSecond) : Double.POSITIVE_INFINITY;
+        if (count < MIN_COMMITS && !isSlow(latencyNanos)) {
+            bytesPerSecond = Double.POSITIVE_INFINITY;
+            probeWindowsLeft = 0;
+        } else if (probeWindowsLeft > 0) {
+            probeWindowsLeft--;
+            baselineNanos = Math.min(baselineNanos, latencyNanos);
+        } else if (now - nextProbeNanos >= 0) {
+            nextProbeNanos = now + PROBE_INTERVAL_NANOS;
+            probeWindowsLeft = PROBE_WINDOWS;
+            baselineNanos = latencyNanos;
+            bytesPerSecond = finiteRate();
+        } else {
+            bytesPerSecond = nextRate(latencyNanos, usedPerSecond);
+        }
         windowStartNanos = now;
         windowBytes = 0;
     }
@@ -103,15 +122,17 @@ public final class BackgroundPace {
     private double nextRate(double latencyNanos, double usedPerSecond) {
         // A latency that persists with so little background work has another cause, such as busier producers.
         boolean isUndisturbed = Math.min(usedPerSecond, bytesPerSecond) <= MIN_BYTES_PER_SECOND;
-        if (Double.isNaN(baselineNanos)) {
-            baselineNanos = latencyNanos;
-        } else if (isUndisturbed || latencyNanos < baselineNanos) {
+        if (isUndisturbed || latencyNanos < baselineNanos) {
             // A single stall must not raise the baseline for seconds.
             baselineNanos += BASELINE_WEIGHT * (Math.min(latencyNanos, SLOW_FACTOR * baselineNanos) - baselineNanos);
         }
         // An unused rate must not grow, or the next reader would begin at full speed.
         double limit = Math.max(START_BYTES_PER_SECOND, 2 * usedPerSecond);
-        double rate = Double.isInfinite(bytesPerSecond) ? START_BYTES_PER_SECOND : bytesPerSecond;
-        return Math.max(MIN_BYTES_PER_SECOND, Math.min(limit, rate * (isSlow(latencyNanos) ? DECREASE : INCREASE)));
+        double rate = finiteRate() * (isSlow(latencyNanos) ? DECREASE : INCREASE);
+        return Math.max(MIN_BYTES_PER_SECOND, Math.min(limit, rate));
+    }
+
+    private double finiteRate() {
+        return Double.isInfinite(bytesPerSecond) ? START_BYTES_PER_SECOND : bytesPerSecond;
     }
 }

@@ -61,8 +61,24 @@ class BackgroundPaceTest {
     }
 
     @Test
+    void shouldYieldToProducersThatStartAfterTheReader() {
+        run(5, true, rate -> Double.NaN);
+
+        assertThat(run(10, true, rate -> rate > 100 ? 50 : 1)).isLessThan(200);
+    }
+
+    @Test
+    void shouldForgetTheLatencyOfAnEarlierLoadAlthoughTheReaderNeverStops() {
+        run(5, true, rate -> 200);
+
+        run(30, true, rate -> rate > 100 ? 50 : 1);
+
+        assertThat(run(10, true, rate -> rate > 100 ? 50 : 1)).isLessThan(100);
+    }
+
+    @Test
     void shouldReachFullSpeedIfCommitsAreUnaffected() {
-        run(3, true, rate -> 30);
+        run(4, true, rate -> 30);
 
         assertThat(run(1, true, rate -> 30)).isEqualTo(1_000);
     }
@@ -71,7 +87,7 @@ class BackgroundPaceTest {
     void shouldRecoverWhenCommitsAreSlowForAnotherReason() {
         run(5, false, rate -> 1);
 
-        assertThat(run(3, true, rate -> 100)).isBetween(32.0, 50.0);
+        assertThat(run(3, true, rate -> 100)).isBetween(16.0, 25.0);
 
         run(15, true, rate -> 100);
         assertThat(run(1, true, rate -> 100)).isEqualTo(1_000);
@@ -92,7 +108,7 @@ class BackgroundPaceTest {
     void shouldStartANewReaderSlowlyBesideProducers() {
         run(60, false, rate -> 1);
 
-        assertThat(pace.bytesPerSecond()).isEqualTo(128 * MIB);
+        assertThat(pace.bytesPerSecond()).isEqualTo(64 * MIB);
     }
 
     @Test
@@ -112,7 +128,7 @@ class BackgroundPaceTest {
         pace.committed(TimeUnit.SECONDS.toNanos(1));
         pace.adjust();
 
-        assertThat(pace.bytesPerSecond()).isLessThan(128 * MIB);
+        assertThat(pace.bytesPerSecond()).isLessThan(64 * MIB);
     }
 
     @Test
