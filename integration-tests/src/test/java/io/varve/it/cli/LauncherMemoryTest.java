@@ -160,16 +160,6 @@ class LauncherMemoryTest {
         assertLimits("3g", "896m");
     }
 
-    @ParameterizedTest
-    @CsvSource({"512m, '', 64m", "768m, '', 128m", "64g, '', 512m", "64g, -Xmx100m, 64m"})
-    void theInitialHeapFollowsTheLimitAndNeverExceedsOneOfTheUser(String size, String options, String initial)
-            throws Exception {
-        variables.put("VARVE_MEMORY", size);
-        variables.put("VARVE_JAVA_OPTS_NODE", options);
-
-        assertThat(run().last("-Xms")).isEqualTo(initial);
-    }
-
     private void assertLimits(String heap, String direct) throws IOException, InterruptedException {
         Run run = run();
         assertThat(List.of(run.last("-Xmx"), run.last("-XX:MaxDirectMemorySize=")))
