@@ -61,7 +61,7 @@ class Schedule:
             steady.remove("lz4")
         try:
             if "restart" in names:
-                with self.results.guarded("restart", 60 + 120 * self.asked.runs):
+                with self.results.guarded("restart", 60 + 90 * len(self.runner.clusters) * self.asked.runs):
                     self.cold_start()
                 self.clean_up([])
             if steady:
