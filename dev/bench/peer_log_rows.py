@@ -121,6 +121,7 @@ ROWS = {
         TUNED | {"codec": "lz4"},
         client="shared",
         bare="lz4",
+        warm_up=6,  # The client compiles its compression code during the first system's turn.
     ),
     "keyed-600": Row(
         "Produce 1 KiB records with keys to 600 partitions, each client's defaults",
