@@ -47,6 +47,7 @@ public final class BackgroundPace {
     private double baselineNanos = Double.NaN;
     private long nextProbeNanos;
     private int probeWindowsLeft;
+    private double probeLatencyNanos;
     private long windowStartNanos;
     private long windowBytes;
     private long paidUntilNanos;
@@ -101,12 +102,15 @@ public final class BackgroundPace {
             bytesPerSecond = Double.POSITIVE_INFINITY;
             probeWindowsLeft = 0;
         } else if (probeWindowsLeft > 0) {
-            probeWindowsLeft--;
-            baselineNanos = Math.min(baselineNanos, latencyNanos);
+            probeLatencyNanos = Math.min(probeLatencyNanos, latencyNanos);
+            if (--probeWindowsLeft == 0) {
+                baselineNanos = probeLatencyNanos;
+            }
         } else if (now - nextProbeNanos >= 0) {
             nextProbeNanos = now + PROBE_INTERVAL_NANOS;
             probeWindowsLeft = PROBE_WINDOWS;
-            baselineNanos = latencyNanos;
+            probeLatencyNanos = latencyNanos;
+            baselineNanos = Double.isNaN(baselineNanos) ? latencyNanos : baselineNanos;
             bytesPerSecond = finiteRate();
         } else {
             bytesPerSecond = nextRate(latencyNanos, usedPerSecond);

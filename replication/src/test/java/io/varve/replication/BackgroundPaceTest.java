@@ -132,6 +132,19 @@ class BackgroundPaceTest {
     }
 
     @Test
+    void shouldKeepTheLimitIfTheBaselineIsMeasuredWhileCommitsStall() {
+        run(29, false, rate -> 1);
+
+        for (int second = 0; second < 4; second++) {
+            nowNanos += TimeUnit.SECONDS.toNanos(1);
+            pace.committed(TimeUnit.SECONDS.toNanos(1));
+            pace.adjust();
+        }
+
+        assertThat(pace.bytesPerSecond()).isEqualTo(16 * MIB);
+    }
+
+    @Test
     void shouldLetAReaderGainTwiceWhatAPauseHasCost() {
         assertThat(pausesAfter(1_000, 990, 1_090, 990, 890, 880)).containsExactly(990L, 880L);
     }
