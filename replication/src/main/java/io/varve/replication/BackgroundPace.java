@@ -27,7 +27,7 @@ public final class BackgroundPace {
 
     private static final long SLOW_MARGIN_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
     private static final double BASELINE_WEIGHT = 1.0 / 16;
-    /** The baseline is measured anew this often, at the minimum rate, because background work may never pause by itself. */
+    /** The interval between probes. A probe measures the baseline at the minimum rate, because background work may never pause. */
     private static final long PROBE_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(30);
 
     private static final int PROBE_WINDOWS = 3;
