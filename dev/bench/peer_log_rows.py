@@ -38,12 +38,6 @@ class Row:
         return self.workload in ("consume", "backlog")
 
     @property
-    def needs_memory(self) -> bool:
-        """Whether a run adds gigabytes to the page cache."""
-        is_flood = self.workload == "fleet" and "rate" not in self.options
-        return is_flood or self.workload in ("produce", "backlog", "compaction")
-
-    @property
     def sends_lines(self) -> bool:
         return "codec" in self.options
 
@@ -121,7 +115,7 @@ ROWS = {
         TUNED | {"codec": "lz4"},
         client="shared",
         bare="lz4",
-        warm_up=6,  # The client compiles its compression code during the first system's turn.
+        warm_up=12,  # The client compiles its compression code during the first system's turn.
     ),
     "keyed-600": Row(
         "Produce 1 KiB records with keys to 600 partitions, each client's defaults",

@@ -5,7 +5,6 @@ import argparse
 import contextlib
 import itertools
 import json
-import math
 import os
 import shlex
 import time
@@ -18,14 +17,13 @@ from cluster import Cluster
 from peer_generator import Generator
 from peer_log_rows import BACKLOG, ROWS, TUNED, Row
 from peer_systems import LIB, KafkaClient, VarveClient, ask, run, tool
-from warm_memory import WarmMemory
 
 REPLICAS = 3
 # A run writes at most this much, so that its replicas fit into the warm memory. It is also the size of the backlog.
 MAX_BYTES = 1_500_000_000
 COLD_BYTES = 200_000_000
 # The values in a log that is to be compacted. Below the minimum, its segments would be smaller than Kafka allows.
-DIRTY_BYTES, MIN_DIRTY_BYTES = 400_000_000, 100_000_000
+DIRTY_BYTES, MIN_DIRTY_BYTES = 200_000_000, 100_000_000
 COMPACTION_TIMEOUT_SECONDS = 240
 # The time limit of a run that is meant to end at its byte limit.
 UNHURRIED_SECONDS = 90
@@ -77,10 +75,8 @@ def read_lines(path: str) -> bytes:
 
 
 class Runner:
-    def __init__(
-        self, clients: list[KafkaClient], directory: str, memory: WarmMemory, asked: argparse.Namespace
-    ) -> None:
-        self.directory, self.memory, self.scale = directory, memory, asked.scale
+    def __init__(self, clients: list[KafkaClient], directory: str, asked: argparse.Namespace) -> None:
+        self.directory, self.scale = directory, asked.scale
         self.clusters = {client.cluster for client in clients}
         java_options = shlex.split(asked.client_java_options)
         rows = [BACKLOG, *(ROWS[name] for name in asked.rows if name in ROWS)]
@@ -90,8 +86,6 @@ class Runner:
         self.numbers = itertools.count(1)
         self.topics: list[Topic] = []
         self.backlogs: dict[Cluster, Topic] = {}
-        # The time at which a run last filled the page cache.
-        self.filled_at = -math.inf
         self.lines = Path(directory, "lines")
         self.lines.write_bytes(asked.lines or b"")
 
@@ -120,12 +114,10 @@ class Runner:
             self.run(client, BACKLOG, topic, UNHURRIED_SECONDS)
             self.backlogs[client.cluster] = topic
             machine.evict_segments(self.directory)
-            self.memory.hold(REPLICAS * self.max_bytes)
 
     def preload_backlog(self, client: KafkaClient) -> None:
         self.open(client, ROWS["consume"], None)
-        with self.memory.lent():
-            self.generators[library(client, ROWS["consume"])].ask("preload")
+        self.generators[library(client, ROWS["consume"])].ask("preload")
         self.close_and_check(client, ROWS["consume"], None)
 
     def write_dirty_log(self, client: KafkaClient) -> Topic:
@@ -167,11 +159,9 @@ class Runner:
             topic.client.cluster.start(REPLICAS)
             ask("whole", topic.client.servers, witness.name)
 
-    def prepare(self, needs_memory: bool) -> None:
-        """Lets the nodes delete the previous run's files, and takes their memory while it is still warm."""
+    def prepare(self) -> None:
+        """Lets the nodes delete the previous run's files, and writes back the page cache."""
         machine.await_quiet(1.5 * min(self.scale, 1))
-        if needs_memory:
-            self.memory.hold(REPLICAS * self.max_bytes)
         os.sync()
 
     def open(self, client: KafkaClient, row: Row, topic: Topic | None) -> None:
@@ -209,11 +199,9 @@ class Runner:
         self.open(client, row, topic)
         if row.workload in ("backlog", "compaction") or row.keeps_topic:
             machine.evict_segments(self.directory)
-        self.prepare(row.needs_memory)
+        self.prepare()
         measurement = self.measure(client, row, seconds, max_bytes or self.max_bytes, profile)
         self.close_and_check(client, row, topic)
-        if row.needs_memory or row.reads_backlog:
-            self.filled_at = time.monotonic()
         return measurement
 
     def measure(self, client: KafkaClient, row: Row, seconds: float, max_bytes: int, profile: bool) -> Measurement:
@@ -227,12 +215,11 @@ class Runner:
             return used | {"other": other, "machine": machine.busy_seconds() - other, "disk": machine.bytes_from_disk()}
 
         threads_before = {part: machine.threads(ids) for part, ids in parts.items()}
-        with self.memory.lent() if row.needs_memory else contextlib.nullcontext():
-            before = counters()
-            figures = generator.ask(row.workload, millis=round(1000 * seconds), bytes=max_bytes, **row.options)
-            if row.workload == "produce":
-                time.sleep(TAIL_SECONDS)
-            used = {name: value - before[name] for name, value in counters().items()}
+        before = counters()
+        figures = generator.ask(row.workload, millis=round(1000 * seconds), bytes=max_bytes, **row.options)
+        if row.workload == "produce":
+            time.sleep(TAIL_SECONDS)
+        used = {name: value - before[name] for name, value in counters().items()}
         threads = {part: machine.threads(ids) for part, ids in parts.items()}
         names = {thread: name for name, thread in generator.ask("threads").items()} if profile else {}
         shares = {part: machine.thread_shares(threads_before[part], threads[part], names) for part in parts}
@@ -254,21 +241,18 @@ class Runner:
         row, size = ROWS["tuned"], self.scaled(COLD_BYTES)
         topic = self.create(client, row)
         client.cluster.stop()
-        # The new processes need warm memory too.
-        self.prepare(needs_memory=True)
-        with self.memory.lent():
-            began = time.monotonic()
-            client.cluster.start()
-            ask("whole", client.servers, topic.name)
-            figures = {"seconds": time.monotonic() - began, "cpu": client.cluster.cpu_seconds()}
-            shares = machine.thread_shares({}, machine.threads(client.cluster.pids()), {})
-            self.open(client, row, topic)
-            figures["serving"] = time.monotonic() - began
+        self.prepare()
+        began = time.monotonic()
+        client.cluster.start()
+        ask("whole", client.servers, topic.name)
+        figures = {"seconds": time.monotonic() - began, "cpu": client.cluster.cpu_seconds()}
+        shares = machine.thread_shares({}, machine.threads(client.cluster.pids()), {})
+        self.open(client, row, topic)
+        figures["serving"] = time.monotonic() - began
         first = self.measure(client, row, UNHURRIED_SECONDS, size, profile=False).figures
         self.close_and_check(client, row, topic)
         topic.read_back()
         self.delete(topic)
-        self.filled_at = time.monotonic()
         return Measurement(figures | {"young": first["MiB/s"], "young_nodes": first["nodes"]}, {"nodes": shares})
 
     def bare(self, mode: str) -> dict[str, float]:
@@ -279,10 +263,9 @@ class Runner:
         options = ["--enable-native-access=ALL-UNNAMED", "-Dsun.misc.unsafe.memory.access=allow"]
         command = tool("--class-path", ":".join(map(str, Path(LIB).glob("lz4-java-*.jar"))), *options, "BareCluster")
         bystanders = [pid for cluster in self.clusters for pid in cluster.pids()]
-        self.prepare(bulk and mode != "consume")
-        with self.memory.lent() if bulk else contextlib.nullcontext():
-            before = machine.busy_seconds() - machine.process_seconds(bystanders)
-            text, _ = run([*command, mode, self.directory, *map(str, [kib, *more])])
-            used = machine.busy_seconds() - machine.process_seconds(bystanders) - before
+        self.prepare()
+        before = machine.busy_seconds() - machine.process_seconds(bystanders)
+        text, _ = run([*command, mode, self.directory, *map(str, [kib, *more])])
+        used = machine.busy_seconds() - machine.process_seconds(bystanders) - before
         cost = {"machine": 1e9 * used / (kib * 1024)} if bulk else {"machine_per_record": 1000 * used / kib}
         return json.loads(text) | cost

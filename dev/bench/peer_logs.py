@@ -11,12 +11,10 @@ from peer_log_runs import Measurement, Runner
 from peer_results import Results, say
 from peer_systems import KafkaClient, reset_attendant
 
-MIN_RUN_SECONDS, MAX_RUN_SECONDS = 2, 6
+MIN_RUN_SECONDS, MAX_RUN_SECONDS = 2, 4
 # The part of the mixed load that --quick keeps, by the number of clients. Together they take about two minutes.
 QUICK_WARM_UP_SHARES = {1: 0.85, 2: 0.85, 3: 0.5, 4: 0.4, 5: 0.3}
 PROFILE_SECONDS = 2
-# On some virtual machines, flushes stall for this long after the page cache has been filled.
-STALL_SECONDS = 60
 SHUTDOWN_SECONDS = 10
 
 
@@ -47,9 +45,6 @@ class Schedule:
             self.results.write(row=name, system=client.label, profile=measurement.profile)
         else:
             self.results.put(name, client.label, number, measurement.figures)
-
-    def await_stall_end(self) -> None:
-        time.sleep(max(0, self.runner.filled_at + STALL_SECONDS * min(self.asked.scale, 1) - time.monotonic()))
 
     def scaled(self, seconds: float) -> float:
         return max(0.3, seconds * self.asked.scale)
@@ -148,8 +143,6 @@ class Schedule:
         if row.workload == "compaction":
             self.compaction(seconds)
             return
-        if "p99" in row.figures:
-            self.await_stall_end()
         if row.workload == "consume":
             for client in self.pair(row):
                 runner.preload_backlog(client)
@@ -177,12 +170,11 @@ class Schedule:
                 topic.read_back()
 
     def compaction(self, seconds: float) -> None:
-        """All latencies without compaction are measured first, because writing or compacting a log stalls flushes."""
+        """All latencies without compaction are measured first, because deleting a log can stall flushes."""
         row, runner = ROWS["compaction"], self.runner
         turns = self.turns(row)
         logs = [runner.write_dirty_log(client) for client, _ in turns]
         topics = {client: runner.create(client, row) for client in self.pair(row)}
-        self.await_stall_end()
         alone = [runner.run(client, WITHOUT_COMPACTION, topics[client], seconds).figures["p99"] for client, _ in turns]
         for (client, number), log, p99 in zip(turns, logs, alone, strict=True):
             measurement = runner.compact(log, topics[client], profile=number is None)

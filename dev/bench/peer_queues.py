@@ -14,7 +14,6 @@ from peer_rabbit import Rabbit
 from peer_systems import JAVA_QUIET, KafkaClient, VarveClient, ask, run, tool
 
 RABBIT_PORT = 700  # above the first port of Varve's nodes
-RECORD_BYTES = 1024
 MIN_RECORDS = 60
 
 
@@ -126,7 +125,7 @@ class Bench(Protocol):
     warm: bool
 
     def put(self, row: str, client: str, number: int, figures: dict[str, float]) -> None: ...
-    def load(self, client: System, work: Callable[[], tuple[str, float]], size: int) -> tuple[str, float]: ...
+    def load(self, client: System, work: Callable[[], tuple[str, float]]) -> tuple[str, float]: ...
 
 
 def load_options(row: Row, scale: float) -> dict[str, int]:
@@ -165,8 +164,7 @@ def measure(bench: Bench, system: System, name: str, number: int, scale: float) 
         java += ["-XX:TieredStopAtLevel=1"]
     command = [*tool(*java, "QueueLoad"), row.workload, *target(system), topic, ",".join(map(str, pids))]
     command += [f"{option}={value}" for option, value in options.items()]
-    size = RECORD_BYTES * (options["warmup"] + options["records"])
-    result = json.loads(bench.load(system, functools.partial(run, command), size)[0])
+    result = json.loads(bench.load(system, functools.partial(run, command))[0])
     if row.kills:
         bench.warm = False
         system.cluster.start(victim + 1)

@@ -32,16 +32,16 @@ class Bench(Protocol):
 
     def topic(self, client: KafkaClient, row: dict[str, int]) -> str: ...
     def put(self, row: str, client: str, number: int, figures: dict[str, float]) -> None: ...
-    def load(self, client: KafkaClient, work: Callable[[], tuple[str, float]], size: int) -> tuple[str, float]: ...
+    def load(self, client: KafkaClient, work: Callable[[], tuple[str, float]]) -> tuple[str, float]: ...
 
 
-def generate(bench: Bench, client: KafkaClient, workload: str, arguments: list[object], size: int) -> dict[str, float]:
-    """Runs a workload that writes about `size` bytes. The result includes the nodes' CPU time in seconds."""
+def generate(bench: Bench, client: KafkaClient, workload: str, arguments: list[object]) -> dict[str, float]:
+    """Runs a workload. The result includes the nodes' CPU time in seconds."""
     target = ["varve", client.bootstrap] if isinstance(client, VarveClient) else ["kafka", client.servers]
     # Netty's options are those of `varve bench`, and do not affect Kafka's client.
     options = ["-Xmx1g", "-XX:+UseParallelGC", "-Dio.netty.leakDetection.level=disabled", JAVA_QUIET]
     command = [*tool(*options, "TransactionLoad"), workload, *target, *map(str, arguments)]
-    text, node_seconds = bench.load(client, functools.partial(run, command), size)
+    text, node_seconds = bench.load(client, functools.partial(run, command))
     return json.loads(text) | {"node_seconds": node_seconds}
 
 
@@ -56,7 +56,7 @@ def commit(bench: Bench, name: str, numbers: Iterable[int], seconds: int) -> Non
     for number in numbers:
         for client in bench.clients:
             topic = bench.topic(client, {})
-            result = generate(bench, client, "commit", [topic, PRODUCERS[name], WARM_UP_SECONDS, seconds], 20 << 20)
+            result = generate(bench, client, "commit", [topic, PRODUCERS[name], WARM_UP_SECONDS, seconds])
             check_and_delete(client, topic, result["records"])
             figures = {figure: result[figure] for figure in ("per_second", "p50", "p99")}
             figures["per_transaction"] = 1000 * result["node_seconds"] / result["transactions"]
@@ -73,7 +73,7 @@ def copy(bench: Bench, numbers: Iterable[int]) -> None:
         for client in bench.clients:
             output = bench.topic(client, {})
             arguments = [inputs[client], output, WARM_UP_RECORDS, RECORDS, f"{bench.directory}/streams"]
-            result = generate(bench, client, "copy", arguments, 130 * INPUT["records"])
+            result = generate(bench, client, "copy", arguments)
             check_and_delete(client, output, result["records"])
             nodes = result["node_seconds"] / (result["records"] * INPUT["size"] / 1e9)
             bench.put("streams", client.label, number, {"records/s": result["records/s"], "nodes": nodes})
