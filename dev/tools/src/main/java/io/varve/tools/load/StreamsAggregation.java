@@ -18,9 +18,11 @@ import org.apache.kafka.streams.kstream.Consumed;
 import org.apache.kafka.streams.kstream.Materialized;
 import org.apache.kafka.streams.state.KeyValueIterator;
 import org.apache.kafka.streams.state.QueryableStoreTypes;
+import org.apache.kafka.streams.state.Stores;
 
 /**
- * The Kafka Streams application of dev/bench/streams. For each key it keeps a count and the latest value, in RocksDB. The result is one JSON object.
+ * The Kafka Streams application of dev/bench/streams. For each key it keeps a count and the latest value, in memory, because RocksDB
+ * would be the bottleneck of both the aggregation and the restore. The result is one JSON object.
  *
  * <pre>
  * StreamsAggregation aggregate SERVERS STATE-DIRECTORY keys=N rate=N seconds=N segment=BYTES   sends to the topic "input", and aggregates it
@@ -30,6 +32,7 @@ import org.apache.kafka.streams.state.QueryableStoreTypes;
 final class StreamsAggregation {
 
     private static final String STORE = "totals";
+    private static final String BATCH_BYTES = "262144";
     private static final int VALUE_BYTES = 100;
     private static final long STALL_MILLIS = 30_000;
 
@@ -55,6 +58,7 @@ final class StreamsAggregation {
         settings.setProperty("state.dir", stateDirectory);
         settings.setProperty("application.id", "aggregation");
         settings.setProperty("topic.segment.bytes", segmentBytes);
+        settings.setProperty("producer.batch.size", BATCH_BYTES);
         // The restoring instance replaces the first one without waiting for its session to expire.
         settings.setProperty("group.instance.id", "aggregation");
         settings.setProperty("default.key.serde", Serdes.ByteArraySerde.class.getName());
@@ -64,7 +68,10 @@ final class StreamsAggregation {
         builder.stream("input", Consumed.with(Serdes.ByteArray(), Serdes.ByteArray()))
                 .groupByKey()
                 .aggregate(
-                        () -> new byte[Long.BYTES], (key, value, total) -> add(value, total), Materialized.as(STORE));
+                        () -> new byte[Long.BYTES],
+                        (key, value, total) -> add(value, total),
+                        Materialized.<byte[], byte[]>as(Stores.inMemoryKeyValueStore(STORE))
+                                .withCachingDisabled());
         KafkaStreams streams = new KafkaStreams(builder.build(), settings);
         streams.setStateListener((state, previous) -> {
             if (state == KafkaStreams.State.RUNNING) {
@@ -93,7 +100,7 @@ final class StreamsAggregation {
         int keys = options.number("keys");
         SplittableRandom random = new SplittableRandom(1);
         long startNanos = System.nanoTime();
-        Options batching = new Options(Map.of("batch", "262144", "linger", "100"));
+        Options batching = new Options(Map.of("batch", BATCH_BYTES, "linger", "100"));
         try (Driver driver = Driver.open("kafka", servers);
                 Driver.LogWriter writer = driver.writer("input", batching, Program::fail)) {
             for (long sent = 0; sent < records; sent++) {
