@@ -125,8 +125,11 @@ final class CertificateStep implements NodeStep {
         }
         for (ListenerConfig listener : config.network().listeners()) {
             if (listener.tls()) {
-                hosts.computeIfAbsent(directory(listener), d -> new TreeSet<>())
-                        .add(listener.advertised().host());
+                Set<String> names = hosts.computeIfAbsent(directory(listener), d -> new TreeSet<>());
+                // MQTT clients are never told the bind address, which is only the default of the advertised one.
+                if (listener.protocol().isAdvertised() || !listener.advertised().equals(listener.bind())) {
+                    names.add(listener.advertised().host());
+                }
             }
         }
         return hosts;
