@@ -11,7 +11,6 @@ import io.varve.node.config.NodeConfig;
 import io.varve.node.health.NodeHealth;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -27,10 +26,12 @@ class CertificateHostsTest {
                 .contains("devices.example.org");
     }
 
-    @Test
-    void shouldRequireAnAdvertisedHostInTheCertificate() {
-        assertThatThrownBy(() -> hostsServedBy("protocol: kafka, bind: '0.0.0.0:9092', advertised: 'other:9092'"))
-                .hasMessageContaining("clients reach this node as other");
+    @ParameterizedTest
+    @CsvSource({"kafka", "mqtt"})
+    void shouldRequireAnAdvertisedHostInTheCertificate(String protocol) {
+        String listener = "protocol: " + protocol + ", bind: '0.0.0.0:9092', advertised: 'other:9092'";
+
+        assertThatThrownBy(() -> hostsServedBy(listener)).hasMessageContaining("clients reach this node as other");
     }
 
     /** Loads the certificates for a TLS listener with these settings, without binding its port. */
