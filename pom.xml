@@ -66,6 +66,7 @@
     <progressbar.version>0.10.2</progressbar.version>
     <!-- The path of its file has it, too: ConsoleFiles. -->
     <preact.version>10.28.0</preact.version>
+    <nimbus.version>10.10</nimbus.version>
     <jctools.version>4.0.7</jctools.version>
     <pcollections.version>4.0.2</pcollections.version>
     <zstd.version>1.5.7-28</zstd.version>
@@ -304,6 +305,11 @@
         <groupId>org.bouncycastle</groupId>
         <artifactId>bcpkix-jdk18on</artifactId>
         <version>${bouncycastle.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.nimbusds</groupId>
+        <artifactId>nimbus-jose-jwt</artifactId>
+        <version>${nimbus.version}</version>
       </dependency>
       <dependency>
         <groupId>info.picocli</groupId>

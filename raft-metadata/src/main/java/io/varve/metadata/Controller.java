@@ -125,6 +125,11 @@ public final class Controller {
         return execute(once(change)).thenApply(r -> null);
     }
 
+    /** Applies all changes or none. */
+    public CompletableFuture<Void> alterEntityConfigs(CommandBody.AlterEntityConfigs change) {
+        return execute(once(change)).thenApply(r -> null);
+    }
+
     /** Inserts a route before the first one that covers it, or else at the end. */
     public CompletableFuture<Void> addMqttRoute(MqttRoute route) {
         return changeRoutes(new AddMqttRoute(route));

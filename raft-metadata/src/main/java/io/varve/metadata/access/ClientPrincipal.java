@@ -1,13 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.metadata.access;
 
+import java.util.Set;
+
 /**
  * Who wants something. *Immutable.*
  *
  * @param principal as Kafka writes it
  * @param host the address that they call from, in numbers
+ * @param groups the groups that the client's access token names; empty without a token
  */
-public record ClientPrincipal(String principal, String host) {
+public record ClientPrincipal(String principal, String host, Set<String> groups) {
+
+    public ClientPrincipal(String principal, String host) {
+        this(principal, host, Set.of());
+    }
 
     /** Before the name of a user. */
     public static final String USER = "User:";

@@ -8,6 +8,7 @@ import io.varve.metadata.command.CommandBody.AcknowledgeDataLoss;
 import io.varve.metadata.command.CommandBody.ActivateController;
 import io.varve.metadata.command.CommandBody.AllocateProducerIds;
 import io.varve.metadata.command.CommandBody.AlterConfigs;
+import io.varve.metadata.command.CommandBody.AlterEntityConfigs;
 import io.varve.metadata.command.CommandBody.AlterGroupConfigs;
 import io.varve.metadata.command.CommandBody.AlterPartition;
 import io.varve.metadata.command.CommandBody.AlterReassignments;
@@ -68,6 +69,8 @@ final class BodyCodec {
             return CommandType.COMMAND_TYPE_ALTER_CONFIGS;
         } else if (body instanceof AlterGroupConfigs) {
             return CommandType.COMMAND_TYPE_ALTER_GROUP_CONFIGS;
+        } else if (body instanceof AlterEntityConfigs) {
+            return CommandType.COMMAND_TYPE_ALTER_ENTITY_CONFIGS;
         } else if (body instanceof AllocateProducerIds) {
             return CommandType.COMMAND_TYPE_ALLOCATE_PRODUCER_IDS;
         } else if (body instanceof NoOp) {
@@ -231,6 +234,7 @@ final class BodyCodec {
             case COMMAND_TYPE_CREATE_PARTITIONS -> TopicBodyCodec.createPartitions(payload);
             case COMMAND_TYPE_ALTER_CONFIGS -> TopicBodyCodec.alterConfigs(payload);
             case COMMAND_TYPE_ALTER_GROUP_CONFIGS -> TopicBodyCodec.alterGroupConfigs(payload);
+            case COMMAND_TYPE_ALTER_ENTITY_CONFIGS -> TopicBodyCodec.alterEntityConfigs(payload);
             case COMMAND_TYPE_ADD_MQTT_ROUTE -> MqttBodyCodec.add(payload);
             case COMMAND_TYPE_REMOVE_MQTT_ROUTE -> MqttBodyCodec.remove(payload);
             case COMMAND_TYPE_CREATE_DEFAULT_MQTT_ROUTE -> MqttBodyCodec.createDefault(payload);

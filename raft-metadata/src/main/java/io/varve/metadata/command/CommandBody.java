@@ -8,6 +8,7 @@ import io.varve.metadata.access.SecretBytes;
 import io.varve.metadata.access.Verifier;
 import io.varve.metadata.image.BrokerImage;
 import io.varve.metadata.image.Endpoint;
+import io.varve.metadata.image.EntityType;
 import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.MqttRoute;
 import io.varve.metadata.image.NodeReport;
@@ -256,6 +257,20 @@ public sealed interface CommandBody {
 
         public static AlterGroupConfigs deleteAll(String group) {
             return new AlterGroupConfigs(group, Mode.REPLACE, new TreeMap<>());
+        }
+    }
+
+    /**
+     * Changes the configs of one entity atomically.
+     *
+     * @param replace whether the configs that the command does not name are removed
+     * @param changes an empty value removes the config
+     */
+    record AlterEntityConfigs(
+            EntityType type, String name, boolean replace, SortedMap<String, Optional<String>> changes)
+            implements CommandBody {
+        public AlterEntityConfigs {
+            changes = Collections.unmodifiableSortedMap(new TreeMap<>(changes));
         }
     }
 

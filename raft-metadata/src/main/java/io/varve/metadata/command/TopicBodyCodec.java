@@ -5,6 +5,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.MessageLite;
 import io.varve.metadata.command.CommandBody.AlterConfigs;
+import io.varve.metadata.command.CommandBody.AlterEntityConfigs;
 import io.varve.metadata.command.CommandBody.AlterGroupConfigs;
 import io.varve.metadata.command.CommandBody.AlterGroupConfigs.Mode;
 import io.varve.metadata.command.CommandBody.CreatePartitions;
@@ -13,6 +14,7 @@ import io.varve.metadata.command.CommandBody.DeleteTopics;
 import io.varve.metadata.command.CommandBody.Placement;
 import io.varve.metadata.command.CommandBody.TopicToCreate;
 import io.varve.metadata.command.CommandBody.TopicToDelete;
+import io.varve.metadata.image.EntityType;
 import io.varve.metadata.image.RecordCodec;
 import io.varve.proto.Uuids;
 import io.varve.proto.metadata.v1.ConfigChange;
@@ -53,6 +55,13 @@ final class TopicBodyCodec {
                     .setTopicId(Uuids.toBytes(c.topicId()))
                     .addAllChanges(changes(c.changes()))
                     .build();
+        } else if (body instanceof AlterEntityConfigs c) {
+            return io.varve.proto.metadata.v1.AlterEntityConfigs.newBuilder()
+                    .setType(c.type().toProto())
+                    .setName(c.name())
+                    .setReplace(c.replace())
+                    .addAllChanges(changes(c.changes()))
+                    .build();
         } else if (body instanceof AlterGroupConfigs c) {
             return io.varve.proto.metadata.v1.AlterGroupConfigs.newBuilder()
                     .setGroup(c.group())
@@ -91,6 +100,12 @@ final class TopicBodyCodec {
     static AlterGroupConfigs alterGroupConfigs(ByteString payload) throws InvalidProtocolBufferException {
         var in = io.varve.proto.metadata.v1.AlterGroupConfigs.parseFrom(payload);
         return new AlterGroupConfigs(in.getGroup(), mode(in.getMode()), changes(in.getChangesList()));
+    }
+
+    static AlterEntityConfigs alterEntityConfigs(ByteString payload) throws InvalidProtocolBufferException {
+        var in = io.varve.proto.metadata.v1.AlterEntityConfigs.parseFrom(payload);
+        return new AlterEntityConfigs(
+                EntityType.of(in.getType()), in.getName(), in.getReplace(), changes(in.getChangesList()));
     }
 
     private static GroupConfigMode mode(Mode mode) {

@@ -50,6 +50,9 @@ public record FeatureRange(int min, int max) {
     /** From here on the state of queues may contain bitmaps, which have format version 2 (Q23). */
     public static final int QUEUE_BITMAPS = 9;
 
+    /** From here on the metadata stores the configs of the cluster, of roles, of client quotas and of prefixes of topic names. */
+    public static final int ENTITY_CONFIGS = 9;
+
     /** What this software understands. */
     public static final FeatureRange SUPPORTED = new FeatureRange(1, MEMORY_BOUNDS);
 

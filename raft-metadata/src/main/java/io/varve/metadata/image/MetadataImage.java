@@ -8,6 +8,7 @@ import io.varve.metadata.image.MetadataRecord.BrokerRemovedRecord;
 import io.varve.metadata.image.MetadataRecord.ControllerRecord;
 import io.varve.metadata.image.MetadataRecord.DataLossRecord;
 import io.varve.metadata.image.MetadataRecord.DataLossRemovedRecord;
+import io.varve.metadata.image.MetadataRecord.EntityConfigRecord;
 import io.varve.metadata.image.MetadataRecord.FeatureRecord;
 import io.varve.metadata.image.MetadataRecord.GroupConfigRecord;
 import io.varve.metadata.image.MetadataRecord.OfMqtt;
@@ -61,7 +62,10 @@ public record MetadataImage(
      * @param groupConfigs by group id; none is empty
      */
     public record Policies(
-            SecurityImage security, PSortedMap<String, GroupConfig> groupConfigs, MqttRoutes mqttRoutes) {}
+            SecurityImage security,
+            PSortedMap<String, GroupConfig> groupConfigs,
+            MqttRoutes mqttRoutes,
+            EntityConfigs entityConfigs) {}
 
     /** Before the first command. */
     public static final MetadataImage EMPTY = new MetadataImage(
@@ -72,7 +76,7 @@ public record MetadataImage(
             TreePMap.empty(),
             TopicsImage.EMPTY,
             new Answered(0, RequestsImage.EMPTY),
-            new Policies(SecurityImage.EMPTY, TreePMap.empty(), MqttRoutes.EMPTY));
+            new Policies(SecurityImage.EMPTY, TreePMap.empty(), MqttRoutes.EMPTY, EntityConfigs.EMPTY));
 
     /** The first producer id that nobody has been given. */
     public long nextProducerId() {
@@ -103,6 +107,10 @@ public record MetadataImage(
 
     public MqttRoutes mqttRoutes() {
         return policies.mqttRoutes();
+    }
+
+    public EntityConfigs entityConfigs() {
+        return policies.entityConfigs();
     }
 
     public Optional<BrokerImage> broker(int id) {
@@ -179,13 +187,19 @@ public record MetadataImage(
         } else if (r instanceof FeatureRecord f) {
             return new MetadataImage(index, term, f.level(), controller, brokers, topics, answered, policies);
         } else if (r instanceof OfSecurity fact) {
-            return with(new Policies(fact.in(security()), policies.groupConfigs(), mqttRoutes()));
+            return with(new Policies(fact.in(security()), policies.groupConfigs(), mqttRoutes(), entityConfigs()));
         } else if (r instanceof GroupConfigRecord g) {
             var all = policies.groupConfigs();
             var next = g.config().values().isEmpty() ? all.minus(g.group()) : all.plus(g.group(), g.config());
-            return with(new Policies(security(), next, mqttRoutes()));
+            return with(new Policies(security(), next, mqttRoutes(), entityConfigs()));
         } else if (r instanceof OfMqtt fact) {
-            return with(new Policies(security(), policies.groupConfigs(), fact.in(mqttRoutes())));
+            return with(new Policies(security(), policies.groupConfigs(), fact.in(mqttRoutes()), entityConfigs()));
+        } else if (r instanceof EntityConfigRecord e) {
+            return with(new Policies(
+                    security(),
+                    policies.groupConfigs(),
+                    mqttRoutes(),
+                    entityConfigs().plus(e)));
         }
         throw new IllegalStateException("unknown record " + r);
     }
@@ -228,6 +242,7 @@ public record MetadataImage(
         security.revoked().forEach(serial -> records.add(new RevocationRecord(serial)));
         groupConfigs().forEach((group, config) -> records.add(new GroupConfigRecord(group, config)));
         records.addAll(mqttRoutes().records());
+        records.addAll(entityConfigs().records());
         return records;
     }
 

@@ -82,6 +82,14 @@ public sealed interface MetadataRecord {
     /** Replaces all configs of a group. A group without configs is removed. */
     record GroupConfigRecord(String group, GroupConfig config) implements MetadataRecord {}
 
+    /** Replaces all configs of an entity. An entity without configs is removed. */
+    record EntityConfigRecord(EntityType type, String name, SortedMap<String, String> configs)
+            implements MetadataRecord {
+        public EntityConfigRecord {
+            configs = Collections.unmodifiableSortedMap(new TreeMap<>(configs));
+        }
+    }
+
     /** The answer to a command that must not be executed twice. */
     record RequestRecord(RequestId id, long index, CommandResult answer) implements MetadataRecord {}
 

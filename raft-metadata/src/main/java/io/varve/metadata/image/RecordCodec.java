@@ -8,6 +8,7 @@ import io.varve.metadata.image.MetadataRecord.BrokerRemovedRecord;
 import io.varve.metadata.image.MetadataRecord.ControllerRecord;
 import io.varve.metadata.image.MetadataRecord.DataLossRecord;
 import io.varve.metadata.image.MetadataRecord.DataLossRemovedRecord;
+import io.varve.metadata.image.MetadataRecord.EntityConfigRecord;
 import io.varve.metadata.image.MetadataRecord.FeatureRecord;
 import io.varve.metadata.image.MetadataRecord.GroupConfigRecord;
 import io.varve.metadata.image.MetadataRecord.OfMqtt;
@@ -86,6 +87,11 @@ public final class RecordCodec {
             out.setGroupConfig(io.varve.proto.metadata.v1.GroupConfigRecord.newBuilder()
                     .setGroup(g.group())
                     .addAllConfigs(configs(g.config().values())));
+        } else if (r instanceof EntityConfigRecord e) {
+            out.setEntityConfig(io.varve.proto.metadata.v1.EntityConfigRecord.newBuilder()
+                    .setType(e.type().toProto())
+                    .setName(e.name())
+                    .addAllConfigs(configs(e.configs())));
         } else if (r instanceof OfMqtt fact) {
             MqttRouteCodec.encode(fact, out);
         } else if (r instanceof OfSecurity fact) {
@@ -133,6 +139,11 @@ public final class RecordCodec {
                 new GroupConfigRecord(
                         in.getGroupConfig().getGroup(),
                         GroupConfig.of(configs(in.getGroupConfig().getConfigsList())));
+            case ENTITY_CONFIG ->
+                new EntityConfigRecord(
+                        EntityType.of(in.getEntityConfig().getType()),
+                        in.getEntityConfig().getName(),
+                        configs(in.getEntityConfig().getConfigsList()));
             case MQTT_ROUTE, MQTT_ROUTE_REMOVED, MQTT_ROUTES_VERSION -> MqttRouteCodec.decode(in);
             case SECURITY, USER, USER_REMOVED, RULE, RULE_REMOVED, QUOTA, REVOKED_CERTIFICATE ->
                 SecurityCodec.decode(in);

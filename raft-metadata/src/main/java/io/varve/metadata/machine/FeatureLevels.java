@@ -5,6 +5,7 @@ import io.varve.metadata.access.AclEntry;
 import io.varve.metadata.command.CommandBody;
 import io.varve.metadata.command.CommandBody.AcknowledgeDataLoss;
 import io.varve.metadata.command.CommandBody.AddMqttRoute;
+import io.varve.metadata.command.CommandBody.AlterEntityConfigs;
 import io.varve.metadata.command.CommandBody.AlterGroupConfigs;
 import io.varve.metadata.command.CommandBody.AlterReassignments;
 import io.varve.metadata.command.CommandBody.ChangeRules;
@@ -63,6 +64,9 @@ public final class FeatureLevels {
         }
         if (body instanceof AlterGroupConfigs) {
             return queueRefusal(image);
+        }
+        if (body instanceof AlterEntityConfigs) {
+            return below(image, FeatureRange.ENTITY_CONFIGS);
         }
         return isNew ? refusal(image) : Optional.empty();
     }

@@ -7,6 +7,7 @@ import io.varve.metadata.image.GroupConfigCatalog;
 import io.varve.metadata.image.MetadataError;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.MetadataRecord.BrokerRecord;
+import io.varve.metadata.image.MetadataRecord.EntityConfigRecord;
 import io.varve.metadata.image.MetadataRecord.GroupConfigRecord;
 import io.varve.metadata.image.MetadataRecord.MqttRouteRecord;
 import io.varve.metadata.image.MetadataRecord.PartitionRecord;
@@ -78,6 +79,8 @@ public final class ImageInvariants {
                 if (problem.isPresent()) {
                     return problem;
                 }
+            } else if (r instanceof EntityConfigRecord e && image.featureLevel() < FeatureRange.ENTITY_CONFIGS) {
+                return Optional.of("there are " + e.type().contents() + " at feature level " + image.featureLevel());
             } else if (r instanceof MqttRouteRecord m) {
                 var problem = routeViolation(image, m.route());
                 if (problem.isPresent()) {

@@ -6,6 +6,7 @@ import io.varve.metadata.command.CommandBody.AcknowledgeDataLoss;
 import io.varve.metadata.command.CommandBody.ActivateController;
 import io.varve.metadata.command.CommandBody.AllocateProducerIds;
 import io.varve.metadata.command.CommandBody.AlterConfigs;
+import io.varve.metadata.command.CommandBody.AlterEntityConfigs;
 import io.varve.metadata.command.CommandBody.AlterGroupConfigs;
 import io.varve.metadata.command.CommandBody.AlterPartition;
 import io.varve.metadata.command.CommandBody.AlterReassignments;
@@ -142,6 +143,8 @@ public final class MetadataMachine {
             return ConfigCommands.alter(draft, c);
         } else if (body instanceof AlterGroupConfigs c) {
             return GroupConfigCommands.alter(draft, c);
+        } else if (body instanceof AlterEntityConfigs c) {
+            return EntityConfigCommands.alter(draft, c);
         } else if (body instanceof OfMqtt c) {
             return MqttRouteCommands.execute(draft, c);
         } else if (body instanceof AlterPartition c) {
