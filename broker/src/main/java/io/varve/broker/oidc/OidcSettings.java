@@ -1,0 +1,60 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.broker.oidc;
+
+import java.net.URI;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Locale;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The {@code oidc.*} settings of a node that has an issuer. <i>Immutable.</i>
+ *
+ * @param issuer exactly as the provider writes it in the claim {@code iss}
+ * @param audiences an access token must name at least one of them
+ * @param subjectClaim a claim's name, or a path with dots into nested claims
+ * @param groupsClaim as the subject claim; empty to ignore groups
+ * @param principalPrefix comes between {@code User:} and the subject; if it is empty, tokens share their names with local users
+ * @param caFile the CAs of the provider's certificate; null for those of the JVM
+ * @param consoleClientId empty if the console has no single sign-on
+ * @param consoleClientSecretFile null for a public client
+ */
+public record OidcSettings(
+        String issuer,
+        List<String> audiences,
+        String subjectClaim,
+        String groupsClaim,
+        String principalPrefix,
+        @Nullable Path caFile,
+        String consoleClientId,
+        @Nullable Path consoleClientSecretFile) {
+
+    public static final String DEFAULT_SUBJECT_CLAIM = "sub";
+    public static final String DEFAULT_GROUPS_CLAIM = "groups";
+    public static final String DEFAULT_PRINCIPAL_PREFIX = "oidc:";
+
+    private static final Pattern LOOPBACK = Pattern.compile("localhost|127(\\.\\d{1,3}){3}|\\[::1]");
+
+    public OidcSettings {
+        audiences = List.copyOf(audiences);
+        if (!isSecure(URI.create(issuer))) {
+            throw new IllegalArgumentException("the issuer " + issuer + " is neither an https URL nor on loopback");
+        }
+    }
+
+    /** Whether the URL uses HTTPS, or HTTP to a loopback address. No name is resolved, because DNS is not trusted. */
+    public static boolean isSecure(URI url) {
+        String host = url.getHost();
+        return host != null
+                && url.getUserInfo() == null
+                && (isHttps(url)
+                        || ("http".equalsIgnoreCase(url.getScheme())
+                                && LOOPBACK.matcher(host.toLowerCase(Locale.ROOT))
+                                        .matches()));
+    }
+
+    static boolean isHttps(URI url) {
+        return "https".equalsIgnoreCase(url.getScheme());
+    }
+}
