@@ -84,7 +84,8 @@ public final class ConfigReader {
                 values.take(SettingKeys.NODE_ID),
                 values.take(SettingKeys.RACK),
                 values.take(SettingKeys.REPLICA_SELECTOR),
-                values.take(SettingKeys.LOG_LEVEL));
+                values.take(SettingKeys.LOG_LEVEL),
+                values.take(SettingKeys.LOG_FORMAT));
         var quorum = QuorumSettings.take(values, identity.id());
         var storage = storage(values);
         var security = security(values, storage);

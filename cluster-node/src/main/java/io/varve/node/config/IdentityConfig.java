@@ -11,7 +11,14 @@ import io.varve.broker.data.ReplicaSelector;
  * @param replicaSelector whether it sends consumers to followers in their racks
  * @param logLevel of the node's own loggers
  */
-public record IdentityConfig(int id, String rack, ReplicaSelector replicaSelector, LogLevel logLevel) {
+public record IdentityConfig(
+        int id, String rack, ReplicaSelector replicaSelector, LogLevel logLevel, LogFormat logFormat) {
+
+    /** How the node writes its log. */
+    public enum LogFormat {
+        TEXT,
+        JSON
+    }
 
     /** From few lines to many. */
     public enum LogLevel {

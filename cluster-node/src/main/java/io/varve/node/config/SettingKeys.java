@@ -64,6 +64,11 @@ final class SettingKeys {
             LogLevel.class,
             "The level of the node's own log messages, which go to standard output. Set it to DEBUG while"
                     + " you investigate a problem.");
+    static final SettingKey<IdentityConfig.LogFormat> LOG_FORMAT = choice(
+            "log.format",
+            IdentityConfig.LogFormat.TEXT,
+            IdentityConfig.LogFormat.class,
+            "The format of the log. JSON writes one object per line, for log collectors.");
 
     static final SettingKey<String> RAFT_DIRECTORY = SettingKey.directory(
                     "raft.directory",
@@ -368,6 +373,7 @@ final class SettingKeys {
             REPLICA_SELECTOR,
             CLUSTER_ID,
             LOG_LEVEL,
+            LOG_FORMAT,
             RAFT_DIRECTORY,
             PEER_BIND,
             PEER_ADVERTISED,

@@ -65,7 +65,8 @@ public final class SettingsHelp {
                             of(SettingKeys.RACK),
                             of(SettingKeys.REPLICA_SELECTOR),
                             of(SettingKeys.CLUSTER_ID),
-                            of(SettingKeys.LOG_LEVEL))),
+                            of(SettingKeys.LOG_LEVEL),
+                            of(SettingKeys.LOG_FORMAT))),
             new Section(
                     "Storage",
                     List.of(

@@ -4,11 +4,12 @@ package io.varve.node.logging;
 import ch.qos.logback.classic.AsyncAppender;
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.LoggerContext;
-import ch.qos.logback.classic.encoder.PatternLayoutEncoder;
+import ch.qos.logback.classic.PatternLayout;
 import ch.qos.logback.classic.spi.Configurator;
 import ch.qos.logback.classic.spi.ConfiguratorRank;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.ConsoleAppender;
+import ch.qos.logback.core.encoder.LayoutWrappingEncoder;
 import ch.qos.logback.core.spi.ContextAwareBase;
 import io.varve.broker.security.AuditLog;
 import io.varve.node.config.IdentityConfig;
@@ -20,7 +21,7 @@ import org.slf4j.Marker;
 import org.slf4j.MarkerFactory;
 
 /**
- * Plain text to standard output, in code because reading an XML file costs a fifth of a second at start. A logback.xml
+ * Logs text or JSON to standard output. It is set up in code because reading an XML file costs a fifth of a second at start. A logback.xml
  * on the class path is preferred. Lines pass through a queue that drops when nobody takes them: a full disk or a
  * stopped terminal under standard output never stops a partition.
  */
@@ -30,18 +31,24 @@ public final class NodeLogging extends ContextAwareBase implements Configurator 
     public static final Marker REPETITIVE = MarkerFactory.getMarker("REPETITIVE");
 
     private static final String NODE_PROPERTY = "node";
+    private static final String ENCODER = "varve.encoder";
     private static final int QUEUED_LINES = 8192;
     private static final LongAdder DROPPED_AUDIT_LINES = new LongAdder();
 
     @Override
     public ExecutionStatus configure(LoggerContext context) {
         context.putProperty(NODE_PROPERTY, "-");
-        var encoder = new PatternLayoutEncoder();
+        var text = new PatternLayout();
+        text.setContext(context);
+        text.setPattern("%d{yyyy-MM-dd'T'HH:mm:ss.SSSXXX} %-5level node=%property{node} [%thread] %logger{0}: "
+                + "%replace(%msg){'[\\r\\n]+', ' | '}%n%ex");
+        text.start();
+        var encoder = new LayoutWrappingEncoder<ILoggingEvent>();
         encoder.setContext(context);
         encoder.setCharset(StandardCharsets.UTF_8);
-        encoder.setPattern("%d{yyyy-MM-dd'T'HH:mm:ss.SSSXXX} %-5level node=%property{node} [%thread] %logger{0}: "
-                + "%replace(%msg){'[\\r\\n]+', ' | '}%n%ex");
+        encoder.setLayout(text);
         encoder.start();
+        context.putObject(ENCODER, encoder);
         var console = new ConsoleAppender<ILoggingEvent>();
         console.setContext(context);
         console.setEncoder(encoder);
@@ -79,11 +86,16 @@ public final class NodeLogging extends ContextAwareBase implements Configurator 
         return ExecutionStatus.DO_NOT_INVOKE_NEXT_IF_ANY;
     }
 
-    /** Names the node in every line from now on, sets the level of the node's own loggers, and takes over gRPC's lines. */
+    /** Names the node in every line from now on, sets the format and the level of the node's own loggers, and takes over gRPC's lines. */
+    @SuppressWarnings("unchecked") // configure() stored the encoder
     public static void apply(IdentityConfig identity) {
         JdkLogBridge.install();
         if (LoggerFactory.getILoggerFactory() instanceof LoggerContext context) {
             context.putProperty(NODE_PROPERTY, Integer.toString(identity.id()));
+            if (identity.logFormat() == IdentityConfig.LogFormat.JSON
+                    && context.getObject(ENCODER) instanceof LayoutWrappingEncoder<?> encoder) {
+                ((LayoutWrappingEncoder<ILoggingEvent>) encoder).setLayout(new JsonLayout(identity.id()));
+            }
             context.getLogger("io.varve")
                     .setLevel(Level.toLevel(identity.logLevel().name()));
         }

@@ -44,10 +44,15 @@ class ConfigReaderTest {
     @Test
     void shouldReadNestedAndDottedKeysWithByteOrderMarkAndCarriageReturns() throws ConfigException {
         NodeConfig config = read("\uFEFFnode:\r\n  id: 7\r\n  rack: \"r 1\"\r\nstorage.directories:\r\n  - /d\r\n"
-                + "tail:\r\n  cache.bytes: 8MiB\r\nlog.level: debug\r\n");
+                + "tail:\r\n  cache.bytes: 8MiB\r\nlog.level: debug\r\nlog.format: Json\r\n");
 
         assertThat(config.identity())
-                .isEqualTo(new IdentityConfig(7, "r 1", ReplicaSelector.LEADER, IdentityConfig.LogLevel.DEBUG));
+                .isEqualTo(new IdentityConfig(
+                        7,
+                        "r 1",
+                        ReplicaSelector.LEADER,
+                        IdentityConfig.LogLevel.DEBUG,
+                        IdentityConfig.LogFormat.JSON));
         assertThat(config.memory().tailCacheBytes()).isEqualTo(8 << 20);
     }
 
