@@ -182,7 +182,7 @@ public final class ConnectionOptions implements ConnectionMixin {
             throw CommandFailure.usage(
                     String.valueOf(e.getMessage()),
                     isAddressRead
-                            ? "add --ca FILE when you use --user NAME"
+                            ? "add --ca FILE when you use --user or --oidc-client-id"
                             : "check the address in -b or VARVE_BOOTSTRAP");
         }
         try {

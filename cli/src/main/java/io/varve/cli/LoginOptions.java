@@ -16,6 +16,7 @@ import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** Who a command says it is. Passwords come from a file, a variable or a prompt, never as an argument. Confined to the thread of the command. */
@@ -52,6 +53,9 @@ public final class LoginOptions implements ConnectionMixin {
                     + " (default: VARVE_OWNER).")
     private @Nullable Path owner;
 
+    @Mixin
+    private OidcOptions oidc = new OidcOptions();
+
     private @Nullable String knownPassword;
     private final Predicate<String> given;
 
@@ -82,17 +86,28 @@ public final class LoginOptions implements ConnectionMixin {
             return Profile.NONE;
         }
         String name = Optional.ofNullable(user)
-                .or(() -> certificate == null ? variables.apply("VARVE_USER") : Optional.empty())
+                .or(() -> certificate == null && !oidc.isGiven() ? variables.apply("VARVE_USER") : Optional.empty())
                 .orElse("");
         String shown = file.apply(Optional.ofNullable(certificate), "VARVE_CERT");
         String itsKey = file.apply(Optional.ofNullable(key), "VARVE_CERT_KEY");
-        return (name + shown + itsKey).isEmpty() ? kept : new Profile("", "", name, "", shown, itsKey);
+        Profile.Oidc client = oidc.isGiven() || (user == null && certificate == null) ? oidc.chosen(variables) : null;
+        if (client != null && !name.isEmpty()) {
+            throw CommandFailure.usage(
+                    "both the user " + name + " and a client of an identity provider are given",
+                    "use either --user (VARVE_USER) or --oidc-client-id (VARVE_OIDC_CLIENT_ID)");
+        }
+        return (name + shown + itsKey).isEmpty() && client == null
+                ? kept
+                : new Profile("", "", name, "", shown, itsKey, client);
     }
 
     Optional<Credentials> credentials(Profile who, Console console) {
         Optional<Credentials> ofOwner = owner(console).map(file -> Credentials.owner(file.getOrDefault("token", "")));
         if (ofOwner.isPresent()) {
             return ofOwner;
+        }
+        if (who.oidc() != null) {
+            return Optional.of(oidc.credentials(who.oidc(), console));
         }
         Optional<Path> file = Optional.ofNullable(passwordFile)
                 .or(() -> Profile.given(who.passwordFile()).map(Path::of))
@@ -107,7 +122,7 @@ public final class LoginOptions implements ConnectionMixin {
         });
     }
 
-    private static Optional<Path> fileOf(String variable, Console console) {
+    static Optional<Path> fileOf(String variable, Console console) {
         return console.variable(variable + "_FILE").map(text -> UserPath.of(text, console.environment()));
     }
 
@@ -146,10 +161,11 @@ public final class LoginOptions implements ConnectionMixin {
     }
 
     private Optional<Map<String, String>> owner(Console console) {
-        boolean isSomebody = user != null || certificate != null || given.test("--profile");
+        boolean isSomebody = user != null || certificate != null || oidc.isGiven() || given.test("--profile");
         if (owner != null && isSomebody) {
             throw CommandFailure.usage(
-                    "--owner cannot be combined with --user, --cert or --profile", "use only one of them");
+                    "--owner cannot be combined with --user, --cert, --oidc-client-id or --profile",
+                    "use only one of them");
         }
         Optional<Path> directory = Optional.ofNullable(owner)
                 .or(() -> console.variable("VARVE_OWNER")

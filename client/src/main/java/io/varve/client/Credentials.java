@@ -2,6 +2,8 @@
 package io.varve.client;
 
 import io.varve.client.internal.ClientSettings;
+import io.varve.client.internal.TokenEndpoint;
+import java.net.URI;
 
 /**
  * The credentials with which a client authenticates. {@link #toString} never reveals the password. <i>Immutable.</i>
@@ -24,7 +26,33 @@ public final class Credentials {
         if (user.isEmpty()) {
             throw new IllegalArgumentException("the user name is empty");
         }
-        return new Credentials(new ClientSettings.Login(user, password::reveal));
+        return new Credentials(new ClientSettings.Login(user, password::reveal, null));
+    }
+
+    /**
+     * Returns credentials for a cluster that accepts the tokens of an OpenID Connect provider. The client gets access
+     * tokens with OAuth's client credentials grant, and renews each after half of its lifetime. It verifies the
+     * provider's certificate with the JVM's trust store. The secret is never sent to a node.
+     *
+     * @param tokenUrl the provider's token endpoint, like Kafka's {@code sasl.oauthbearer.token.endpoint.url}
+     * @throws IllegalArgumentException if the client id is empty, or the URL is neither HTTPS nor on the loopback
+     *     interface
+     */
+    public static Credentials clientCredentials(URI tokenUrl, String clientId, Secret secret) {
+        return clientCredentials(tokenUrl, clientId, secret, "");
+    }
+
+    /**
+     * Like {@link #clientCredentials(URI, String, Secret)}, for a provider that needs a scope.
+     *
+     * @param scope the scopes to request, separated by spaces; empty for the provider's default
+     */
+    public static Credentials clientCredentials(URI tokenUrl, String clientId, Secret secret, String scope) {
+        if (clientId.isEmpty()) {
+            throw new IllegalArgumentException("the client id is empty");
+        }
+        return new Credentials(
+                new ClientSettings.Login(clientId, secret::reveal, new TokenEndpoint(tokenUrl, scope.strip())));
     }
 
     /**
@@ -34,7 +62,7 @@ public final class Credentials {
      * that node, until the node restarts. Use these credentials for an operator's tools, not for applications.
      */
     public static Credentials owner(String token) {
-        return new Credentials(new ClientSettings.Login("", () -> token));
+        return new Credentials(new ClientSettings.Login("", () -> token, null));
     }
 
     ClientSettings.Login login() {

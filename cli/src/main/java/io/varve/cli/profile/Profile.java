@@ -1,11 +1,24 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.profile;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import java.util.Objects;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
-/** How to come into one cluster. Names of files, never a password; empty for what it does not have. <i>Immutable.</i> */
-public record Profile(String bootstrap, String ca, String user, String passwordFile, String cert, String key) {
+/**
+ * How to connect to one cluster. It has the names of files, never a password, and empty strings for what is not set. <i>Immutable.</i>
+ *
+ * @param oidc null without a token login; it is then not written, so that earlier releases can read the profile
+ */
+public record Profile(
+        String bootstrap,
+        String ca,
+        String user,
+        String passwordFile,
+        String cert,
+        String key,
+        @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable Oidc oidc) {
 
     public static final Profile NONE = new Profile("", "", "", "", "", "");
 
@@ -17,6 +30,20 @@ public record Profile(String bootstrap, String ca, String user, String passwordF
         passwordFile = Objects.requireNonNullElse(passwordFile, "");
         cert = Objects.requireNonNullElse(cert, "");
         key = Objects.requireNonNullElse(key, "");
+    }
+
+    public Profile(String bootstrap, String ca, String user, String passwordFile, String cert, String key) {
+        this(bootstrap, ca, user, passwordFile, cert, key, null);
+    }
+
+    /** The client credentials for an identity provider. */
+    public record Oidc(String tokenUrl, String clientId, String secretFile, String scope) {
+        public Oidc {
+            tokenUrl = Objects.requireNonNullElse(tokenUrl, "").strip();
+            clientId = Objects.requireNonNullElse(clientId, "").strip();
+            secretFile = Objects.requireNonNullElse(secretFile, "");
+            scope = Objects.requireNonNullElse(scope, "").strip();
+        }
     }
 
     public static Optional<String> given(String field) {

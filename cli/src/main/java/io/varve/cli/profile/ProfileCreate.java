@@ -4,6 +4,7 @@ package io.varve.cli.profile;
 import io.varve.cli.CommandFailure;
 import io.varve.cli.ConnectionOptions;
 import io.varve.cli.ExitStatus;
+import io.varve.cli.OidcOptions;
 import io.varve.cli.Subcommand;
 import io.varve.client.VarveClient;
 import io.varve.proto.SecretFile;
@@ -19,7 +20,7 @@ import picocli.CommandLine.Parameters;
         name = "create",
         description = {
             "Create a profile.",
-            "A profile stores the paths of the password, certificate and key files, never their contents. Profiles are saved in ~/.config/varve/profiles, or under XDG_CONFIG_HOME if it is set."
+            "A profile stores the paths of the password, secret, certificate and key files, never their contents. Profiles are saved in ~/.config/varve/profiles, or under XDG_CONFIG_HOME if it is set."
         },
         footer = {
             "  varve profile create test -b test-1:7171,test-2:7171",
@@ -67,6 +68,27 @@ final class ProfileCreate extends Subcommand {
             description = "The private key of the client certificate.")
     private @Nullable Path key;
 
+    @Option(
+            names = "--oidc-client-id",
+            paramLabel = "ID",
+            description =
+                    "Authenticate with tokens that an identity provider issues to this client, instead of --user.")
+    private String clientId = "";
+
+    @Option(names = "--oidc-token-url", paramLabel = "URL", description = "The provider's token endpoint.")
+    private String tokenUrl = "";
+
+    @Option(
+            names = "--oidc-secret-file",
+            paramLabel = "FILE",
+            description =
+                    "Read the client secret from the first line of this file (default: VARVE_OIDC_SECRET_FILE, then"
+                            + " VARVE_OIDC_SECRET, then a prompt each time).")
+    private @Nullable Path secret;
+
+    @Option(names = "--oidc-scope", paramLabel = "SCOPE", description = "The scopes to request, separated by spaces.")
+    private String scope = "";
+
     @Override
     public Integer call() throws IOException {
         Profiles profiles = new Profiles(console());
@@ -86,15 +108,29 @@ final class ProfileCreate extends Subcommand {
         try {
             VarveClient.builder().bootstrap(bootstrap);
             Optional.ofNullable(password).ifPresent(SecretFile::firstLine);
+            Optional.ofNullable(secret).ifPresent(SecretFile::firstLine);
         } catch (IllegalArgumentException e) {
             throw CommandFailure.usage(String.valueOf(e.getMessage()), "see varve profile create --help");
         }
         profiles.put(
                 name,
-                new Profile(bootstrap, whole(authorities), user, whole(password), whole(certificate), whole(key)));
+                new Profile(
+                        bootstrap, whole(authorities), user, whole(password), whole(certificate), whole(key), oidc()));
         println("created the profile " + name + "; select it for one command with --profile " + name
                 + ", or for all commands with varve profile use " + name);
         return ExitStatus.OK.code();
+    }
+
+    private Profile.@Nullable Oidc oidc() {
+        if ((clientId + tokenUrl + scope).isEmpty() && secret == null) {
+            return null;
+        }
+        if (!user.isEmpty()) {
+            throw CommandFailure.usage("--user cannot be combined with the --oidc options", "use only one of them");
+        }
+        var login = new Profile.Oidc(tokenUrl, clientId, whole(secret), scope);
+        OidcOptions.check(login);
+        return login;
     }
 
     private static String whole(@Nullable Path file) {

@@ -8,6 +8,7 @@ import io.varve.cli.OutputOptions;
 import io.varve.cli.Subcommand;
 import io.varve.cli.Table;
 import java.io.IOException;
+import java.util.Optional;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
@@ -37,6 +38,7 @@ final class ProfileList extends Subcommand {
                     profile.bootstrap(),
                     profile.ca().isEmpty() ? "-" : "yes",
                     Profile.given(profile.user())
+                            .or(() -> Optional.ofNullable(profile.oidc()).map(oidc -> "client " + oidc.clientId()))
                             .or(() -> Profile.given(profile.cert()))
                             .orElse("-"));
         }

@@ -36,8 +36,10 @@ public record ClientSettings(
      *
      * @param user empty for the owner of a node
      * @param secret the password, or the owner's word; may read a file
+     * @param tokens where {@code user}, as a client id, gets access tokens; null for a login at the nodes
      */
-    public record Login(String user, Supplier<String> secret) {
+    public record Login(
+            String user, Supplier<String> secret, @Nullable TokenEndpoint tokens) {
         public boolean isOwner() {
             return user.isEmpty();
         }

@@ -59,6 +59,8 @@ public final class Connections implements AutoCloseable {
     private final Routes routes;
     private final EventLoops loops;
     private final Timer timer;
+    private final Timer tokenRequests; // They block. Its thread starts with the first one.
+    private final @Nullable AccessTokens tokens;
     private final List<ManagedChannel> retired =
             new ArrayList<>(); // guarded by channels; made by earlier files, and their streams go on
     private ChannelFactory factory; // guarded by channels
@@ -74,9 +76,24 @@ public final class Connections implements AutoCloseable {
         this.routes = routes;
         this.loops = EventLoops.open("varve-" + clientId, 1);
         this.factory = factory(loops, access.trust());
+        this.tokenRequests = new Timer("varve-" + clientId + "-tokens");
+        this.tokens = tokens(access.login());
         if (access.trust() != null && access.reloads()) {
             lookLater(access.trust());
         }
+    }
+
+    private @Nullable AccessTokens tokens(ClientSettings.@Nullable Login login) {
+        TokenEndpoint endpoint = login == null ? null : login.tokens();
+        if (login == null || endpoint == null) {
+            return null;
+        }
+        return new AccessTokens(
+                "the client " + login.user() + " cannot get a token from " + endpoint.url(),
+                () -> endpoint.request(login.user(), login.secret().get()),
+                tokenRequests::after,
+                System::nanoTime,
+                () -> {});
     }
 
     private static ChannelFactory factory(EventLoops loops, @Nullable ClientTrust trust) {
@@ -136,7 +153,7 @@ public final class Connections implements AutoCloseable {
             // Whoever calls has waited already; gRPC's own pauses grow to minutes.
             channel.resetConnectBackoff();
         }
-        NodeLogin login = connection.login;
+        CallLogin login = connection.login == null ? null : connection.login.get();
         ClientCall<Q, R> call = channel.newCall(method, options.withCallCredentials(login));
         Metadata headers = new Metadata();
         headers.put(CLIENT_ID, ascii(clientId));
@@ -188,6 +205,9 @@ public final class Connections implements AutoCloseable {
         if (login == null) {
             return new Connection(channel, null);
         }
+        if (tokens != null) {
+            return new Connection(channel, tokens::forCall);
+        }
         Executor executor = timer.now();
         Supplier<CompletableFuture<NodeLogin.Token>> logIn;
         if (isOwnersNode) {
@@ -199,7 +219,8 @@ public final class Connections implements AutoCloseable {
                     .start()
                     .thenApply(response -> NodeLogin.Token.issued(response.getToken(), response.getLifetimeMs()));
         }
-        return new Connection(channel, new NodeLogin(logIn, executor));
+        NodeLogin shared = new NodeLogin(logIn, executor);
+        return new Connection(channel, () -> shared);
     }
 
     private static String ascii(String text) {
@@ -218,6 +239,7 @@ public final class Connections implements AutoCloseable {
             retireAll();
             all = List.copyOf(retired);
         }
+        tokenRequests.close();
         all.forEach(ManagedChannel::shutdownNow);
         long deadline = System.nanoTime() + CLOSE_TIMEOUT.toNanos();
         try {
@@ -234,9 +256,9 @@ public final class Connections implements AutoCloseable {
         private final ManagedChannel channel;
         private final AtomicInteger streams = new AtomicInteger();
 
-        private final @Nullable NodeLogin login;
+        private final @Nullable Supplier<CallLogin> login;
 
-        Connection(ManagedChannel channel, @Nullable NodeLogin login) {
+        Connection(ManagedChannel channel, @Nullable Supplier<CallLogin> login) {
             this.login = login;
             this.channel = channel;
         }

@@ -1,12 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.client.internal;
 
-import io.grpc.CallCredentials;
-import io.grpc.ClientCall;
-import io.grpc.ForwardingClientCallListener.SimpleForwardingClientCallListener;
 import io.grpc.Grpc;
-import io.grpc.Metadata;
-import io.grpc.Status;
 import java.net.SocketAddress;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -19,10 +14,7 @@ import org.jspecify.annotations.Nullable;
  * The token for the calls of one channel. A call that finds none waits for a login. There is a new one after half of a token's life,
  * after a refusal, and for each new connection, behind which the node may have started again. <i>Thread-safe.</i>
  */
-final class NodeLogin extends CallCredentials {
-
-    private static final Metadata.Key<String> AUTHORIZATION =
-            Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER);
+final class NodeLogin extends CallLogin {
 
     private final Supplier<CompletableFuture<Token>> logIn;
     private final Executor executor;
@@ -50,15 +42,9 @@ final class NodeLogin extends CallCredentials {
     }
 
     @Override
-    public void applyRequestMetadata(RequestInfo request, Executor ofGrpc, MetadataApplier call) {
-        var unused = token(request.getTransportAttrs().get(Grpc.TRANSPORT_ATTR_LOCAL_ADDR))
-                .whenComplete((answer, failure) -> {
-                    if (failure == null) {
-                        call.apply(header(answer.header()));
-                    } else {
-                        call.fail(Status.UNAUTHENTICATED.withCause(failure));
-                    }
-                });
+    CompletableFuture<String> header(RequestInfo request) {
+        return token(request.getTransportAttrs().get(Grpc.TRANSPORT_ATTR_LOCAL_ADDR))
+                .thenApply(Token::header);
     }
 
     private synchronized CompletableFuture<Token> token(@Nullable SocketAddress now) {
@@ -77,33 +63,10 @@ final class NodeLogin extends CallCredentials {
                                 > TimeUnit.MILLISECONDS.toNanos(one.join().lifetimeMillis()) / 2);
     }
 
-    private synchronized void forget() {
+    @Override
+    synchronized void refused() {
         if (token != null && token.isDone()) {
             token = null;
         }
-    }
-
-    private static Metadata header(String value) {
-        Metadata headers = new Metadata();
-        headers.put(AUTHORIZATION, value);
-        return headers;
-    }
-
-    /** Has a call end with what the node said of its login. */
-    <R> ClientCall.Listener<R> watching(ClientCall.Listener<R> listener) {
-        return new SimpleForwardingClientCallListener<>(listener) {
-            @Override
-            public void onClose(Status status, Metadata trailers) {
-                if (status.getCode() != Status.Code.UNAUTHENTICATED) {
-                    super.onClose(status, trailers);
-                    return;
-                }
-                forget();
-                Throwable said = Objects.requireNonNullElse(status.getCause(), status.asRuntimeException(trailers));
-                super.onClose(
-                        Status.fromThrowable(said),
-                        Objects.requireNonNullElse(Status.trailersFromThrowable(said), trailers));
-            }
-        };
     }
 }

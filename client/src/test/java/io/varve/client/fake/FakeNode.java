@@ -37,6 +37,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** A node in memory, of a cluster of its own or of several. All state is guarded by its cluster. */
@@ -78,6 +79,7 @@ public final class FakeNode implements AutoCloseable {
     private volatile Function<RedriveRequest, RedriveResponse> redrives = r -> RedriveResponse.getDefaultInstance();
     public final FakeMqtt mqtt = new FakeMqtt();
     public final FakeOwner owner = new FakeOwner();
+    public final FakeTokenCheck tokens = new FakeTokenCheck();
     public volatile int watchesSeen;
     public volatile int metadataRequests;
     public volatile int producesSeen;
@@ -126,18 +128,20 @@ public final class FakeNode implements AutoCloseable {
         server = new ServerFactory(loops, ServerSettings.forBatchesUpTo(MAX_BATCH_BYTES), executor)
                 .create(
                         new InetSocketAddress("localhost", wantedPort),
-                        List.of(
-                                ServerInterceptors.intercept(produce, owner),
-                                owner.bindService(),
-                                consume,
-                                work,
-                                new FakeMetadata(this).bindService(),
-                                new FakeGroups(this).bindService(),
-                                cluster.transactions().bindService(),
-                                new FakeOperations(this).bindService(),
-                                new FakeConfigs(this).bindService(),
-                                mqtt.bindService(),
-                                new FakeTopics(this).bindService()))
+                        Stream.of(
+                                        ServerInterceptors.intercept(produce, owner),
+                                        owner.bindService(),
+                                        consume,
+                                        work,
+                                        new FakeMetadata(this).bindService(),
+                                        new FakeGroups(this).bindService(),
+                                        cluster.transactions().bindService(),
+                                        new FakeOperations(this).bindService(),
+                                        new FakeConfigs(this).bindService(),
+                                        mqtt.bindService(),
+                                        new FakeTopics(this).bindService())
+                                .map(service -> ServerInterceptors.intercept(service, tokens))
+                                .toList())
                 .start();
         this.port = server.getPort();
     }

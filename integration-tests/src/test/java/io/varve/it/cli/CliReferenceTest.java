@@ -43,9 +43,9 @@ class CliReferenceTest {
 
             1. The addresses in `-b` (`--bootstrap`), after the command or before it: `varve -b HOST:PORT topic list`.
             2. The node whose storage directory is given by `--owner` or `VARVE_OWNER`. The variable is ignored if the command
-               has `--profile`, `--user` or `--cert`.
+               has `--profile`, `--user`, `--cert` or `--oidc-client-id`.
             3. The profile that `--profile` or `VARVE_PROFILE` names. The command then ignores `VARVE_BOOTSTRAP`, `VARVE_CA`,
-               `VARVE_USER`, `VARVE_CERT` and `VARVE_CERT_KEY`.
+               `VARVE_USER`, `VARVE_CERT`, `VARVE_CERT_KEY` and the `VARVE_OIDC_` variables other than the secret.
             4. The addresses in `VARVE_BOOTSTRAP`.
             5. The profile that [`varve profile use`](#varve-profile-use) selected. Its credentials are never sent to an address
                from `-b` or `VARVE_BOOTSTRAP`.
@@ -69,6 +69,8 @@ class CliReferenceTest {
             | `VARVE_PASSWORD_FILE`, `VARVE_PASSWORD` | A file whose first line is the password, or the password itself. The file takes precedence. |
             | `VARVE_NEW_PASSWORD_FILE`, `VARVE_NEW_PASSWORD` | The same for the password that `varve user create` and `varve user password` set. |
             | `VARVE_CERT`, `VARVE_CERT_KEY` | The defaults of `--cert` and `--cert-key`. |
+            | `VARVE_OIDC_CLIENT_ID`, `VARVE_OIDC_TOKEN_URL`, `VARVE_OIDC_SCOPE` | The defaults of `--oidc-client-id`, `--oidc-token-url` and `--oidc-scope`. |
+            | `VARVE_OIDC_SECRET_FILE`, `VARVE_OIDC_SECRET` | A file whose first line is the client secret, or the secret itself. The file takes precedence. |
             | `VARVE_OWNER` | The default of `--owner`. |
             | `VARVE_DEBUG` | If set, a failure also prints its stack trace, and libraries print their log messages. |
             | `VARVE_NODE_*` | [Node settings](node-settings.md), for `varve node`. Nodes of `varve local up` and `varve demo` inherit only `VARVE_NODE_LOG_LEVEL`. |
