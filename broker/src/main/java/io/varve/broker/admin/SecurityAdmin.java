@@ -8,7 +8,6 @@ import io.varve.broker.security.Secrets;
 import io.varve.metadata.access.AclEntry;
 import io.varve.metadata.access.AclIndex;
 import io.varve.metadata.access.ClientPrincipal;
-import io.varve.metadata.access.Quota;
 import io.varve.metadata.access.SecurityImage;
 import io.varve.metadata.access.UserImage;
 import io.varve.metadata.command.CommandBody.ChangeRules;
@@ -16,7 +15,6 @@ import io.varve.metadata.command.CommandBody.DeleteUser;
 import io.varve.metadata.command.CommandBody.OfSecurity;
 import io.varve.metadata.command.CommandBody.RevokeCertificate;
 import io.varve.metadata.command.CommandBody.SetAccessMode;
-import io.varve.metadata.command.CommandBody.SetQuota;
 import io.varve.metadata.command.CommandBody.SetUser;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.proto.MqttFilters;
@@ -59,7 +57,6 @@ import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -69,10 +66,12 @@ public final class SecurityAdmin {
 
     private final AdminContext context;
     private final AccessControl access;
+    private final QuotaAdmin quotas;
 
     SecurityAdmin(AdminContext context, AccessControl access) {
         this.context = context;
         this.access = access;
+        this.quotas = new QuotaAdmin(context, access);
     }
 
     private SecurityImage image() {
@@ -138,10 +137,14 @@ public final class SecurityAdmin {
         caller.authorize(request);
         String what = "user " + request.getName() + (request.getKeepRules() ? ", rules stay" : "");
         return change(
-                caller,
-                new DeleteUser(request.getName(), request.getKeepRules()),
-                what,
-                DeleteUserResponse.getDefaultInstance());
+                        caller,
+                        new DeleteUser(request.getName(), request.getKeepRules()),
+                        what,
+                        DeleteUserResponse.getDefaultInstance())
+                .thenCompose(deleted -> request.getKeepRules()
+                        ? CompletableFuture.completedFuture(deleted)
+                        : quotas.removeAll(caller, ClientPrincipal.USER + request.getName())
+                                .thenApply(done -> deleted));
     }
 
     public Collection<AclEntry> acls(Caller caller) {
@@ -239,36 +242,16 @@ public final class SecurityAdmin {
                 .build();
     }
 
-    public Map<String, Quota> quotas(Caller caller) {
-        caller.authorize(ListQuotasRequest.getDefaultInstance());
-        return image().quotas();
+    public QuotaAdmin quotas() {
+        return quotas;
     }
 
     public ListQuotasResponse listQuotas(Caller caller, ListQuotasRequest request) {
-        var response = ListQuotasResponse.newBuilder();
-        quotas(caller)
-                .forEach((principal, quota) -> response.addQuotasBuilder()
-                        .setPrincipal(principal)
-                        .setProduceBytesPerSecond(quota.produce())
-                        .setConsumeBytesPerSecond(quota.consume()));
-        return response.build();
+        return quotas.list(caller, request);
     }
 
     public CompletableFuture<SetQuotaResponse> setQuota(Caller caller, SetQuotaRequest request) {
-        var quota = request.getQuota();
-        var change = new SetQuota(
-                quota.getPrincipal(),
-                quota.hasProduceBytesPerSecond()
-                        ? OptionalLong.of(quota.getProduceBytesPerSecond())
-                        : OptionalLong.empty(),
-                quota.hasConsumeBytesPerSecond()
-                        ? OptionalLong.of(quota.getConsumeBytesPerSecond())
-                        : OptionalLong.empty());
-        return quotaChanges(caller).submit(change).thenApply(done -> SetQuotaResponse.getDefaultInstance());
-    }
-
-    public Authorized<SetQuota, SetQuota> quotaChanges(Caller caller) {
-        return changes(caller, Operation.OPERATION_ALTER_CONFIGS);
+        return quotas.set(caller, request);
     }
 
     public CompletableFuture<DescribeCertificatesResponse> describeCertificates(

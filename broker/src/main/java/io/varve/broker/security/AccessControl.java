@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.broker.security;
 
+import io.varve.broker.quota.Quotas;
 import io.varve.metadata.access.AccessMode;
 import io.varve.metadata.access.AclEntry;
 import io.varve.metadata.access.AclIndex;
 import io.varve.metadata.access.ClientPrincipal;
-import io.varve.metadata.access.Quota;
 import io.varve.metadata.access.SecurityImage;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.proto.AclWords;
@@ -36,8 +36,7 @@ public final class AccessControl {
     private final AccessMode firstMode;
     private final AuditLog audit;
     private final OpenCalls calls;
-    private final RateLimiter producers = new RateLimiter(System::nanoTime);
-    private final RateLimiter consumers = new RateLimiter(System::nanoTime);
+    private final Quotas quotas;
     private final DenialLog refusals;
     // Volatile: a thread that finds it outdated rebuilds it, and concurrent rebuilds are equal.
     private volatile AclIndex rules = new AclIndex(SecurityImage.EMPTY);
@@ -47,6 +46,7 @@ public final class AccessControl {
         this.image = image;
         this.firstMode = firstMode;
         this.audit = audit;
+        this.quotas = new Quotas(image, System::nanoTime);
         this.refusals = new DenialLog(audit, System::currentTimeMillis);
         this.calls = new OpenCalls(() -> image.get().security(), System::currentTimeMillis);
     }
@@ -67,16 +67,8 @@ public final class AccessControl {
         return now.image().isDecided() ? now.image().mode() : firstMode;
     }
 
-    Quota quota(String principal) {
-        return image.get().security().quota(principal);
-    }
-
-    int produced(String principal, long bytes) {
-        return producers.charge(principal, quota(principal).produce(), bytes);
-    }
-
-    int consumed(String principal, long bytes) {
-        return consumers.charge(principal, quota(principal).consume(), bytes);
+    public Quotas quotas() {
+        return quotas;
     }
 
     /** Returns the same object until the ACLs change. */

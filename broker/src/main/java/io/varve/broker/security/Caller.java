@@ -4,6 +4,8 @@ package io.varve.broker.security;
 import com.google.protobuf.Message;
 import io.varve.broker.error.BrokerException;
 import io.varve.broker.error.Refusals;
+import io.varve.broker.quota.QuotaTable;
+import io.varve.broker.quota.QuotaType;
 import io.varve.group.GroupClient;
 import io.varve.metadata.access.ClientPrincipal;
 import io.varve.proto.AclWords;
@@ -25,6 +27,13 @@ public final class Caller {
     /** How long the node works on a request that has no deadline of its own. */
     public static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(30);
 
+    /**
+     * What a listener charges to the request quota for each request, in addition to the time that it measures. It stands for the socket's
+     * system calls and for the threads of partitions and coordinators, which serve many clients at once.
+     */
+    public static final long REQUEST_OVERHEAD_NANOS = 20_000;
+
+    private static final long NANOS_PER_PERCENT = 10_000_000;
     private static final int DESCRIBED_CHARS_MAX = 100;
     private static final Origin NODE = new Origin("", InetAddress.getLoopbackAddress());
 
@@ -36,6 +45,7 @@ public final class Caller {
     private final String clientId;
     private final long deadlineNanos;
     private volatile boolean wasChecked; // volatile: a response may be sent on another thread
+    private volatile boolean isMutationDebtPermitted; // volatile: set on an event loop, read on any thread
 
     Caller(@Nullable AccessControl control, Credential credential, Origin origin) {
         this.control = control;
@@ -122,17 +132,57 @@ public final class Caller {
 
     /** Charges the produce quota, and returns the milliseconds that the client must now wait. */
     public int produced(long bytes) {
-        return control == null ? 0 : control.produced(who.principal(), bytes);
+        return charge(QuotaType.PRODUCE, (double) bytes);
     }
 
     /** Charges the consume quota, and returns the milliseconds that the client must now wait. */
     public int consumed(long bytes) {
-        return control == null ? 0 : control.consumed(who.principal(), bytes);
+        return charge(QuotaType.CONSUME, (double) bytes);
+    }
+
+    /** Charges the request quota with the time that a thread has worked for the client, and returns the milliseconds that it must now wait. */
+    public int worked(long nanos) {
+        return charge(QuotaType.REQUEST, (double) nanos / NANOS_PER_PERCENT);
+    }
+
+    /** Charges the mutation quota, or refunds it if the number is negative, and returns the milliseconds that the client must now wait. */
+    public int mutated(long partitions) {
+        return charge(QuotaType.MUTATION, (double) partitions);
+    }
+
+    private int charge(QuotaType type, double amount) {
+        return control == null ? 0 : control.quotas().charge(type, who.principal(), clientId, amount);
+    }
+
+    /** Returns the client's quota of this type, or null if it has none. */
+    public QuotaTable.@Nullable Limit quota(QuotaType type) {
+        return control == null ? null : control.quotas().table().find(type, who.principal(), clientId);
     }
 
     /** The consume quota in bytes per second; 0 for none. */
     public long consumeQuota() {
-        return control == null ? 0 : control.quota(who.principal()).consume();
+        QuotaTable.Limit limit = quota(QuotaType.CONSUME);
+        return limit == null ? 0 : (long) limit.value();
+    }
+
+    /** Creates the refusal of a request that arrives while the client must wait for a quota. */
+    public Error quotaExceeded(QuotaType type, int waitMillis) {
+        QuotaTable.Limit limit = quota(type);
+        String value = limit == null ? "" : "=" + QuotaType.text(limit.value());
+        return Refusals.of(
+                ErrorReason.ERROR_REASON_THROTTLING_QUOTA_EXCEEDED,
+                describe() + " has exceeded its quota " + type.key() + value,
+                "wait at least " + waitMillis + " ms, or raise the quota with varve quota set",
+                Map.of("quota", type.key(), "throttle_ms", Integer.toString(waitMillis)));
+    }
+
+    /** Lets this request run into debt instead of being refused by the mutation quota, for a client that would not understand the refusal. */
+    public void permitMutationDebt() {
+        isMutationDebtPermitted = true;
+    }
+
+    public boolean isMutationDebtPermitted() {
+        return isMutationDebtPermitted;
     }
 
     /**

@@ -16,7 +16,6 @@ import java.security.cert.X509Certificate;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -54,34 +53,6 @@ class LimitsTest {
                 new AccessRequest(Operation.OPERATION_READ, Resource.RESOURCE_TOPIC, topic),
                 Optional.empty(),
                 AccessMode.ENFORCE);
-    }
-
-    @Test
-    void shouldDropTheAccountsOfIdlePrincipalsButKeepDebts() {
-        RateLimiter throttle = new RateLimiter(nanos::get);
-        throttle.charge("gone", 1_000, 1_000);
-        throttle.charge("greedy", 1_000, 1_000_000);
-        nanos.addAndGet(TimeUnit.MINUTES.toNanos(2));
-
-        assertThat(throttle.charge("greedy", 1_000, 0)).isPositive();
-        assertThat(throttle.size()).isOne();
-    }
-
-    @Test
-    void shouldKeepEachToTheirOwnRate() {
-        RateLimiter throttle = new RateLimiter(nanos::get);
-        assertThat(throttle.charge("greedy", 1_000, 1_000))
-                .as("a second is saved")
-                .isZero();
-        assertThat(throttle.charge("greedy", 1_000, 2_500)).isEqualTo(2_500);
-        assertThat(throttle.charge("polite", 1_000, 500)).isZero();
-        nanos.addAndGet(TimeUnit.SECONDS.toNanos(2));
-        assertThat(throttle.charge("greedy", 1_000, 0)).isEqualTo(500);
-        nanos.addAndGet(TimeUnit.HOURS.toNanos(1));
-        assertThat(throttle.charge("greedy", 1_000, 3_000)).as("and no more").isEqualTo(2_000);
-        assertThat(throttle.charge("greedy", 9_000, 0))
-                .as("a new quota counts at once")
-                .isZero();
     }
 
     @Test

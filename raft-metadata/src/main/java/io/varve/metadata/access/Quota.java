@@ -8,8 +8,4 @@ public record Quota(long produce, long consume) {
 
     /** Whose quota counts for each who has none of their own. */
     public static final String EVERYBODY = ClientPrincipal.USER + AclEntry.ANY;
-
-    Quota or(Quota other) {
-        return new Quota(produce > 0 ? produce : other.produce, consume > 0 ? consume : other.consume);
-    }
 }

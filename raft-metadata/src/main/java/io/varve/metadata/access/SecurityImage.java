@@ -45,13 +45,6 @@ public record SecurityImage(
         return !secret.isEmpty();
     }
 
-    /** What counts for them. */
-    public Quota quota(String principal) {
-        return quotas.isEmpty()
-                ? Quota.NONE
-                : quotas.getOrDefault(principal, Quota.NONE).or(quotas.getOrDefault(Quota.EVERYBODY, Quota.NONE));
-    }
-
     public SecurityImage with(AccessMode nextMode, SecretBytes nextSecret) {
         return new SecurityImage(nextMode, nextSecret, users, rules, quotas, revoked);
     }

@@ -229,10 +229,10 @@ class SecurityCommandsTest {
     }
 
     @Test
-    void shouldGiveEachTheQuotaOfEverybodyWhereTheyHaveNone() {
+    void shouldStoreQuotasAndRemoveThoseWithoutARate() {
         as(ClientPrincipal.OWNER, new SetQuota("User:*", OptionalLong.of(10), OptionalLong.of(20)));
         as(ClientPrincipal.OWNER, new SetQuota("User:a", OptionalLong.of(5), OptionalLong.empty()));
-        assertThat(security().quota("User:a")).isEqualTo(new Quota(5, 20));
+        assertThat(security().quotas()).containsEntry("User:a", new Quota(5, 0));
         as(ClientPrincipal.OWNER, new SetQuota("User:a", OptionalLong.of(0), OptionalLong.empty()));
         assertThat(security().quotas()).containsOnlyKeys("User:*");
         assertThat(as(ClientPrincipal.OWNER, new SetQuota("User:a", OptionalLong.of(-1), OptionalLong.empty())))
