@@ -5,6 +5,7 @@ import io.varve.broker.security.Caller;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.PartitionImage;
 import io.varve.metadata.image.TopicImage;
+import io.varve.metadata.topic.TopicNames;
 import io.varve.proto.v1.Error;
 import io.varve.proto.v1.ListPartitionsRequest;
 import io.varve.proto.v1.ListPartitionsResponse;
@@ -51,6 +52,7 @@ public final class PartitionListings {
     static PartitionListing listing(String topic, PartitionImage partition) {
         return PartitionListing.newBuilder()
                 .setTopic(topic)
+                .setInternal(TopicNames.isReserved(topic))
                 .setPartition(partition.partition())
                 .setLeader(partition.leader())
                 .setLeaderEpoch(partition.leaderEpoch())

@@ -294,6 +294,7 @@ public final class TopicAdmin {
                 .filter(topic -> request.getIncludeInternal() || !topic.internal())
                 .forEach(topic -> response.addTopics(TopicListing.newBuilder()
                         .setName(topic.name())
+                        .setInternal(topic.internal())
                         .setTopicId(Uuids.toText(topic.id()))
                         .setPartitions(topic.partitions().size())
                         .setReplicationFactor(topic.replicationFactor())

@@ -5,6 +5,7 @@ import io.varve.broker.admin.AdminErrors;
 import io.varve.broker.admin.ClusterSnapshot;
 import io.varve.broker.admin.NodeListings;
 import io.varve.broker.admin.PartitionDescriptions;
+import io.varve.broker.admin.TopicCounts;
 import io.varve.broker.admin.WaitReasons;
 import io.varve.broker.error.BrokerException;
 import io.varve.broker.error.Futures;
@@ -56,8 +57,9 @@ final class Explanations {
     }
 
     ExplainResponse ofCluster(DescribeClusterResponse health) {
+        TopicCounts counts = TopicCounts.of(image);
         String summary = health.getAliveNodesCount() + " of " + image.brokers().size() + " nodes are alive; "
-                + health.getPartitions().getTotal() + " partitions, "
+                + counts.partitions() + " partitions" + counts.internalSuffix() + ", "
                 + (health.getHealthy()
                         ? "all with a leader and all replicas in sync"
                         : "with the problems listed below");
@@ -66,7 +68,7 @@ final class Explanations {
 
     ExplainResponse ofNode(int id, DescribeClusterResponse health) {
         BrokerImage broker = AdminErrors.requireNode(image, id, "");
-        int held = NodeListings.count(image, p -> p.replicas().contains(id));
+        TopicCounts held = TopicCounts.of(image, p -> p.replicas().contains(id));
         int led = NodeListings.count(image, p -> p.leader() == id);
         int inSync = NodeListings.count(image, p -> p.isr().contains(id));
         String state = switch (NodeListings.status(broker)) {
@@ -80,9 +82,16 @@ final class Explanations {
             replicasBehind(id).ifPresent(problems::add);
         }
         return response(
-                "node %d %s; %sit hosts %d partitions, %d of them in sync, and leads %d"
+                "node %d %s; %sit hosts %d partitions%s, is in sync for %d of these %d, and leads %d"
                         .formatted(
-                                id, state, cluster.isStale() ? "according to stale metadata " : "", held, inSync, led),
+                                id,
+                                state,
+                                cluster.isStale() ? "according to stale metadata " : "",
+                                held.partitions(),
+                                held.internalSuffix(),
+                                inSync,
+                                held.partitions() + held.internalPartitions(),
+                                led),
                 problems,
                 about(id, health.getNoticesList()));
     }

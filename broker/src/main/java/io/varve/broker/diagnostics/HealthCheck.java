@@ -5,6 +5,7 @@ import io.varve.broker.admin.ClusterSnapshot;
 import io.varve.broker.admin.NodeListings;
 import io.varve.broker.admin.PartitionListings;
 import io.varve.broker.admin.StaleMetadata;
+import io.varve.broker.admin.TopicCounts;
 import io.varve.broker.admin.WaitReasons;
 import io.varve.broker.inspection.NodeSurvey;
 import io.varve.metadata.image.BrokerImage;
@@ -86,6 +87,11 @@ final class HealthCheck {
                 answer.addAliveNodes(broker.id());
             }
         }
+        TopicCounts totals = TopicCounts.of(image);
+        counts.setTopics(totals.topics())
+                .setInternalTopics(totals.internalTopics())
+                .setTotal(totals.partitions() + totals.internalPartitions())
+                .setInternalPartitions(totals.internalPartitions());
         image.topics().all().forEach(this::count);
         quorumProblems(quorum);
         down.forEach(this::nodeProblem);
@@ -134,9 +140,7 @@ final class HealthCheck {
     }
 
     private void count(TopicImage topic) {
-        counts.setTopics(counts.getTopics() + (topic.internal() ? 0 : 1));
         for (PartitionImage partition : topic.partitions()) {
-            counts.setTotal(counts.getTotal() + 1);
             if (!cluster.hasLeader(partition)) {
                 countOffline(topic, partition);
             }

@@ -16,7 +16,11 @@ import picocli.CommandLine.Command;
 @Command(
         name = "list",
         aliases = "ls",
-        description = {"List the nodes with their status, replicas and disk space.", StaleMetadataWarning.HELP},
+        description = {
+            "List the nodes with their status, replicas and disk space.",
+            "The counts include the partitions of internal topics.",
+            StaleMetadataWarning.HELP
+        },
         footer = {"  varve broker list"})
 final class BrokerList extends ReportCommand {
     @Override

@@ -18,6 +18,7 @@ final class HealthReport {
         int problems = cluster.getProblemsCount();
         int nodes = cluster.getAliveNodesCount() + cluster.getFencedNodesCount();
         PartitionCounts partitions = cluster.getPartitions();
+        int internal = partitions.getInternalPartitions();
         String text = "CLUSTER     %s   HEALTHY %s%n"
                 .formatted(
                         cluster.getClusterId(),
@@ -37,11 +38,12 @@ final class HealthReport {
                         cluster.getFencedNodesCount() == 0 ? "" : "   down: " + ids(cluster.getFencedNodesList()));
         text += "quorum      %s%n".formatted(quorum(cluster.getQuorum()));
         text +=
-                "partitions  %s in %s topic%s   offline %d   under-min-isr %d   under-replicated %d   not-preferred %d%n"
+                "partitions  %s in %s topic%s%s   offline %d   under-min-isr %d   under-replicated %d   not-preferred %d%n"
                         .formatted(
-                                Units.grouped(partitions.getTotal()),
+                                Units.grouped(partitions.getTotal() - internal),
                                 Units.grouped(partitions.getTopics()),
                                 partitions.getTopics() == 1 ? "" : "s",
+                                internal == 0 ? "" : " (+ " + Units.grouped(internal) + " internal)",
                                 partitions.getOffline(),
                                 partitions.getUnderMinIsr(),
                                 partitions.getUnderReplicated(),

@@ -63,7 +63,10 @@ final class PartitionList extends ReportCommand {
             description = "List only partitions that have a replica on this node.")
     private int broker;
 
-    @Option(names = "--internal", description = "Include internal topics, such as __consumer_offsets.")
+    @Option(
+            names = "--internal",
+            description =
+                    "Include internal topics, such as __consumer_offsets. A filter by state or node always includes them.")
     private boolean internal;
 
     @Override
@@ -85,18 +88,19 @@ final class PartitionList extends ReportCommand {
                 answer.getStaleMetadata(), failures.finish(output.json(), console()), console());
     }
 
-    private ListPartitionsRequest request() {
+    ListPartitionsRequest request() {
         ListPartitionsRequest.Builder request = ListPartitionsRequest.newBuilder()
                 .addAllTopics(topics)
                 .setLeader(leader)
-                .setNodeId(broker)
-                .setIncludeInternal(internal);
+                .setNodeId(broker);
         add(underReplicated, PartitionFilter.PARTITION_FILTER_UNDER_REPLICATED, request);
         add(underMinIsr, PartitionFilter.PARTITION_FILTER_UNDER_MIN_ISR, request);
         add(atMinIsr, PartitionFilter.PARTITION_FILTER_AT_MIN_ISR, request);
         add(offline, PartitionFilter.PARTITION_FILTER_OFFLINE, request);
         add(notPreferred, PartitionFilter.PARTITION_FILTER_NOT_PREFERRED_LEADER, request);
-        return request.build();
+        // Health checks and the counts of a node include internal topics, so the lists behind those numbers do too.
+        boolean isFiltered = request.getFiltersCount() > 0 || leader != 0 || broker != 0;
+        return request.setIncludeInternal(internal || isFiltered).build();
     }
 
     private static void add(boolean wanted, PartitionFilter filter, ListPartitionsRequest.Builder request) {

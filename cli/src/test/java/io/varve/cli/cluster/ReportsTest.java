@@ -44,6 +44,18 @@ class ReportsTest {
     }
 
     @Test
+    void shouldNotAttributeInternalPartitionsToTheTopicsOfUsers() {
+        var counts = PartitionCounts.newBuilder()
+                .setTopics(1)
+                .setTotal(22)
+                .setInternalTopics(1)
+                .setInternalPartitions(16);
+
+        assertThat(HealthReport.render(WHOLE.toBuilder().setPartitions(counts).build()))
+                .contains("partitions  6 in 1 topic (+ 16 internal)   offline 0");
+    }
+
+    @Test
     void shouldListNoticesOfAHealthyCluster() {
         DescribeClusterResponse noted = WHOLE.toBuilder()
                 .addNotices(ClusterProblem.newBuilder()

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.bootstrap;
 
+import io.varve.broker.admin.TopicCounts;
 import io.varve.metadata.VoterSet;
 import io.varve.metadata.image.BrokerImage;
 import io.varve.metadata.image.MetadataImage;
@@ -77,11 +78,12 @@ public final class QuorumRecovery {
 
     private static String report(int nodeId, Survivor survivor, List<VoterAddress> voters) {
         MetadataImage image = survivor.image();
+        TopicCounts counts = TopicCounts.of(image);
         return """
                 This node, %d, has the metadata up to entry %d of term %d, last written at %s.
                   voters      %s
                   nodes       %s
-                  topics      %d, with %d partitions
+                  topics      %d, with %d partitions%s
                   users       %d, with %d ACLs
 
                 If another voter also has its disk, use the one with the highest term, and then the highest entry.
@@ -98,10 +100,9 @@ public final class QuorumRecovery {
                         survivor.lastWritten().truncatedTo(ChronoUnit.SECONDS),
                         joined(voters.stream().map(VoterAddress::nodeId).toList()),
                         joined(image.brokers().keySet()),
-                        image.topics().all().size(),
-                        image.topics().all().stream()
-                                .mapToInt(topic -> topic.partitions().size())
-                                .sum(),
+                        counts.topics(),
+                        counts.partitions(),
+                        counts.internalSuffix(),
                         image.security().users().size(),
                         image.security().rules().size());
     }

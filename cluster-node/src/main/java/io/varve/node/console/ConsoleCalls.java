@@ -75,6 +75,12 @@ public final class ConsoleCalls implements AutoCloseable {
             "ListMqttSessions",
             "DescribeMqttSession",
             "ListMqttRetained",
+            "ListReassignments",
+            "ListUsers",
+            "ListRoles",
+            "ListRules",
+            "ListRefusals",
+            "ListQuotas",
             "ListOffsets",
             "Read");
 

@@ -10,12 +10,13 @@ import { HAS_ACTIONS } from "./settings.js";
 import { abortTransaction } from "./transactions.js";
 
 const PRODUCE = { "Produce record": produceRecord };
+const TOPIC = { ...PRODUCE, Configure: configureTopic, "Add partitions": addPartitions, "Delete topic": deleteTopic };
 const BY_PAGE = new Map(
   Object.entries({
     topics: { "Create topic": createTopic },
-    topic: { ...PRODUCE, Configure: configureTopic, "Add partitions": addPartitions, "Delete topic": deleteTopic },
+    topic: TOPIC,
     partition: PRODUCE,
-    records: PRODUCE,
+    records: TOPIC,
     group: { "Reset offsets": resetOffsets },
     queue: { "Redrive dead letters": redrive },
     transaction: { "Abort transaction": abortTransaction },

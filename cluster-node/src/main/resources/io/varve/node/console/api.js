@@ -49,6 +49,11 @@ export function attempt(method, request) {
   return call(method, request).catch((error) => ({ error }));
 }
 
+/** A denial is the `error` of the answer, so that the page keeps its tabs and shows none of its earlier content. */
+export function unlessDenied(method, request) {
+  return call(method, request).catch((error) => (error.status === 403 ? { error } : Promise.reject(error)));
+}
+
 /** The one item of an answer that has an error for each. */
 export function only([item]) {
   if (item.error) throw Object.assign(new Error(), item.error);

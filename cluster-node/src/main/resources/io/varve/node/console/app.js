@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The frame: which page the address means, asking for it again and again, and the login.
+import { aclsPage, quotasPage, rolesPage, usersPage } from "./access.js";
 import { actionButtons } from "./actions.js";
 import { attempt, call, isLoggedIn, logIn, logOut } from "./api.js";
 import { clusterPage, nodePage } from "./cluster.js";
@@ -10,10 +11,11 @@ import { mqttPage, retainedPage, sessionPage, sessionsPage } from "./mqtt.js";
 import { address, failure, field, form, quiet, state } from "./parts.js";
 import { h, render } from "./preact.js";
 import { queuePage, queuesPage } from "./queues.js";
+import { reassignmentsPage } from "./reassignments.js";
 import { recordPage } from "./record.js";
-import { recordsPage } from "./records.js";
 import { replicationPage } from "./replication.js";
-import { partitionPage, topicPage, topicsPage } from "./topics.js";
+import { topicPage } from "./topic.js";
+import { partitionPage, topicsPage } from "./topics.js";
 import { transactionPage, transactionsPage } from "./transactions.js";
 
 const REFRESH_MILLIS = 2000;
@@ -25,6 +27,7 @@ const TABS = {
   queues: "Queues",
   transactions: "Transactions",
   mqtt: "MQTT",
+  users: "Access",
 };
 const PAGES = {
   cluster: { tab: "cluster", load: clusterPage, title: () => "Cluster" },
@@ -32,9 +35,10 @@ const PAGES = {
   topics: { tab: "topics", load: topicsPage, title: () => "Topics" },
   topic: { tab: "topics", load: topicPage, title: ({ topic }) => `Topic ${topic}` },
   partition: { tab: "topics", load: partitionPage, title: ({ topic, partition }) => `Partition ${topic}:${partition}` },
-  records: { tab: "topics", load: recordsPage, title: ({ topic }) => `Records of ${topic}` },
+  records: { tab: "topics", load: topicPage, title: ({ topic }) => `Topic ${topic}` },
   record: { tab: "topics", load: recordPage, title: ({ topic }) => `Record of ${topic}` },
   replication: { tab: "replication", load: replicationPage, title: () => "Replication" },
+  reassignments: { tab: "replication", load: reassignmentsPage, title: () => "Reassignments" },
   groups: { tab: "groups", load: groupsPage, title: () => "Groups" },
   group: { tab: "groups", load: groupPage, title: ({ group }) => `Group ${group}` },
   queues: { tab: "queues", load: queuesPage, title: () => "Queues" },
@@ -45,6 +49,10 @@ const PAGES = {
   sessions: { tab: "mqtt", load: sessionsPage, title: () => "MQTT sessions" },
   session: { tab: "mqtt", load: sessionPage, title: ({ id = "" }) => `MQTT session ${id}` },
   retained: { tab: "mqtt", load: retainedPage, title: () => "Retained MQTT messages" },
+  users: { tab: "users", load: usersPage, title: () => "Users" },
+  roles: { tab: "users", load: rolesPage, title: () => "Roles" },
+  acls: { tab: "users", load: aclsPage, title: () => "ACLs" },
+  quotas: { tab: "users", load: quotasPage, title: () => "Quotas" },
 };
 
 /** One stay on a page: answers to an earlier one are dropped with it. */

@@ -2,7 +2,18 @@
 // The pages of the cluster and of a node.
 import { attempt, call } from "./api.js";
 import { bytes, count, duration, word } from "./format.js";
-import { facts, failure, nodeLink, nothing, PARTITION_COLUMNS, section, state, table, why } from "./parts.js";
+import {
+  facts,
+  failure,
+  nodeLink,
+  nothing,
+  PARTITION_COLUMNS,
+  section,
+  state,
+  table,
+  why,
+  withInternal,
+} from "./parts.js";
 import { h } from "./preact.js";
 import { nodeHistory, plots } from "./traffic.js";
 
@@ -31,16 +42,18 @@ export async function clusterPage(_query, { nodes, error }) {
     call("DescribeCluster"),
     attempt("ListPartitions", {
       filters: ["PARTITION_FILTER_UNDER_REPLICATED", "PARTITION_FILTER_OFFLINE"],
+      includeInternal: true,
       pageSize: 20,
     }),
     nodeHistory(),
   ]);
+  const { total, internalPartitions } = cluster.partitions;
   return [
     facts({
       Health: h("span", { role: "status" }, cluster.healthy ? state("good", "healthy") : state("bad", "unhealthy")),
       "Nodes alive": `${cluster.aliveNodes.length} of ${nodes.length}`,
-      Topics: count(cluster.partitions.topics),
-      Partitions: count(cluster.partitions.total),
+      Topics: withInternal(cluster.partitions.topics, cluster.partitions.internalTopics),
+      Partitions: withInternal(total - internalPartitions, internalPartitions),
       "Under-replicated": count(cluster.partitions.underReplicated),
       Offline: count(cluster.partitions.offline),
     }),
@@ -59,6 +72,8 @@ export async function clusterPage(_query, { nodes, error }) {
         "#Disk free": diskFree,
         "#Up for": (node) => duration(node.traffic?.uptimeMs),
       }),
+      internalPartitions > 0 &&
+        h("p", { class: "quiet" }, "A node's counts include the partitions of internal topics."),
     ),
     partitionTable("Under-replicated and offline partitions", ailing),
   ];
@@ -69,7 +84,7 @@ export async function nodePage({ id }, { nodes, error }) {
   if (!node) throw error ?? new Error(`There is no node ${id}.`);
   const [explained, held, history] = await Promise.all([
     attempt("Explain", { nodeId: node.id }),
-    attempt("ListPartitions", { nodeId: node.id, pageSize: 100 }),
+    attempt("ListPartitions", { nodeId: node.id, includeInternal: true, pageSize: 100 }),
     nodeHistory(node.id),
   ]);
   return [

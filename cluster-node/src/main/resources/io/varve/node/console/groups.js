@@ -19,11 +19,11 @@ import {
 } from "./parts.js";
 import { gaps, groupHistory, lagPlot, lagTrend } from "./traffic.js";
 
-const describe = async (groups) =>
+export const describeGroups = async (groups) =>
   groups.length ? (await call("DescribeGroups", { groups, includeLag: true })).groups : [];
-const lag = (group) => count(group.error ? -1 : sum(group.offsets.map((at) => at.lag)));
-const longestWait = (group) => duration(group.offsets.reduce((most, at) => Math.max(most, at.lagMs), -1));
-const groupState = (group) =>
+export const lag = (group) => count(group.error ? -1 : sum(group.offsets.map((at) => at.lag)));
+export const longestWait = (group) => duration(group.offsets.reduce((most, at) => Math.max(most, at.lagMs), -1));
+export const groupState = (group) =>
   group.error
     ? state("bad", group.error.message)
     : state(word(group.state) === "stable" ? "good" : "warn", word(group.state));
@@ -40,7 +40,7 @@ export async function groupsPage(query) {
     "groups",
     query,
   );
-  const [described, history] = await Promise.all([describe(rows), groupHistory(rows)]);
+  const [described, history] = await Promise.all([describeGroups(rows), groupHistory(rows)]);
   return [
     filterForm("groups", query),
     errors.map(failure),
@@ -60,7 +60,7 @@ export async function groupsPage(query) {
 
 export async function groupPage(query) {
   const [described, explained, history] = await Promise.all([
-    describe([query.group]),
+    describeGroups([query.group]),
     attempt("Explain", { group: query.group }),
     groupHistory([query.group]),
   ]);

@@ -2,6 +2,7 @@
 // JSON as a foldable tree. It shows slices of the source, because parsed values would lose the digits of large
 // numbers, duplicate keys and the order of numeric keys.
 import { Paged, pagedText, plural } from "./controls.js";
+import { marked } from "./highlight.js";
 import { Component, h } from "./preact.js";
 
 const PAGE_MEMBERS = 100;
@@ -42,25 +43,31 @@ function split(source) {
   return members;
 }
 
-function token(text, kind) {
-  const draw = (part) => h("span", { class: `json-${kind}` }, part);
+function token(text, kind, wanted) {
+  const draw = (part) => h("span", { class: `json-${kind}` }, marked(part, wanted));
   return text.length > PAGE_CHARACTERS ? pagedText(text, PAGE_CHARACTERS, draw) : draw(text);
 }
 
 class Member extends Component {
   state = { isOpen: this.props.levels > 0 };
 
-  render({ name, source, comma, levels }, { isOpen }) {
-    const label = name && [token(name, "name"), ": "];
+  render({ name, source, comma, levels, wanted }, { isOpen }) {
+    const label = name && [token(name, "name", wanted), ": "];
     if (!/^[[{]\s*[^\s\]}]/.test(source))
-      return h("div", { class: "json-line" }, label, token(source, source[0] === '"' ? "string" : "literal"), comma);
+      return h(
+        "div",
+        { class: "json-line" },
+        label,
+        token(source, source[0] === '"' ? "string" : "literal", wanted),
+        comma,
+      );
     this.members ??= split(source);
     const total = this.members.length;
     const draw = (start, end) =>
       this.members
         .slice(start, end)
         .map((member, i) =>
-          h(Member, { ...member, key: start + i, comma: start + i + 1 < total && ",", levels: levels - 1 }),
+          h(Member, { ...member, key: start + i, comma: start + i + 1 < total && ",", levels: levels - 1, wanted }),
         );
     const size = h("span", { class: "quiet" }, ` ${plural(total, source[0] === "[" ? "item" : "field")} `);
     return h(
@@ -76,9 +83,9 @@ class Member extends Component {
 }
 
 /** Requires `isJson(text)`. */
-export const jsonTree = (text) =>
+export const jsonTree = (text, wanted) =>
   h(
     "div",
     { class: "json" },
-    h(Member, { source: text.trim(), levels: text.length > UNFOLDED.characters ? 1 : UNFOLDED.depth }),
+    h(Member, { source: text.trim(), wanted, levels: text.length > UNFOLDED.characters ? 1 : UNFOLDED.depth }),
   );

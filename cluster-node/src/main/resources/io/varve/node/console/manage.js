@@ -64,7 +64,7 @@ export const createTopic = () => ({
       configs: filled(Object.entries(configs)),
     };
     const { name } = only((await change("CreateTopics", { topics: [wanted] })).results);
-    return { message: `Created topic ${name}.`, next: address("topic", { topic: name }) };
+    return { message: `Created topic ${name}.`, next: address("topic", { topic: name, tab: "details" }) };
   },
 });
 

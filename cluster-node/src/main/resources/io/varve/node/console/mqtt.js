@@ -17,6 +17,8 @@ import {
   section,
   state,
   table,
+  verbatim,
+  views,
   why,
 } from "./parts.js";
 import { h } from "./preact.js";
@@ -26,20 +28,16 @@ const VIEWS = { mqtt: "Overview", sessions: "Sessions", retained: "Retained mess
 const DIRECTIONS = { MQTT_DIRECTION_IN: "from devices", MQTT_DIRECTION_OUT: "to devices", MQTT_DIRECTION_BOTH: "both" };
 const PUBLISH = "mosquitto_pub -q 1 -t sensors/kitchen -m 21.5";
 
-/** A client's text may be thousands of characters long, and must not reorder its neighbours. */
-const name = (text) => h("bdi", { class: "name" }, text);
-const sessionLink = ({ clientId }) => name(link(clientId, "session", { id: clientId }));
+const sessionLink = ({ clientId }) => verbatim(link(clientId, "session", { id: clientId }));
 const sessionState = (session) => state(word(session.state) === "offline" ? "warn" : "good", word(session.state));
 const pending = (session) => `${count(session.pending)}${session.morePending ? "+" : ""}`;
 const titledTable = (title, rows, columns) => rows.length > 0 && section(title, table(title, rows, columns));
 
-const views = (current) =>
-  h(
-    "nav",
-    { class: "views", "aria-label": "MQTT" },
-    Object.entries(VIEWS).map(([page, text]) =>
-      h("a", { href: address(page), "aria-current": page === current ? "page" : null }, text),
-    ),
+const mqttViews = (current) =>
+  views(
+    "MQTT",
+    Object.entries(VIEWS).map(([page, text]) => [text, address(page)]),
+    VIEWS[current],
   );
 
 const searchForm = (page, label, input, action) =>
@@ -71,7 +69,7 @@ function routesSection(routes, query) {
   const { rows, pager } = paged(routes, "mqtt", query);
   return [
     titledTable("Routes", rows, {
-      Filter: (route) => name(route.filter),
+      Filter: (route) => verbatim(route.filter),
       Topic: ({ topic, topicDeleted }) =>
         topicDeleted ? state("bad", `${topic} (deleted)`) : link(topic, "topic", { topic }),
       Direction: (route) => DIRECTIONS[route.direction],
@@ -102,7 +100,7 @@ export async function mqttPage(query, { nodes = [] }) {
   const total = (some, number) => count(sum(some.map((shard) => (shard.error ? -1 : shard[number]))));
   const shardsOf = (node) => shards.filter((shard) => shard.coordinator === node.id);
   return [
-    views("mqtt"),
+    mqttViews("mqtt"),
     lookUp(),
     facts({
       Connected: total(shards, "connected"),
@@ -132,7 +130,7 @@ export async function sessionsPage(query) {
     pageToken: after,
   });
   return [
-    views("sessions"),
+    mqttViews("sessions"),
     searchForm("sessions", "Client id begins with", { name: "prefix", defaultValue: prefix }, "Filter"),
     incomplete(errors),
     sessions.length === 0
@@ -144,7 +142,7 @@ export async function sessionsPage(query) {
           "#In flight": (one) => count(one.inFlight),
           "#Pending": pending,
           Node: (one) => nodeLink(one.nodeId),
-          Principal: (one) => name(one.principal),
+          Principal: (one) => verbatim(one.principal),
         }),
     pager("sessions", query, nextPageToken),
   ];
@@ -173,24 +171,24 @@ function details({ session, shard, coordinator, will, lastDisconnect }) {
   return titledTable(
     "Details",
     Object.entries(known).filter(([, value]) => value),
-    { Property: ([property]) => property, Value: ([, value]) => name(value) },
+    { Property: ([property]) => property, Value: ([, value]) => verbatim(value) },
   );
 }
 
 export async function sessionPage({ id }) {
-  if (!id) return [views(), lookUp()];
+  if (!id) return [mqttViews(), lookUp()];
   const explained = await call("Explain", { mqttClientId: id });
   const described = await attempt("DescribeMqttSession", { clientId: id });
   if (described.error)
     return [
-      views(),
+      mqttViews(),
       lookUp(id),
       explained.problems.length > 0 ? why(explained) : failure(described.error),
       h("p", null, link("List the client ids that begin with this text", "sessions", { prefix: id })),
     ];
   const { session, subscriptions, backlogs, members } = described;
   return [
-    views(),
+    mqttViews(),
     facts({
       State: sessionState(session),
       Node: nodeLink(session.nodeId),
@@ -199,7 +197,7 @@ export async function sessionPage({ id }) {
     }),
     why({ ...explained, summary: "" }),
     titledTable("Subscriptions", subscriptions, {
-      Filter: (one) => name(one.filter),
+      Filter: (one) => verbatim(one.filter),
       QoS: (one) => one.qos,
       Options: options,
     }),
@@ -224,7 +222,7 @@ function retainedList({ messages, errors, nextPageToken }, query) {
     messages.length === 0
       ? empty()
       : table("Retained messages", messages, {
-          "MQTT topic": (one) => name(one.topic),
+          "MQTT topic": (one) => verbatim(one.topic),
           "#Size": (one) => bytes(one.payloadBytes),
           "#QoS": (one) => one.qos,
           Publisher: (one) => (one.clientId ? sessionLink(one) : "a producer"),
@@ -240,7 +238,7 @@ export async function retainedPage(query) {
   // An invalid filter leaves the form on the page, so that it can be corrected.
   const listed = await attempt("ListMqttRetained", { filter, pageSize: ROWS, pageToken: after });
   return [
-    views("retained"),
+    mqttViews("retained"),
     searchForm(
       "retained",
       "Topic filter",

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // What pages are made of. Strings become text nodes, never markup.
-import { count, duration } from "./format.js";
+import { count, counted, duration } from "./format.js";
 import { h } from "./preact.js";
 
 export const ROWS = 50;
@@ -11,6 +11,20 @@ export const address = (page, query = {}) => `#${page}?${new URLSearchParams(que
 export const link = (text, page, query) => h("a", { href: address(page, query) }, text);
 export const nodeLink = (id) => (id ? link(`node ${id}`, "node", { id }) : "none");
 export const quiet = (text) => h("span", { class: "quiet" }, text);
+
+/** A client's text may be thousands of characters long, and must not reorder its neighbours. */
+export const verbatim = (text) => h("bdi", { class: "name" }, text);
+
+/** The tabs within a page. `links` are pairs of a text and an address, and `current` is one of the texts. */
+export const views = (label, links, current) =>
+  h(
+    "nav",
+    { class: "views", "aria-label": label },
+    links.map(([text, href]) => h("a", { href, "aria-current": text === current ? "page" : null }, text)),
+  );
+
+/** A total as every page and command states it: without the internal topics, whose share follows. */
+export const withInternal = (own, internal) => [count(own), internal > 0 && quiet(` + ${count(internal)} internal`)];
 
 /** Never by colour alone. */
 export const state = (tone, text) =>
@@ -35,6 +49,15 @@ const hint = (error) =>
 
 export const failure = (error) =>
   h("div", { class: "card" }, h("p", null, state("bad", error.message)), error.hint && h("p", null, hint(error)));
+
+export const denied = (what, error) =>
+  h(
+    "div",
+    { class: "card" },
+    h("p", null, state("warn", `You do not have permission to see ${what}.`)),
+    h("p", null, error.message),
+    error.hint && h("p", null, hint(error)),
+  );
 
 export const nothing = (text, command) =>
   h("div", { class: "card" }, h("p", null, text), command && h("pre", null, command));
@@ -114,6 +137,23 @@ export const filterForm = (page, query) =>
 
 export const withCommands = (text) => text.split("`").map((part, i) => (i % 2 ? h("code", null, part) : part));
 
+/** Every node reports each of its open ports, so these notices share one line that unfolds. */
+function unprotected(notices) {
+  const nodes = counted(new Set(notices.map((one) => one.subject)).size, "node");
+  const steps = [...new Set(notices.map((one) => one.nextStep))];
+  return h(
+    "details",
+    { class: "unprotected" },
+    h("summary", null, state("warn", "UNPROTECTED"), ` access to ${nodes}`),
+    h(
+      "div",
+      { class: "card" },
+      notices.map((one) => h("p", null, one.message)),
+      steps.map((step) => h("p", null, h("strong", null, "Next: "), withCommands(step))),
+    ),
+  );
+}
+
 /** What `varve why` says. That takes a right to the cluster, without which the rest of a page still stands. */
 export function why({ error, summary, problems, notices }) {
   if (error) return error.status !== 403 && failure(error);
@@ -125,11 +165,13 @@ export function why({ error, summary, problems, notices }) {
       h("p", null, one.message),
       one.nextStep && h("p", null, h("strong", null, "Next: "), withCommands(one.nextStep)),
     );
-  const all = [...problems.map(told("bad")), ...notices.map(told("warn"))];
+  const open = notices.filter((one) => one.reason === "UNPROTECTED");
+  const all = [...problems.map(told("bad")), ...notices.filter((one) => !open.includes(one)).map(told("warn"))];
   const more = all.splice(TOLD_AT_ONCE);
   return [
     summary && h("p", null, summary),
     all,
     more.length > 0 && h("details", null, h("summary", null, `${more.length} more`), more),
+    open.length > 0 && unprotected(open),
   ];
 }

@@ -83,6 +83,7 @@ export const produceRecord = ({ topic, partition = "" }) => ({
       );
     const wanted = typed.partition.trim() ? parseWhole("partition", typed.partition) : undefined;
     const stored = await change("Append", { topic, partition: wanted, records: [record] });
+    dispatchEvent(new Event("produced"));
     const position = { topic, partition: stored.partition, from: "offset", at: stored.baseOffset };
     return {
       message: [

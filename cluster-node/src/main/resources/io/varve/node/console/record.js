@@ -1,53 +1,27 @@
 // SPDX-License-Identifier: Apache-2.0
-// One record: a preview in a list, its fields as JSON, text or bytes, and the page that a link to it opens.
-import { button, Paged, pagedText, plural } from "./controls.js";
+// The table of records, a record's fields as JSON, text or bytes, and the page that a link to a record opens.
+import { button, Paged, pagedText } from "./controls.js";
 import { jsonLines, save } from "./download.js";
 import { bytes, count, parseWhole, time } from "./format.js";
+import { marked, patterns } from "./highlight.js";
 import { isJson, jsonTree } from "./json.js";
 import { failure, link, quiet, state } from "./parts.js";
 import { hexDump, isReadable, sizeOf, toBytes, toHex, toText } from "./payload.js";
 import { Component, h } from "./preact.js";
+import { beginning, headersPreview, preview } from "./preview.js";
 import { Reader } from "./reader.js";
 
-const PREVIEW = { base64: 320, hexBytes: 32, headers: 3, headerName: 80 };
 const PAGE = { characters: 8000, bytes: 512, headers: 20 };
 const OUTCOMES = { aborted: ["bad", "aborted transaction"], unknown: ["warn", "transaction outcome not yet known"] };
 
 const fileName = ({ topic, partition, offset }) => `${topic}-${partition}-${offset}`;
 
-/** Decodes only what it shows. */
-function preview(name, base64) {
-  const label = quiet(`${name} `);
-  if (!base64) return h("pre", null, label, quiet(base64 === "" ? "(empty)" : "(null)"));
-  const isPrefix = base64.length > PREVIEW.base64;
-  const data = toBytes(base64.slice(0, PREVIEW.base64));
-  const text = toText(data, isPrefix);
-  return isReadable(text)
-    ? h("pre", null, label, text.replace(/\s*\n\s*/g, " "), isPrefix && "…")
-    : h(
-        "pre",
-        null,
-        label,
-        quiet("(hex) "),
-        toHex(data.subarray(0, PREVIEW.hexBytes)),
-        data.length > PREVIEW.hexBytes && "…",
-      );
-}
-
-function previews({ key, value, headers }) {
-  const name = (text) => (text.length > PREVIEW.headerName ? `${text.slice(0, PREVIEW.headerName)}…` : text);
-  return [
-    key !== undefined && preview("key", key),
-    preview("value", value),
-    headers.slice(0, PREVIEW.headers).map((header) => preview(`header ${name(header.key)}`, header.value)),
-    headers.length > PREVIEW.headers && quiet(plural(headers.length - PREVIEW.headers, "more header")),
-  ];
-}
-
 const VIEWS = {
-  JSON: ({ text }) => jsonTree(text),
-  Text: ({ text, data }) =>
-    pagedText(text ?? new TextDecoder().decode(data), PAGE.characters, (part) => h("pre", null, part)),
+  JSON: ({ text, props }) => jsonTree(text, props.wanted),
+  Text: ({ text, data, props }) =>
+    pagedText(text ?? new TextDecoder().decode(data), PAGE.characters, (part) =>
+      h("pre", null, marked(part, props.wanted)),
+    ),
   Hex: ({ data }) => {
     // The style sheet shows the width that fits.
     const draw = (start, end) =>
@@ -97,16 +71,55 @@ class Field extends Component {
   }
 }
 
-function fields(record) {
-  const field = (key, name, base64) =>
-    base64 ? h(Field, { key, name, base64, file: `${fileName(record)}-${key}.bin` }) : preview(name, base64);
+function fields(record, wanted) {
+  const field = (key, name, base64, pattern) =>
+    base64
+      ? h(Field, { key, name, base64, wanted: pattern, file: `${fileName(record)}-${key}.bin` })
+      : h("pre", null, quiet(`${name} ${base64 === "" ? "(empty)" : "(null)"}`));
   const draw = (start, end) =>
-    record.headers.slice(start, end).map(({ key, value }, i) => field(`header-${start + i}`, `header ${key}`, value));
+    record.headers
+      .slice(start, end)
+      .map(({ key, value }, i) => field(`header-${start + i}`, `header ${key}`, value, wanted.header));
   return [
-    field("key", "key", record.key),
-    field("value", "value", record.value),
+    field("key", "key", record.key, wanted.key),
+    field("value", "value", record.value, wanted.value),
     h(Paged, { unit: "Headers", size: PAGE.headers, total: record.headers.length, draw }),
   ];
+}
+
+const unseen = (text) => h("span", { class: "unseen" }, text);
+
+const offsetLink = ({ topic, partition, offset }) =>
+  link([unseen(`partition ${partition}, offset `), count(offset)], "record", { topic, partition, offset });
+
+/** A column with `order` is sortable, by the number or the text that it returns. */
+const COLUMNS = [
+  {
+    name: "Time",
+    unit: "UTC",
+    order: (record) => Number(record.timestampMs),
+    cell: ({ timestampMs, outcome }) => [
+      time(timestampMs).replace(" UTC", ""),
+      OUTCOMES[outcome] && h("div", null, state(...OUTCOMES[outcome])),
+    ],
+  },
+  { name: "Partition", order: (record) => record.partition, cell: (record) => record.partition },
+  { name: "Offset", order: (record) => Number(record.offset), cell: offsetLink },
+  { name: "Key", order: ({ key }) => beginning(key), cell: ({ key }, wanted) => preview(key, wanted.key) },
+  { name: "Value", order: ({ value }) => beginning(value), cell: ({ value }, wanted) => preview(value, wanted.value) },
+  { name: "Headers", cell: ({ headers }, wanted) => headersPreview(headers, wanted.header) },
+  { name: "Size", order: (record) => record.size, cell: (record) => bytes(record.size) },
+];
+
+const columnClass = ({ name }) => `record-${name.toLowerCase()}`;
+const TEXT_ORDER = new Intl.Collator("en", { numeric: true });
+
+function sorted(records, { order }, direction) {
+  const sign = direction === "ascending" ? 1 : -1;
+  return records
+    .map((record) => [order(record), record])
+    .sort(([a], [b]) => sign * (typeof a === "string" ? TEXT_ORDER.compare(a, b) : a - b))
+    .map(([, record]) => record);
 }
 
 class Record extends Component {
@@ -116,34 +129,64 @@ class Record extends Component {
     return record !== this.props.record || isOpen !== this.state.isOpen;
   }
 
-  render({ record }, { isOpen }) {
-    const { topic, partition, offset } = record;
-    return h(
-      "li",
-      { class: isOpen ? "card expanded" : "card" },
+  render({ record, wanted }, { isOpen }) {
+    const toggle = button(isOpen ? "Collapse" : "Expand", () => this.setState({ isOpen: !isOpen }), {
+      "aria-expanded": isOpen,
+    });
+    return [
       h(
-        "div",
+        "tr",
         null,
-        h("p", null, link(`partition ${partition}, offset ${count(offset)}`, "record", { topic, partition, offset })),
-        quiet(`${time(record.timestampMs)} · ${bytes(record.size)}`),
-        OUTCOMES[record.outcome] && h("p", null, state(...OUTCOMES[record.outcome])),
+        COLUMNS.map((column) => h("td", { class: columnClass(column) }, column.cell(record, wanted))),
+        h("td", { class: "record-toggle" }, h("div", { class: "tools" }, toggle)),
       ),
-      h(
-        "div",
-        { class: "tools" },
-        button(isOpen ? "Collapse" : "Expand", () => this.setState({ isOpen: !isOpen }), { "aria-expanded": isOpen }),
-      ),
-      h("div", { class: "record-fields" }, isOpen ? fields(record) : previews(record)),
-    );
+      isOpen &&
+        h(
+          "tr",
+          { class: "expanded" },
+          h("td", { colspan: COLUMNS.length + 1 }, h("div", { class: "record-fields" }, fields(record, wanted))),
+        ),
+    ];
   }
 }
 
-export const recordList = (records, { isOpen = false, ...attributes } = {}) =>
-  h(
-    "ol",
-    { class: "records", ...attributes },
-    records.map((record) => h(Record, { key: `${record.partition}:${record.offset}`, record, isOpen })),
-  );
+/** Highlights what `query` searches for, and calls `onVisit` when the user turns to a record. */
+export class RecordTable extends Component {
+  wanted = patterns(this.props.query ?? {});
+
+  /** A click sorts upwards, the next one downwards, and the third restores the order of the search. */
+  heading(column) {
+    const direction = column === this.state.column ? this.state.direction : undefined;
+    const next = direction ? { ascending: "descending" }[direction] : "ascending";
+    return h(
+      "th",
+      { scope: "col", class: columnClass(column), "aria-sort": direction },
+      column.order ? button(column.name, () => this.setState({ column, direction: next })) : column.name,
+      column.unit && ` (${column.unit})`,
+    );
+  }
+
+  render({ records, isOpen = false, onVisit }, { column, direction }) {
+    if (records.length === 0) return null;
+    const row = (record) =>
+      h(Record, { key: `${record.partition}:${record.offset}`, record, isOpen, wanted: this.wanted });
+    const headings = COLUMNS.map((one) => this.heading(one));
+    return h(
+      "div",
+      { class: "card records" },
+      h(
+        "table",
+        { "aria-label": "Records" },
+        h("thead", null, h("tr", null, headings, h("th", { scope: "col", class: "record-toggle" }, unseen("Fields")))),
+        h(
+          "tbody",
+          { onFocusIn: onVisit, onMouseDown: onVisit },
+          (direction ? sorted(records, column, direction) : records).map(row),
+        ),
+      ),
+    );
+  }
+}
 
 class LinkedRecord extends Component {
   async componentDidMount() {
@@ -166,11 +209,11 @@ class LinkedRecord extends Component {
         "p",
         { class: "row" },
         link("Browse from here", "records", { topic, partition, from: "offset", at: offset }),
-        link("Topic details", "topic", { topic }),
+        link("Topic details", "topic", { topic, tab: "details" }),
         records && button("Download", () => save(`${fileName(records[0])}.jsonl`, jsonLines(records))),
       ),
       h("div", { role: "alert" }, error && failure(error)),
-      records ? recordList(records, { isOpen: true }) : !error && quiet("Loading…"),
+      records ? h(RecordTable, { records, isOpen: true }) : !error && quiet("Loading…"),
     ];
   }
 }

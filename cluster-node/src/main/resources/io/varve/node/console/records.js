@@ -1,16 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
-// The page of a topic's records: a search or a live tail. The address holds the query, so that it can be shared.
+// The tab of a topic's records: a search or a live tail. The address holds the query, so that it can be shared.
 import { button, checkbox, menu, plural, withoutBlanks } from "./controls.js";
 import { warning } from "./dialog.js";
 import { DownloadAll, jsonLines, save } from "./download.js";
 import { bytes, count } from "./format.js";
-import { address, failure, field, form, link, quiet, state } from "./parts.js";
+import { address, failure, field, form, quiet, state } from "./parts.js";
 import { Component, h } from "./preact.js";
-import { recordList } from "./record.js";
+import { RecordTable } from "./record.js";
 import { PAGE_SIZES, Search } from "./search.js";
 import { Tail } from "./tail.js";
 
 const SHOWN_ERRORS = 5;
+const MORE_FILTERS = ["key", "headerContains", "partition", "matchCase", "committed"];
 const STARTS = { newest: "the newest", oldest: "the oldest", offset: "an offset", time: "a time" };
 
 function alerts(errors) {
@@ -73,7 +74,7 @@ class SearchResults extends Component {
             (hasMore || records.length > 0) && h(DownloadAll, { query, position: search?.position }),
           ),
         ),
-      recordList(records),
+      h(RecordTable, { records, query }),
     ];
   }
 }
@@ -139,13 +140,27 @@ class LiveResults extends Component {
       ),
       h("div", { role: "status" }, [...warnings].map(warning)),
       // A record that the user turns to must not move away.
-      recordList(records, { onFocusIn: pause, onMouseDown: pause }),
+      h(RecordTable, { records, query, onVisit: pause }),
     ];
   }
 }
 
 class Records extends Component {
   state = { query: this.props.query, from: this.props.query.from, runs: 0 };
+
+  /** A search from the newest record shows the one that the user has just produced. */
+  onProduced = () => {
+    const { live, from = "newest" } = this.state.query;
+    if (!live && from === "newest") this.setState({ runs: this.state.runs + 1 });
+  };
+
+  componentDidMount() {
+    addEventListener("produced", this.onProduced);
+  }
+
+  componentWillUnmount() {
+    removeEventListener("produced", this.onProduced);
+  }
 
   start(typed) {
     const query = { topic: this.props.query.topic, ...withoutBlanks(typed) };
@@ -167,41 +182,46 @@ class Records extends Component {
     return form(
       { class: "card record-search", role: "search", onKeyDown },
       (typed) => this.start(typed),
-      text("Value contains", "valueContains"),
-      text("Key contains", "keyContains"),
-      text("Key equals", "key"),
-      text("Header contains", "headerContains", { placeholder: "name=value" }),
-      text("Partition", "partition", { placeholder: "all", inputmode: "numeric" }),
-      menu(
-        "Records per page",
-        "limit",
-        initial,
-        PAGE_SIZES.map((size) => [size, size]),
-      ),
-      menu("From", "from", initial, Object.entries(STARTS), (event) => this.setState({ from: event.target.value })),
-      from === "offset" && text("Offset", "at", { inputmode: "numeric" }),
-      from === "time" && text("Time (UTC)", "at", { placeholder: "2026-01-31 12:00, or -15m" }),
       h(
         "div",
-        { class: "row" },
-        h(
-          "span",
-          { class: "row" },
-          checkbox("Match case", "matchCase", initial),
-          checkbox("Read committed", "committed", initial),
-        ),
+        { class: "filters" },
+        text("Value contains", "valueContains"),
+        text("Key contains", "keyContains"),
+        menu("From", "from", initial, Object.entries(STARTS), (event) => this.setState({ from: event.target.value })),
+        from === "offset" && text("Offset", "at", { inputmode: "numeric" }),
+        from === "time" && text("Time (UTC)", "at", { placeholder: "2026-01-31 12:00, or -15m" }),
         h("span", { class: "row" }, h("button", { type: "submit" }, "Search"), button("Live tail", follow)),
+      ),
+      h(
+        "details",
+        { open: MORE_FILTERS.some((name) => initial[name]) },
+        h("summary", null, "More filters"),
+        h(
+          "div",
+          { class: "filters" },
+          text("Key equals", "key"),
+          text("Header contains", "headerContains", { placeholder: "name=value" }),
+          text("Partition", "partition", { placeholder: "all", inputmode: "numeric" }),
+          menu(
+            "Records per page",
+            "limit",
+            initial,
+            PAGE_SIZES.map((size) => [size, size]),
+          ),
+          h(
+            "span",
+            { class: "row" },
+            checkbox("Match case", "matchCase", initial),
+            checkbox("Read committed", "committed", initial),
+          ),
+        ),
       ),
     );
   }
 
   render(props, { query, from, runs }) {
-    return [
-      h("p", null, link("Topic details", "topic", { topic: query.topic })),
-      this.searchForm(props.query, from),
-      h(query.live ? LiveResults : SearchResults, { key: runs, query }),
-    ];
+    return [this.searchForm(props.query, from), h(query.live ? LiveResults : SearchResults, { key: runs, query })];
   }
 }
 
-export const recordsPage = (query) => h(Records, { query });
+export const recordsTab = (query) => h(Records, { query });

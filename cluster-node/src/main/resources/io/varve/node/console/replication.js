@@ -16,6 +16,8 @@ import {
   ROWS,
   state,
   table,
+  views,
+  withInternal,
 } from "./parts.js";
 import { Component, h } from "./preact.js";
 import { badge, overview, stateOf } from "./replicas.js";
@@ -40,7 +42,7 @@ const listings = new WeakMap();
 async function listing(query, metadataIndex) {
   if (listings.get(query)?.metadataIndex !== metadataIndex) {
     const request = {
-      includeInternal: Boolean(query.internal),
+      includeInternal: true,
       nodeId: query.node,
       filters: query.show === "problems" ? ["PARTITION_FILTER_UNDER_REPLICATED", "PARTITION_FILTER_OFFLINE"] : [],
     };
@@ -143,27 +145,42 @@ const filters = (query, nodes) =>
     h("button", { type: "submit" }, "Filter"),
   );
 
-function totals(partitions) {
+function totals(partitions, matching) {
+  const internal = matching.filter((one) => one.internal).length;
   const total = (tone, test) => {
     const { length } = partitions.filter(test);
     return length > 0 ? state(tone, count(length)) : "0";
   };
   return facts({
-    Partitions: count(partitions.length),
+    Partitions: withInternal(matching.length - internal, internal),
     "Under-replicated": total("warn", (one) => one.status.startsWith("under-")),
     Offline: total("bad", (one) => one.status === "offline"),
     Moving: count(partitions.filter(isMoving).length),
   });
 }
 
+export const replicationViews = (current) =>
+  views(
+    "Replication",
+    [
+      ["Map", address("replication")],
+      ["Reassignments", address("reassignments")],
+    ],
+    current,
+  );
+
 export async function replicationPage(query) {
   // Unlike ListNodes, this needs no permission on the cluster.
   const { nodes, metadataIndex } = (await call("GetMetadata")).metadata;
   const listed = await listing(query, metadataIndex);
   const [, , isShown] = SHOW.find(([value]) => value === query.show) ?? SHOW[0];
-  const partitions = listed.partitions.filter((one) => matches(one.topic, query) && isShown(one));
+  const matching = listed.partitions.filter((one) => matches(one.topic, query) && isShown(one));
+  // As in `varve partition list`, a filter by node or state covers internal topics. A problem is never hidden.
+  const showsInternal = query.internal || query.node || query.show;
+  const partitions = matching.filter((one) => showsInternal || !one.internal || hasProblem(one) || isMoving(one));
   const alive = new Set(nodes.filter((node) => !node.fenced).map((node) => node.id));
   return [
+    replicationViews("Map"),
     filters(query, nodes),
     listed.hasMore &&
       h(
@@ -176,6 +193,6 @@ export async function replicationPage(query) {
       ),
     partitions.length === 0
       ? nothing("No partitions match. The map includes only the topics that you may describe.")
-      : [totals(partitions), h(ReplicationMap, { query, partitions, nodes, alive })],
+      : [totals(partitions, matching), h(ReplicationMap, { query, partitions, nodes, alive })],
   ];
 }

@@ -1,30 +1,33 @@
 // SPDX-License-Identifier: Apache-2.0
-// The pages of all topics, of one, and of a partition.
-import { attempt, call, only } from "./api.js";
-import { bytes, count, duration, sum, withUnit, word } from "./format.js";
+// The pages of all topics and of a partition.
+import { attempt, call } from "./api.js";
+import { checkbox, withoutBlanks } from "./controls.js";
+import { bytes, count, duration, sum, word } from "./format.js";
 import {
+  address,
   facts,
   failure,
-  filterForm,
+  field,
+  form,
   link,
   matches,
   nodeLink,
   nothing,
-  PARTITION_COLUMNS,
   paged,
   section,
   state,
   table,
   why,
+  withInternal,
 } from "./parts.js";
 import { h } from "./preact.js";
-import { gaps, rateTrend, topicHistory, topicPlot } from "./traffic.js";
+import { gaps, rateTrend, topicHistory } from "./traffic.js";
 
 /** Describing a topic asks the leader of each partition, and a list does so again and again. */
 const DESCRIBED_PARTITIONS = 500;
 
 /** A leader says "ok" of its own replica, whatever the others do; and where none has answered, numbers are 0. */
-function judged(topic) {
+export function judged(topic) {
   const judge = (one) => {
     if (one.status !== "ok") return { ...one, logStartOffset: -1, highWatermark: -1, sizeBytes: -1 };
     if (one.isr.length >= one.replicas.length) return one;
@@ -33,34 +36,49 @@ function judged(topic) {
   return { ...topic, partitions: topic.partitions.map(judge) };
 }
 
-const size = (topic) => bytes(topic && sum(topic.partitions.map((one) => one.sizeBytes)));
-
-const configValue = ({ name, value }) =>
-  withUnit(name, value) === value ? value : `${value} (${withUnit(name, value)})`;
+export const size = (topic) => bytes(topic && sum(topic.partitions.map((one) => one.sizeBytes)));
 
 function topicState({ partitions }) {
   const ailing = partitions.filter((one) => one.status !== "ok").length;
   return ailing ? state("warn", `${ailing} of ${partitions.length} not ok`) : state("good", "ok");
 }
 
+const filters = (query) =>
+  form(
+    { class: "row", role: "search" },
+    (typed) => location.assign(address("topics", withoutBlanks(typed))),
+    field("Name contains", { name: "filter", type: "search", defaultValue: query.filter }),
+    checkbox("Internal topics", "internal", query),
+    h("button", { type: "submit" }, "Filter"),
+  );
+
+function totals(topics) {
+  const own = topics.filter((topic) => !topic.internal);
+  const internal = topics.filter((topic) => topic.internal);
+  const partitions = (some) => sum(some.map((topic) => topic.partitions));
+  return h(
+    "p",
+    { class: "row" },
+    h("span", null, "Topics: ", withInternal(own.length, internal.length)),
+    h("span", null, "Partitions: ", withInternal(partitions(own), partitions(internal))),
+  );
+}
+
 export async function topicsPage(query) {
-  const { topics } = await call("ListTopics");
+  const { topics } = await call("ListTopics", { includeInternal: true });
   if (topics.length === 0)
     return nothing("There are no topics that you may see. Create one:", "varve topic create greetings");
-  const { rows, pager } = paged(
-    topics.filter((topic) => matches(topic.name, query)),
-    "topics",
-    query,
-  );
+  const listed = topics.filter((topic) => (query.internal || !topic.internal) && matches(topic.name, query));
+  const { rows, pager } = paged(listed, "topics", query);
   const names = rows.map((row) => row.name);
   const isFew = names.length > 0 && sum(rows.map((row) => row.partitions)) <= DESCRIBED_PARTITIONS;
   const found = (isFew && (await attempt("DescribeTopics", { names })).topics) || [];
   const history = await topicHistory(names);
   const described = new Map(found.filter((topic) => !topic.error).map((topic) => [topic.name, judged(topic)]));
   return [
-    filterForm("topics", query),
+    h("div", { class: "row ends" }, filters(query), totals(topics)),
     rows.length === 0
-      ? nothing("No topic matches the filter.")
+      ? nothing(query.filter ? "No topic matches the filter." : "There are only internal topics.")
       : table("Topics", rows, {
           Topic: ({ name }) => link(name, "topic", { topic: name }),
           State: ({ name }) => (described.has(name) ? topicState(described.get(name)) : "–"),
@@ -73,45 +91,6 @@ export async function topicsPage(query) {
         }),
     pager,
     gaps(history),
-  ];
-}
-
-export async function topicPage(query) {
-  const { topic } = query;
-  const [{ topics }, explained, history] = await Promise.all([
-    call("DescribeTopics", { names: [topic] }),
-    attempt("Explain", { topic }),
-    topicHistory([topic]),
-  ]);
-  const found = judged(only(topics));
-  const { rows, pager } = paged(found.partitions, "topic", query);
-  const own = found.configs.filter((config) => !config.isDefault);
-  return [
-    h("p", null, link("Browse records", "records", { topic })),
-    facts({
-      Size: size(found),
-      Replicas: found.replicationFactor,
-      "Minimum ISR": found.minInsyncReplicas,
-      Durability: found.durability,
-    }),
-    why(explained),
-    topicPlot(history, topic),
-    section(
-      "Partitions",
-      table(
-        "Partitions",
-        rows.map((row) => ({ topic, ...row })),
-        {
-          ...PARTITION_COLUMNS,
-          "#Log start offset": (one) => count(one.logStartOffset),
-          "#High watermark": (one) => count(one.highWatermark),
-          "#Size": (one) => bytes(one.sizeBytes),
-        },
-      ),
-      pager,
-    ),
-    own.length > 0 &&
-      section("Config overrides", table("Configs", own, { Config: (one) => one.name, Value: configValue })),
   ];
 }
 
@@ -130,7 +109,7 @@ export async function partitionPage({ topic, partition }) {
       "p",
       { class: "row" },
       link("Browse records", "records", { topic, partition }),
-      link("Topic details", "topic", { topic }),
+      link("Topic details", "topic", { topic, tab: "details" }),
     ),
     facts({
       Leader: nodeLink(metadata.leader),

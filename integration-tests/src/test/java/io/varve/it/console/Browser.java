@@ -111,16 +111,24 @@ public final class Browser implements AutoCloseable {
 
     /** Clicks with the mouse on the link or button with this text, or the field of this name; in the dialog if one is open. */
     public Browser click(String name) {
+        return click(name, "a, button, input, select, option, summary, textarea");
+    }
+
+    /** Clicks on a tab within the page, whose text may also be that of a link in the header. */
+    public Browser clickTab(String name) {
+        return click(name, ".views a");
+    }
+
+    private Browser click(String name, String selector) {
         String find = """
-                const all = (document.querySelector('dialog[open]') ?? document)
-                  .querySelectorAll('a, button, input, select, option, summary, textarea');
+                const all = (document.querySelector('dialog[open]') ?? document).querySelectorAll(arguments[1]);
                 return [...all].find(it => (it.name || it.textContent) === arguments[0] && !it.disabled)""";
         await("a click on " + name)
                 .atMost(TIMEOUT)
                 .pollInterval(Duration.ofMillis(50))
                 .ignoreExceptionsInstanceOf(WebDriverException.class) // An update moved or replaced the element.
                 .until(() -> {
-                    WebElement found = (WebElement) driver.executeScript(find, name);
+                    WebElement found = (WebElement) driver.executeScript(find, name, selector);
                     if (found != null) {
                         found.click();
                     }

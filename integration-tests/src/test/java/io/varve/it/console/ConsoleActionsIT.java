@@ -67,10 +67,7 @@ class ConsoleActionsIT {
                 .type("soon");
         browser.click("Create").sees("✖", "soon");
         browser.looksRight("create-topic");
-        browser.click("retention.ms")
-                .retype("1D 12h")
-                .click("Create")
-                .sees("Created topic orders", "retention.ms 129600000");
+        browser.click("retention.ms").retype("1D 12h").click("Create").sees("Created topic orders", "Retention 1.5 d");
         browser.click("Configure")
                 .click("retention.bytes")
                 .type("1.5 gib")
@@ -78,7 +75,7 @@ class ConsoleActionsIT {
                 .sees("retention.bytes -1 1536MiB", "permanently delete");
         browser.looksRight("configure-topic");
         browser.click("Apply").sees("The name does not match");
-        browser.type("orders").click("Apply").sees("Changed 1 config", "retention.bytes 1610612736");
+        browser.type("orders").click("Apply").sees("Changed 1 config", "or 1.5 GiB per partition");
         browser.click("Add partitions").type("2\torders").looksRight("add-partitions");
         browser.click("Add").sees("now has 2 partitions", "orders:1");
         browser.looksRight("topic-actions");
@@ -113,20 +110,23 @@ class ConsoleActionsIT {
                 .click("value")
                 .type("\t\tJ");
         browser.click("Produce").sees("The value is not valid JSON");
-        browser.click("value").type("}").click("Produce").sees("Produced to events:0 at offset 0");
+        browser.click("value")
+                .type("}")
+                .click("Produce")
+                .sees("Produced to events:0 at offset 0", "1 record;", "h=a=ü");
         browser.looksRight("produce");
         open(2, "topic?topic=events")
                 .press("Produce record")
                 .type("k\t\t\tN")
                 .press("Produce")
                 .sees("at offset 1");
-        browser.press("Show the record").sees("Records of events");
+        browser.press("Show the record").sees("1 record; no more results");
 
         assertThat(browser.script("""
                 return import('/console/api.js').then(api => api.call('Read', {topic: 'events'})).then(read =>
                   read.records.map(it => [it.key, it.value ? atob(it.value) : typeof it.value, it.headers.map(h => h.value)]).join(' '))""")).isEqualTo("/wA=,{\"a\":\n1},YT3DvA== aw==,undefined,");
         auditedOnce("Append", "topic:events");
-        open(1, "topic?topic=events").sees("Throughput");
+        open(1, "topic?topic=events&tab=details").sees("Throughput");
         readsTheChartByKeyboardAndMouse("throughput-chart");
     }
 

@@ -23,6 +23,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.MethodOrderer;
@@ -44,6 +45,13 @@ class ConsoleIT {
         try (Browser browser = new Browser()) {
             browser.open(nodes.http(1).toString()).sees("● healthy", "3 of 3", "No topics yet");
             browser.looksRight("empty");
+            foldsUnprotectedNoticesIntoOneLine(browser);
+            browser.press("Access").sees("There are no users");
+            browser.looksRight("users-empty");
+            browser.press("Roles").sees("There are no roles");
+            browser.press("ACLs").sees("ACLs are ignored", "There are no ACLs");
+            browser.press("Quotas").sees("There are no quotas");
+            browser.click("Replication").click("Reassignments").sees("No reassignment is in progress");
             browser.press("Transactions").sees("There are no open transactions");
             browser.press("Queues").sees("There are no queues");
             try (Shop shop = new Shop(nodes.client())) {
@@ -58,9 +66,8 @@ class ConsoleIT {
                 assertThat(browser.click("Read-only").sees("console.actions: true"))
                         .doesNotContain("Create topic");
                 browser.click("Close");
-                browser.press("orders").sees("orders:5 ● ok", "retention.ms 86400000");
-                browser.press("Browse records").sees("50 records", "honey", "header source web");
-                browser.looksRight("records");
+                showsATopicOnItsTabs(browser);
+                countsInternalTopicsAlike(browser);
                 browser.click("Cluster").sees("KiB/s", "● healthy");
                 browser.until("/p99 [\\d.]+ m?s/.test(document.querySelectorAll('figure')[1].innerText)");
                 browser.looksRight("busy");
@@ -82,7 +89,7 @@ class ConsoleIT {
                         .isEqualTo("node 3");
                 browser.looksRight("dead-node");
                 browser.type("\n").sees("Node 3", "BROKER_DOWN");
-                browser.press("Topics").press("orders").sees("orders:0 ▲ under-replicated");
+                browser.press("Topics").press("orders").click("Details").sees("orders:0 ▲ under-replicated");
                 browser.looksRight("topic");
                 browser.press("orders:0").sees("node 3 ✖ down", "node 1 ● in sync");
                 browser.looksRight("partition");
@@ -92,6 +99,55 @@ class ConsoleIT {
             nodes.kill(1);
             browser.sees("This node is not responding", "Showing data from");
         }
+    }
+
+    /** Test nodes listen only on loopback, so the notices are added to the node's response. */
+    private static void foldsUnprotectedNoticesIntoOneLine(Browser browser) throws IOException {
+        browser.script("""
+                const real = window.realFetch = fetch;
+                window.fetch = async (url, request) => {
+                  const response = await real(url, request);
+                  if (!url.endsWith('/DescribeCluster')) return response;
+                  const notices = [1, 2, 3].flatMap(id => [7171, 7180].map(port => ({ reason: 'UNPROTECTED', subject: `broker=${id}`,
+                    message: `node ${id}: any client that can reach its port ${port} has full access`, nextStep: 'set security: on' })));
+                  return Response.json({ ...await response.json(), notices });
+                }""");
+        assertThat(browser.sees("▲ UNPROTECTED access to 3 nodes"))
+                .containsOnlyOnce("UNPROTECTED")
+                .doesNotContain("any client");
+        browser.looksRight("unprotected");
+        assertThat(browser.click("▲ UNPROTECTED access to 3 nodes").sees("node 3: any client"))
+                .containsOnlyOnce("Next:");
+        browser.script("window.fetch = realFetch");
+    }
+
+    private static void showsATopicOnItsTabs(Browser browser) throws IOException {
+        browser.press("orders").sees("Topic orders", "50 records", "honey", "source=web");
+        browser.looksRight("records");
+        assertThat(browser.click("Details").sees("Retention 1 d", "orders:5 ● ok"))
+                .containsPattern("Records [1-9][\\d,]* Size");
+        browser.looksRight("topic-details");
+        browser.clickTab("Groups").sees("Lag in this topic", "audit", "billing", "packers");
+        browser.looksRight("topic-groups");
+        browser.clickTab("Configs").sees("retention.ms 86400000 (1d) this topic", "cleanup.policy delete default");
+        browser.looksRight("topic-configs");
+        browser.click("Topics")
+                .click("returns")
+                .clickTab("Groups")
+                .sees("No consumer group that you may see reads this topic");
+    }
+
+    /** The shop's topics have 10 partitions, and its dead-letter topic may have been created too. */
+    private static void countsInternalTopicsAlike(Browser browser) {
+        String topics = browser.click("Topics").sees("Partitions: ", " internal");
+        Matcher counts = Pattern.compile("Topics: (\\d \\+ \\d internal) Partitions: (1\\d \\+ \\d+ internal)")
+                .matcher(topics);
+        assertThat(counts.find()).as(topics).isTrue();
+        assertThat(topics).doesNotContain("__consumer_offsets");
+        browser.click("internal").click("Filter").sees("__consumer_offsets");
+        browser.click("Cluster").sees("Topics " + counts.group(1), "Partitions " + counts.group(2));
+        browser.click("node 1").sees("__consumer_offsets:0");
+        browser.click("Replication").sees("Partitions " + counts.group(2), "orders:0");
     }
 
     @Test
@@ -119,8 +175,16 @@ class ConsoleIT {
                     .isEqualTo(IntStream.range(0, 50).mapToObj(i -> 2999 - i).toList());
             assertThat(numbers(browser.press("Continue").sees("#2900", "50 records")))
                     .isEqualTo(IntStream.range(50, 100).mapToObj(i -> 2999 - i).toList());
-            assertThat(numbers(browser.click("key").type("k42\n").sees("3 records; no more results")))
+            assertThat(numbers(browser.click("More filters")
+                            .click("key")
+                            .type("k42\n")
+                            .sees("3 records; no more results")))
                     .containsExactly(2042, 1042, 42);
+            assertThat(numbers(browser.click("Value").sees("3 records"))).containsExactly(42, 1042, 2042);
+            assertThat(numbers(browser.press("Partition").type("\n").sees("3 records")))
+                    .containsExactly(2042, 1042, 42);
+            assertThat(browser.script("return document.querySelector('[aria-sort=descending]').textContent"))
+                    .isEqualTo("Partition");
             assertThat(numbers(browser.open(records + "&partition=1&from=offset&at=998")
                             .sees("2 records; no more results")))
                     .containsExactly(2995, 2998);
@@ -128,7 +192,7 @@ class ConsoleIT {
                             .sees("4 records; no more results")))
                     .containsExactly(2996, 2997, 2998, 2999);
             browser.open(records + "&from=oldest&key=" + URLEncoder.encode(MARKUP, UTF_8))
-                    .sees("1 record; no more results", "key " + MARKUP, "value " + MARKUP, "header " + MARKUP);
+                    .sees("1 record; no more results", MARKUP + " " + MARKUP + "#7 " + MARKUP + "=" + MARKUP);
             assertThat(browser.script("return document.querySelectorAll('main img, main b').length"))
                     .isEqualTo("0");
             browser.open(records + "&key=k8").sees("(hex) ff 00");

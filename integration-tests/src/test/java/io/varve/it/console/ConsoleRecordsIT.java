@@ -67,20 +67,23 @@ class ConsoleRecordsIT {
 
         browser.open(nodes.http(1) + "#records?topic=t").sees("50 records");
         browser.tabTo("valueContains").type("GRÜSSE\n").sees("1 record; no more results", "Scanned 3,001 records");
+        assertThat(marks()).isEqualTo("Grüße");
         browser.press("Expand")
                 .sees(
                         "\"id\": 9007199254740993, \"id\": 1.10, \"2\": 1e999, \"1\": [], \"q\": \"\\\\\\\",]}\",",
                         "\"<b>\": \"" + MARKUP);
         assertThat(browser.script("return document.querySelectorAll('main img, main b').length"))
                 .isEqualTo("0");
+        assertThat(marks()).as("in the row and in the JSON view").isEqualTo("Grüße|Grüße");
         browser.press("Hex").sees("000000 3c 69 6d 67");
         browser.looksRight("record-expanded");
         browser.press("\"items\": [").sees("\"items\": [ 2 items ]");
         browser.click("\"items\": [ 2 items ]").sees("\"<b>\":");
-        browser.click("matchCase").click("Search").sees("No records; no more results");
+        browser.click("More filters").click("matchCase").click("Search").sees("No records; no more results");
 
         browser.open(nodes.http(1) + "#records?topic=t&keyContains=IMG&headerContains=source=<")
                 .sees("1 record;");
+        assertThat(marks()).isEqualTo("img|source=<");
         browser.click("partition 1, offset 0").sees("Record of t", "\"id\": 9007199254740993");
         browser.click("Hex").sees("000000 3c 69 6d 67");
         browser.looksRight("record-linked");
@@ -105,6 +108,31 @@ class ConsoleRecordsIT {
     }
 
     @Test
+    void shouldHighlightAMatchWhereverAndHoweverItIsStored(VarveServer nodes) throws IOException {
+        create(nodes, NewTopic.of("t", 1));
+        try (var producer =
+                nodes.client().producer(Serde.string(), Serde.string()).build()) {
+            List.of(
+                            "x".repeat(5000) + " the needle (ä.*) is far in",
+                            "{\"a\":\"NEEDLE (\\u00C4.*)\"}",
+                            "\0\1needle (ä.*)",
+                            "needle (ä)")
+                    .forEach(value -> producer.sendSync(ProducerRecord.of("t", value)));
+        }
+
+        browser.open(nodes.http(1) + "#topic?topic=t&from=oldest&valueContains=needle+(%C3%A4.*)")
+                .sees("3 records;", "is far in");
+
+        assertThat(marks()).isEqualTo("needle (ä.*)|NEEDLE (\\u00C4.*)|needle (ä.*)");
+        browser.click("Size").looksRight("records-highlighted");
+        assertThat(browser.sees("3 records;")).containsSubsequence("offset 2", "offset 1", "offset 0");
+    }
+
+    private String marks() {
+        return browser.script("return [...document.querySelectorAll('mark')].map(it => it.textContent).join('|')");
+    }
+
+    @Test
     void shouldTailPauseAndCountWhatItSkips(VarveServer nodes) throws IOException {
         create(nodes, NewTopic.of("t", 2));
         browser.open(nodes.http(1) + "#records?topic=t").press("Live tail").sees("● Live", "No new records yet");
@@ -120,7 +148,11 @@ class ConsoleRecordsIT {
         browser.click("Expand").sees("Paused", "Collapse");
         browser.looksRight("tail");
 
-        browser.click("committed").click("valueContains").type("number 1999\n").sees("● Live", "No new records yet");
+        browser.click("More filters")
+                .click("committed")
+                .click("valueContains")
+                .type("number 1999\n")
+                .sees("● Live", "No new records yet");
         try (var producer = nodes.client()
                         .producer(Serde.string(), Serde.string())
                         .transactionalId("tail")
@@ -132,7 +164,7 @@ class ConsoleRecordsIT {
                     .join();
         }
         produce(nodes, 0, 3000);
-        assertThat(browser.sees("Received 1 record", "value number 1999")).doesNotContain("Skipped", "aborted");
+        assertThat(browser.sees("Received 1 record", "k1999 number 1999")).doesNotContain("Skipped", "aborted");
         browser.click("committed")
                 .click("Search")
                 .sees("2 records; no more results", "aborted number", "aborted transaction");
@@ -288,7 +320,10 @@ class ConsoleRecordsIT {
         var placement = nodes.client().admin().placement();
         placement.move(Map.of(TopicPartition.of("t", 0), List.of(1, 3)), 1024).join();
         browser.sees("Moving 1", "leaving", "→ moving joining", " behind");
+        browser.clickTab("Reassignments").sees("Partitions moving 1", "t:0 node 3", "1, 2 → 1, 3 1 KiB/s");
+        browser.looksRight("reassignments");
         placement.cancel(List.of(TopicPartition.of("t", 0))).join();
+        browser.sees("No reassignment is in progress");
 
         browser.script("""
                 const partitions = Array.from({ length: 10000 }, (_, i) => {

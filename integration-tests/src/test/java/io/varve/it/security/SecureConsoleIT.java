@@ -12,6 +12,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -36,6 +37,11 @@ class SecureConsoleIT {
             browser.type("\t" + SecureNode.PASSWORD + "\n").sees("User:ann", "not authorized to describe the cluster");
             assertThat(browser.press("Topics").sees("prices")).doesNotContain("salaries");
             browser.press("MQTT").sees("User:ann may not describe the cluster", "varve acl allow ann describe cluster");
+            for (String page : List.of("users", "roles", "ACLs", "quotas", "reassignments")) {
+                browser.open(console + "/#" + page.toLowerCase(Locale.ROOT))
+                        .sees("You do not have permission to see " + page, "varve acl allow ann describe");
+            }
+            browser.looksRight("denied");
             browser.open(console + "/#records?topic=ann").sees("inside ann");
             assertThat(browser.open(console + "/#records?topic=prices").sees("✖", "may not read"))
                     .doesNotContain("inside");
@@ -46,12 +52,12 @@ class SecureConsoleIT {
                     .doesNotContain(SecureNode.CANARY, "Basic");
             await().untilAsserted(() -> assertThat(node.log()).containsPattern("\"refused\".*User:ann.*prices"));
 
-            browser.open(console + "/#topic?topic=prices").sees("Topic prices", "Throughput");
+            browser.open(console + "/#topic?topic=prices&tab=details").sees("Topic prices", "Throughput");
             browser.click("Delete topic")
                     .type("prices\n")
                     .sees("User:ann may not delete topic prices", "varve acl allow ann delete topic:prices");
             browser.looksRight("action-denied");
-            browser.open(console + "/#topic?topic=ann").sees("Topic ann", "Throughput");
+            browser.open(console + "/#topic?topic=ann").sees("Topic ann", "inside ann");
             // Closing the node checks that the value is in no log.
             browser.click("Produce record")
                     .click("value")

@@ -1,0 +1,57 @@
+// SPDX-License-Identifier: Apache-2.0
+// Marks the text that a search has matched. The node decides which records match; these patterns follow its rules.
+import { h } from "./preact.js";
+
+/** In one text, so that a search for a single letter cannot make the document large. */
+const MAX_MARKS = 50;
+const JSON_ESCAPES = { '"': '"', "\\": "\\", "/": "/", "\b": "b", "\f": "f", "\n": "n", "\r": "r", "\t": "t" };
+
+const literal = (text) => Array.from(text, (one) => `\\u{${one.codePointAt(0).toString(16)}}`).join("");
+
+function unicodeEscape(character) {
+  const digits = (unit) =>
+    unit
+      .charCodeAt(0)
+      .toString(16)
+      .padStart(4, "0")
+      .replace(/[a-f]/g, (digit) => `[${digit}${digit.toUpperCase()}]`);
+  return character.replace(/[\s\S]/g, (unit) => `\\\\u${digits(unit)}`);
+}
+
+/** The ways to write a character in JSON. No text matches two of them, so the pattern never backtracks far. */
+function inJson(character, matchCase) {
+  const cases = new Set(matchCase ? [character] : [character, character.toLowerCase(), character.toUpperCase()]);
+  const ways = [
+    character !== "\\" && literal(character),
+    JSON_ESCAPES[character] && literal(`\\${JSON_ESCAPES[character]}`),
+    ...[...cases].map(unicodeEscape),
+  ];
+  return `(?:${ways.filter(Boolean).join("|")})`;
+}
+
+function pattern(text, matchCase) {
+  if (!text) return null;
+  const parts = matchCase ? [...text] : text.replace(/ß/giu, "ss").match(/ss|./gisu);
+  const source = (write) => parts.map((part) => (/^ss$/i.test(part) ? `(?:ss|${write("ß")})` : write(part))).join("");
+  return new RegExp(`${source((one) => inJson(one, matchCase))}|${source(literal)}`, matchCase ? "gu" : "giu");
+}
+
+/** Returns the pattern for the key, the value and a header of a query of the records page, or null if it has none. */
+export const patterns = ({ key, keyContains, valueContains, headerContains, matchCase }) => ({
+  key: key ? pattern(key, true) : pattern(keyContains, matchCase),
+  value: pattern(valueContains, matchCase),
+  header: pattern(headerContains, matchCase),
+});
+
+/** Returns text nodes and `mark` elements. */
+export function marked(text, wanted) {
+  if (!wanted) return text;
+  const parts = [];
+  let at = 0;
+  for (const match of text.matchAll(wanted)) {
+    parts.push(text.slice(at, match.index), h("mark", null, match[0]));
+    at = match.index + match[0].length;
+    if (parts.length >= 2 * MAX_MARKS) break;
+  }
+  return [...parts, text.slice(at)];
+}

@@ -1,0 +1,57 @@
+// SPDX-License-Identifier: Apache-2.0
+// The short forms of a record's key, value and headers, for a row of the table.
+import { plural } from "./controls.js";
+import { marked } from "./highlight.js";
+import { quiet } from "./parts.js";
+import { isReadable, toBytes, toHex, toText } from "./payload.js";
+import { h } from "./preact.js";
+
+const PREVIEW = { base64: 320, characters: 240, beforeMatch: 40, hexBytes: 32, headers: 3, headerName: 80 };
+
+const wholeText = (base64 = "") => new TextDecoder().decode(toBytes(base64));
+const oneLine = (text) => text.replace(/\s*\n\s*/g, " ");
+
+/** The beginning of a key or a value, by which it is sorted. */
+export const beginning = (base64 = "") => wholeText(base64.slice(0, PREVIEW.base64));
+
+/** Returns the text around the first match, wherever that is, or null if there is none. */
+function excerpt(text, wanted) {
+  const at = text.search(wanted);
+  if (at < 0) return null;
+  // An excerpt never ends between the halves of a surrogate pair.
+  const edge = (index) => (text.codePointAt(index - 1) > 0xffff ? index + 1 : index);
+  const start = at < PREVIEW.characters / 2 ? 0 : edge(at - PREVIEW.beforeMatch);
+  const end = edge(start + PREVIEW.characters);
+  const part = oneLine(text.slice(start, end)).replace(/[^\P{Cc}\t]/gu, "\ufffd");
+  return [start > 0 && "…", marked(part, wanted), end < text.length && "…"];
+}
+
+/** Decodes only what it shows. */
+function prefix(base64) {
+  if (!base64) return quiet(base64 === "" ? "(empty)" : "(null)");
+  const isPrefix = base64.length > PREVIEW.base64;
+  const data = toBytes(base64.slice(0, PREVIEW.base64));
+  const text = toText(data, isPrefix);
+  return isReadable(text)
+    ? [oneLine(text), isPrefix && "…"]
+    : [quiet("(hex) "), toHex(data.subarray(0, PREVIEW.hexBytes)), data.length > PREVIEW.hexBytes && "…"];
+}
+
+export const preview = (base64, wanted) =>
+  h("pre", null, (wanted && excerpt(wholeText(base64), wanted)) || prefix(base64));
+
+/** Headers that match come first. */
+export function headersPreview(headers, wanted) {
+  const name = (text) => (text.length > PREVIEW.headerName ? `${text.slice(0, PREVIEW.headerName)}…` : text);
+  const matching = new Map();
+  for (const header of wanted ? headers : []) {
+    const found = matching.size < PREVIEW.headers && excerpt(`${header.key}=${wholeText(header.value)}`, wanted);
+    if (found) matching.set(header, found);
+  }
+  return [
+    [...new Set([...matching.keys(), ...headers.slice(0, PREVIEW.headers)])]
+      .slice(0, PREVIEW.headers)
+      .map((header) => h("pre", null, matching.get(header) ?? [`${name(header.key)}=`, prefix(header.value)])),
+    headers.length > PREVIEW.headers && quiet(plural(headers.length - PREVIEW.headers, "more header")),
+  ];
+}
