@@ -5,6 +5,8 @@ import io.varve.broker.error.BrokerException;
 import io.varve.broker.error.Futures;
 import io.varve.broker.error.Refusals;
 import io.varve.broker.security.Caller;
+import io.varve.metadata.balance.Plan;
+import io.varve.metadata.balance.PlanTask;
 import io.varve.metadata.command.BrokerRef;
 import io.varve.metadata.image.BrokerImage;
 import io.varve.metadata.image.BrokerImage.Duty;
@@ -19,6 +21,8 @@ import io.varve.proto.v1.ErrorReason;
 import io.varve.proto.v1.ListReassignmentsRequest;
 import io.varve.proto.v1.ListReassignmentsResponse;
 import io.varve.proto.v1.PartitionElection;
+import io.varve.proto.v1.PinPartitionsRequest;
+import io.varve.proto.v1.PinPartitionsResponse;
 import io.varve.proto.v1.PlanReassignmentsRequest;
 import io.varve.proto.v1.PlanReassignmentsResponse;
 import io.varve.proto.v1.QuorumRole;
@@ -95,6 +99,17 @@ public final class PlacementAdmin {
         caller.authorize(request);
         return new PlacementPlans(context.nodes(), context.calls())
                 .plan(context.image().get(), request);
+    }
+
+    /** Plans for this node's controller, which acts for the cluster itself. */
+    public CompletableFuture<Plan> planHealing(PlanTask task) {
+        return new PlacementPlans(context.nodes(), context.calls()).plan(task);
+    }
+
+    public CompletableFuture<PinPartitionsResponse> pinPartitions(Caller caller, PinPartitionsRequest request) {
+        caller.authorize(request);
+        return Futures.withBrokerErrors(
+                Reassignments.pin(context.controllerFor(caller), context.image().get(), request));
     }
 
     public CompletableFuture<SetNodeDutyResponse> setNodeDuty(Caller caller, SetNodeDutyRequest request) {

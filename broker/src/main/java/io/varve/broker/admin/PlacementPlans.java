@@ -7,6 +7,7 @@ import io.varve.metadata.balance.Goal;
 import io.varve.metadata.balance.Plan;
 import io.varve.metadata.balance.Plan.NodeShares;
 import io.varve.metadata.balance.Plan.PlannedMove;
+import io.varve.metadata.balance.PlanTask;
 import io.varve.metadata.balance.Planner;
 import io.varve.metadata.image.BrokerImage;
 import io.varve.metadata.image.BrokerImage.Duty;
@@ -34,6 +35,13 @@ record PlacementPlans(LeaderQueries leaders, Executor calls) {
         Goal goal = goal(image, request);
         return LogSizes.ask(image, leaders)
                 .thenApplyAsync(sizes -> answer(image, Planner.plan(image, sizes, goal)), calls);
+    }
+
+    /** Returns at once, because the caller is the controller's loop. */
+    CompletableFuture<Plan> plan(PlanTask task) {
+        return CompletableFuture.completedFuture(task.image())
+                .thenComposeAsync(image -> LogSizes.ask(image, leaders), calls)
+                .thenApplyAsync(sizes -> Planner.plan(task, sizes), calls);
     }
 
     private static Goal goal(MetadataImage image, PlanReassignmentsRequest request) {

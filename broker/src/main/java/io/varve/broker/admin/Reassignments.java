@@ -6,30 +6,38 @@ import io.varve.broker.error.Futures;
 import io.varve.broker.inspection.LeaderQueries;
 import io.varve.metadata.Controller;
 import io.varve.metadata.command.CommandBody.AlterReassignments;
+import io.varve.metadata.command.CommandBody.MoveKind;
 import io.varve.metadata.command.CommandBody.PartitionToMove;
 import io.varve.metadata.image.CommandResult.PartitionResult;
+import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.PartitionImage;
 import io.varve.metadata.image.PartitionImage.Move;
 import io.varve.metadata.image.TopicImage;
+import io.varve.metadata.machine.FeatureLevels;
 import io.varve.proto.internal.v1.InspectPartitionResponse;
 import io.varve.proto.v1.AlterReassignmentsRequest;
 import io.varve.proto.v1.AlterReassignmentsResponse;
 import io.varve.proto.v1.ListReassignmentsRequest;
 import io.varve.proto.v1.ListReassignmentsResponse;
 import io.varve.proto.v1.PartitionReassignment;
+import io.varve.proto.v1.PinPartitionsRequest;
+import io.varve.proto.v1.PinPartitionsResponse;
+import io.varve.proto.v1.PinnedPartitions;
 import io.varve.proto.v1.ReassignmentListing;
 import io.varve.proto.v1.ReassignmentResult;
 import io.varve.proto.v1.ReassignmentTarget;
 import io.varve.proto.v1.ReplicaState;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 
-/** Starts, cancels and lists partition reassignments. <i>Thread-safe.</i> */
+/** Starts, cancels and lists partition reassignments, and pins partitions. <i>Thread-safe.</i> */
 record Reassignments(LeaderQueries leaders) {
 
     /** This many partitions fill less than half of the largest metadata command. */
@@ -47,6 +55,9 @@ record Reassignments(LeaderQueries leaders) {
         if (request.getBytesPerSecond() < 0) {
             throw AdminErrors.invalid("bytes_per_second must be 0 or more, but is " + request.getBytesPerSecond());
         }
+        // Below that level nothing is pinned, and older voters know only one kind.
+        boolean keepsPins = request.getKeepPins() && image.featureLevel() >= FeatureRange.HEALING;
+        MoveKind kind = keepsPins ? MoveKind.KEEP_PIN : MoveKind.OPERATOR;
         var response = AlterReassignmentsResponse.newBuilder();
         List<PartitionToMove> moves = new ArrayList<>();
         List<ReassignmentResult.Builder> pending = new ArrayList<>();
@@ -56,7 +67,7 @@ record Reassignments(LeaderQueries leaders) {
                 UUID topicId = AdminErrors.requirePartition(image, one.getTopic(), one.getPartition())
                         .id();
                 moves.add(new PartitionToMove(
-                        topicId, one.getPartition(), one.getReplicasList(), request.getBytesPerSecond()));
+                        topicId, one.getPartition(), one.getReplicasList(), request.getBytesPerSecond(), kind, 0));
                 pending.add(result);
             } catch (BrokerException refused) {
                 result.setError(refused.error());
@@ -71,6 +82,37 @@ record Reassignments(LeaderQueries leaders) {
             }
             return response.build();
         });
+    }
+
+    static CompletableFuture<PinPartitionsResponse> pin(
+            Controller controller, MetadataImage image, PinPartitionsRequest request) {
+        if (request.getTopicsCount() == 0) {
+            throw AdminErrors.invalid("topics must have at least 1 element, but has 0");
+        }
+        Set<PartitionToMove> selected = new LinkedHashSet<>();
+        for (PinnedPartitions one : request.getTopicsList()) {
+            TopicImage topic = image.topic(one.getTopic())
+                    .orElseThrow(() -> new BrokerException(AdminErrors.unknownTopic(one.getTopic())));
+            List<Integer> numbers = one.getPartitionsCount() > 0
+                    ? one.getPartitionsList()
+                    : topic.partitions().stream().map(PartitionImage::partition).toList();
+            for (int number : numbers) {
+                AdminErrors.requirePartition(image, topic.name(), number);
+                selected.add(PartitionToMove.pin(topic.id(), number, request.getPinned()));
+            }
+        }
+        List<PartitionToMove> pins = List.copyOf(selected);
+        // An older controller would ignore the kind of these changes, and take them for cancellations.
+        FeatureLevels.refusal(image, new AlterReassignments(pins)).ifPresent(refusal -> {
+            throw new BrokerException(AdminErrors.of(refusal));
+        });
+        CompletableFuture<?> done = CompletableFuture.completedFuture(null);
+        for (int from = 0; from < pins.size(); from += MAX_PARTITIONS) {
+            var part = new AlterReassignments(pins.subList(from, Math.min(pins.size(), from + MAX_PARTITIONS)));
+            done = done.thenCompose(earlier -> controller.alterReassignments(part));
+        }
+        return done.thenApply(all ->
+                PinPartitionsResponse.newBuilder().setPartitions(pins.size()).build());
     }
 
     /** The metadata machine refuses a reassignment to the replicas that a partition has. As in Kafka, the client gets a success. */
@@ -93,17 +135,33 @@ record Reassignments(LeaderQueries leaders) {
             }
         }
         List<CompletableFuture<ReassignmentListing>> moving = new ArrayList<>();
-        image.topics().all().stream()
+        List<TopicImage> topics = image.topics().all().stream()
                 .filter(topic ->
                         request.getTopicsCount() == 0 || request.getTopicsList().contains(topic.name()))
                 .sorted(Comparator.comparing(TopicImage::name))
-                .forEach(topic -> topic.partitions().stream()
-                        .filter(p -> p.move().isPresent())
-                        .forEach(p -> moving.add(list(image, topic, p))));
+                .toList();
+        topics.forEach(topic -> topic.partitions().stream()
+                .filter(p -> p.move().isPresent())
+                .forEach(p -> moving.add(list(image, topic, p))));
+        List<PinnedPartitions> pinned = request.getIncludePinned() ? pinned(topics) : List.of();
         return Futures.all(moving)
                 .thenApply(listings -> ListReassignmentsResponse.newBuilder()
                         .addAllReassignments(listings)
+                        .addAllPinned(pinned)
                         .build());
+    }
+
+    private static List<PinnedPartitions> pinned(List<TopicImage> topics) {
+        return topics.stream()
+                .map(topic -> PinnedPartitions.newBuilder()
+                        .setTopic(topic.name())
+                        .addAllPartitions(topic.partitions().stream()
+                                .filter(PartitionImage::pinned)
+                                .map(PartitionImage::partition)
+                                .toList())
+                        .build())
+                .filter(one -> one.getPartitionsCount() > 0)
+                .toList();
     }
 
     private CompletableFuture<ReassignmentListing> list(MetadataImage image, TopicImage topic, PartitionImage p) {
@@ -114,6 +172,7 @@ record Reassignments(LeaderQueries leaders) {
                 .addAllFrom(move.from())
                 .addAllTo(move.to())
                 .setLeader(p.leader())
+                .setAutomatic(move.automatic())
                 .setBytesPerSecond(move.bytesPerSecond())
                 .setWaitsFor(WaitReasons.ofMove(image, p));
         CompletableFuture<InspectPartitionResponse> fromLeader = p.hasLeader()

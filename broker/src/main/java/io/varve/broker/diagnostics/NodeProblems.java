@@ -17,6 +17,9 @@ public final class NodeProblems {
 
     public static final String HANGING_TRANSACTION = "HANGING_TRANSACTION";
 
+    /** The active controller reports what healing does or waits for. */
+    public static final String HEALING = "HEALING";
+
     private static final String EXPIRING = "CERTIFICATE_EXPIRING";
     private static final String EXHAUSTED = "_BUDGET_EXHAUSTED";
     private static final String UNPROTECTED = "UNPROTECTED";
@@ -33,6 +36,7 @@ public final class NodeProblems {
             case "CERTIFICATE_PROBLEM", EXPIRING -> "`varve cert status`";
             case HANGING_TRANSACTION ->
                 "`varve why TOPIC:PARTITION` finds the cause, and prints the command that ends it";
+            case HEALING -> "`varve reassign status` shows the reassignments in progress";
             default -> "see the log of node " + nodeId;
         };
         return REPORTED_ELSEWHERE.contains(reason)
@@ -85,6 +89,7 @@ public final class NodeProblems {
     static boolean isNotice(ClusterProblem problem) {
         return problem.getReason().equals(UNPROTECTED)
                 || problem.getReason().equals(EXPIRING)
+                || problem.getReason().equals(HEALING)
                 || isExhaustedBudget(problem);
     }
 

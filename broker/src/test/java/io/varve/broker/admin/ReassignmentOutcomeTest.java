@@ -2,11 +2,15 @@
 package io.varve.broker.admin;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.varve.broker.fixture.TestBroker;
 import io.varve.broker.fixture.TestImage;
 import io.varve.broker.security.Caller;
 import io.varve.proto.v1.AlterReassignmentsRequest;
+import io.varve.proto.v1.ListReassignmentsRequest;
+import io.varve.proto.v1.PinPartitionsRequest;
+import io.varve.proto.v1.PinnedPartitions;
 import io.varve.proto.v1.PlanReassignmentsRequest;
 import io.varve.proto.v1.ReassignmentResult;
 import java.util.List;
@@ -46,6 +50,66 @@ class ReassignmentOutcomeTest {
 
         assertThat(move(1, 2).getWarning()).isEmpty();
         assertThat(move(1).getWarning()).contains("t:0 is left with 1 replica", "min.insync.replicas is 2");
+    }
+
+    @Test
+    void shouldListWhatAnOperatorPlacedUntilItIsUnpinned() {
+        assertThat(pinned()).isEmpty();
+        move(2, 1);
+        assertThat(pinned()).containsExactly(selection(0));
+
+        assertThat(pin(false, selection(), selection(0))).isOne();
+        assertThat(pinned()).isEmpty();
+        assertThatThrownBy(() -> pin(true, selection(0, 7))).hasMessageContaining("7");
+        assertThat(pinned()).isEmpty();
+        pin(true, selection());
+        assertThat(pinned()).containsExactly(selection(0));
+    }
+
+    @Test
+    void shouldPinNothingInADecommission() {
+        var request = AlterReassignmentsRequest.newBuilder().setKeepPins(true);
+        request.addPartitionsBuilder().setTopic("t").addAllReplicas(List.of(2, 1));
+        var response = node.broker
+                .admin()
+                .placement()
+                .reassignments(Caller.cluster())
+                .submit(request.build())
+                .join();
+
+        assertThat(response.getResults(0).hasError()).isFalse();
+        assertThat(pinned()).isEmpty();
+    }
+
+    private static PinnedPartitions selection(Integer... partitions) {
+        return PinnedPartitions.newBuilder()
+                .setTopic("t")
+                .addAllPartitions(List.of(partitions))
+                .build();
+    }
+
+    private int pin(boolean pinned, PinnedPartitions... topics) {
+        var request = PinPartitionsRequest.newBuilder()
+                .addAllTopics(List.of(topics))
+                .setPinned(pinned)
+                .build();
+        return node.broker
+                .admin()
+                .placement()
+                .pinPartitions(Caller.cluster(), request)
+                .join()
+                .getPartitions();
+    }
+
+    private List<PinnedPartitions> pinned() {
+        var request =
+                ListReassignmentsRequest.newBuilder().setIncludePinned(true).build();
+        return node.broker
+                .admin()
+                .placement()
+                .listReassignments(Caller.cluster(), request)
+                .join()
+                .getPinnedList();
     }
 
     private ReassignmentResult move(Integer... replicas) {

@@ -95,7 +95,7 @@ final class BrokerRemove extends ClientCommand {
 
     /** Again as long as topics that are made meanwhile, or moves to it that were under way, leave something there. */
     private int empty(AdminCalls calls, NodeWatch nodes) {
-        Moves moves = new Moves(calls);
+        Moves moves = Moves.keepingPins(calls);
         while (nodes.node(id).map(NodeListing::getReplicas).orElse(0) > 0) {
             List<PartitionReassignment> wanted = Moves.of(plan(calls));
             ItemFailures failures = new ItemFailures();

@@ -35,10 +35,22 @@ public final class Moves {
 
     private final Console console;
     private final AdminCalls calls;
+    private final boolean keepsPins;
 
+    /** The reassignments pin their partitions. */
     public Moves(AdminCalls calls) {
+        this(calls, false);
+    }
+
+    private Moves(AdminCalls calls, boolean keepsPins) {
         this.console = calls.console();
         this.calls = calls;
+        this.keepsPins = keepsPins;
+    }
+
+    /** For reassignments whose replicas the operator has not chosen. */
+    public static Moves keepingPins(AdminCalls calls) {
+        return new Moves(calls, true);
     }
 
     public static List<PartitionReassignment> of(PlanReassignmentsResponse plan) {
@@ -59,6 +71,7 @@ public final class Moves {
             AlterReassignmentsRequest request = AlterReassignmentsRequest.newBuilder()
                     .addAllPartitions(moves.subList(from, Math.min(moves.size(), from + MOST_AT_ONCE)))
                     .setBytesPerSecond(bytesPerSecond)
+                    .setKeepPins(keepsPins)
                     .build();
             AlterReassignmentsResponse answer = calls.placement(admin -> admin.alter(request));
             results.addAll(answer.getResultsList());

@@ -23,7 +23,7 @@ import picocli.CommandLine.Parameters;
         description = {
             "Start partition reassignments.",
             "The command applies the plan in FILE. Without FILE, it computes a plan as varve"
-                    + " reassign plan does, shows it, and asks for confirmation."
+                    + " reassign plan does, shows it, and asks for confirmation. The partitions are pinned, so that healing does not move them."
         },
         footer = {
             "  varve reassign apply --throttle 50MB/s --wait",

@@ -15,7 +15,7 @@ import picocli.CommandLine.Parameters;
         name = "cancel",
         description = {
             "Cancel reassignments that are in progress.",
-            "Each partition returns to the replicas that it had before."
+            "Each partition returns to the replicas that it had before, and is pinned, so that healing does not move it again."
         },
         footer = {"  varve reassign cancel orders:0", "  varve reassign cancel --all"})
 final class ReassignCancel extends ClientCommand {

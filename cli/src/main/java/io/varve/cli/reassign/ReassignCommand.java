@@ -7,5 +7,12 @@ import picocli.CommandLine.Command;
 @Command(
         name = "reassign",
         description = "Balance replicas across nodes with partition reassignments.",
-        subcommands = {ReassignPlan.class, ReassignApply.class, ReassignStatus.class, ReassignCancel.class})
+        subcommands = {
+            ReassignPlan.class,
+            ReassignApply.class,
+            ReassignStatus.class,
+            ReassignCancel.class,
+            ReassignPin.class,
+            ReassignUnpin.class
+        })
 public final class ReassignCommand extends ParentCommand {}

@@ -1,25 +1,32 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.reassign;
 
+import io.varve.cli.AdminCalls;
 import io.varve.cli.ExitStatus;
 import io.varve.cli.ReportCommand;
 import io.varve.cli.Table;
 import io.varve.cli.Units;
 import io.varve.cli.WatchOptions;
 import io.varve.proto.v1.ListReassignmentsResponse;
+import io.varve.proto.v1.PinnedPartitions;
 import io.varve.proto.v1.ReassignmentListing;
 import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 @Command(
         name = "status",
         description = {
             "Show the reassignments that are in progress.",
-            "Each one is shown with its progress, its rate and what it is waiting for."
+            "Each one is shown with its progress, its rate and what it is waiting for. varve cluster health shows why healing waits."
         },
-        footer = {"  varve reassign status", "  varve reassign status orders --watch"})
+        footer = {
+            "  varve reassign status",
+            "  varve reassign status orders --watch",
+            "  varve reassign status --pinned"
+        })
 final class ReassignStatus extends ReportCommand {
     @Mixin
     private WatchOptions watch = new WatchOptions();
@@ -27,10 +34,22 @@ final class ReassignStatus extends ReportCommand {
     @Parameters(paramLabel = "TOPIC", arity = "0..*", description = "The topic names (default: all topics).")
     private List<String> topics = List.of();
 
+    @Option(
+            names = "--pinned",
+            description = "List the pinned partitions, which healing never moves, instead of the reassignments.")
+    private boolean pinned;
+
     @Override
     protected int run() {
-        Moves moves = new Moves(connect());
+        AdminCalls calls = connect();
+        Moves moves = new Moves(calls);
         return watch.run(console(), () -> {
+            if (pinned) {
+                List<PinnedPartitions> pins =
+                        calls.placement(admin -> admin.listWithPins(topics)).getPinnedList();
+                print(ListReassignmentsResponse.newBuilder().addAllPinned(pins), () -> Pins.render(pins));
+                return ExitStatus.OK.code();
+            }
             List<ReassignmentListing> found = moves.list(topics);
             print(ListReassignmentsResponse.newBuilder().addAllReassignments(found), () -> render(found));
             return ExitStatus.OK.code();
@@ -60,6 +79,8 @@ final class ReassignStatus extends ReportCommand {
                     Moves.timeLeft(move),
                     move.getWaitsFor());
         }
-        return table.render();
+        long automatic =
+                moves.stream().filter(ReassignmentListing::getAutomatic).count();
+        return table.render() + (automatic == 0 ? "" : "healing started " + automatic + " of these reassignments\n");
     }
 }

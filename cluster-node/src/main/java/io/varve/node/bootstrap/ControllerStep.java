@@ -1,25 +1,32 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.bootstrap;
 
+import io.varve.broker.diagnostics.NodeProblems;
 import io.varve.loop.LoopThread;
 import io.varve.metadata.Controller;
 import io.varve.metadata.MetadataQuorum;
 import io.varve.metadata.MetadataSource;
+import io.varve.metadata.balance.Plan;
+import io.varve.metadata.balance.PlanTask;
 import io.varve.metadata.controller.ControllerSettings;
 import io.varve.metadata.controller.SlowNodeSettings;
 import io.varve.metadata.runtime.ControllerLoop;
+import io.varve.metadata.runtime.HealingSupport;
 import io.varve.node.config.NodeConfig;
 import io.varve.node.control.ControllerClient;
 import io.varve.node.control.ControllerGrpcService;
 import io.varve.node.control.NetworkLag;
 import io.varve.node.control.NodeDialler;
 import io.varve.node.control.Voters;
+import io.varve.node.health.NodeHealth;
 import io.varve.proto.Uuids;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -36,6 +43,11 @@ final class ControllerStep implements NodeStep, QuorumStep.Listener {
 
     private static final int DIAL_THREADS = 8;
 
+    /** Healing acts only when no node has started or stopped for this many session timeouts. */
+    private static final int STEADY_SESSIONS = 10;
+
+    private static final String HEALING_COMPONENT = "healing";
+
     private final NodeConfig config;
     private final ThreadsStep threads;
     private final PeerListenerStep peers;
@@ -43,6 +55,7 @@ final class ControllerStep implements NodeStep, QuorumStep.Listener {
     private @Nullable ExecutorService dials;
     private @Nullable ControllerGrpcService service; // guarded by this
     private boolean stopped; // guarded by this
+    private @Nullable HealingSupport healing; // guarded by this
     private volatile @Nullable ControllerLoop here; // volatile: written under the lock, read by every thread
     private @Nullable Voters voters;
     private @Nullable ControllerClient client;
@@ -101,6 +114,9 @@ final class ControllerStep implements NodeStep, QuorumStep.Listener {
                         settings.dialTimeout()),
                 threads.tasks());
         loop.allowForLag(new NetworkLag(threads.network().afterSockets(), System::nanoTime));
+        if (healing != null) {
+            loop.supportHealing(healing);
+        }
         ControllerGrpcService serving = new ControllerGrpcService(loop);
         here = loop;
         service = serving;
@@ -121,6 +137,23 @@ final class ControllerStep implements NodeStep, QuorumStep.Listener {
         }
         if (!stopped) {
             voters().changed();
+        }
+    }
+
+    /** Lets this node's controller heal the cluster. The planner needs the broker, which starts later than the controller. */
+    synchronized void supportHealing(Function<PlanTask, CompletableFuture<Plan>> planner, NodeHealth health) {
+        Duration steady = config.cluster().membership().sessionTimeout().multipliedBy(STEADY_SESSIONS);
+        HealingSupport support = new HealingSupport(planner, steady, status -> {
+            if (status.isEmpty()) {
+                health.clear(HEALING_COMPONENT);
+            } else {
+                health.warn(HEALING_COMPONENT, NodeProblems.HEALING, status);
+            }
+        });
+        healing = support;
+        ControllerLoop own = here;
+        if (own != null) {
+            own.supportHealing(support);
         }
     }
 

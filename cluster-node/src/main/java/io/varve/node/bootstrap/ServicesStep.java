@@ -105,6 +105,7 @@ final class ServicesStep implements NodeStep {
                 base.threads().tasks());
         broker = assembled;
         changes.listen(assembled::imageChanged);
+        base.controller().supportHealing(assembled.admin().placement()::planHealing, node.health());
         for (Feature feature : features.all) {
             assembled.diagnostics().watch(feature.purpose());
             feature.serve(assembled);

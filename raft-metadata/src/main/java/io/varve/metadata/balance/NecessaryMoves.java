@@ -4,12 +4,14 @@ package io.varve.metadata.balance;
 import static io.varve.metadata.balance.Layout.NONE;
 
 import io.varve.metadata.image.MetadataError;
+import io.varve.metadata.image.PartitionImage;
 import io.varve.proto.v1.ErrorReason;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Predicate;
 
 /**
  * What has to be done whether it evens anything out or not: leaving nodes get rid of what they have, partitions get the
@@ -30,11 +32,12 @@ final class NecessaryMoves {
     }
 
     /** Gives one problem for each partition that cannot go where it should. */
-    static List<MetadataError> make(Layout layout, Goal goal) {
+    static List<MetadataError> make(Layout layout, Goal goal, Predicate<PartitionImage> movable) {
         var moves = new NecessaryMoves(layout, goal);
         for (int i = 0; i < layout.partitions(); i++) {
             int p = layout.mixed(i);
-            if (goal.includes(layout.origin(p).topic())) {
+            if (goal.includes(layout.origin(p).topic())
+                    && movable.test(layout.origin(p).partition())) {
                 moves.settle(p);
             }
         }

@@ -33,27 +33,27 @@ final class NodeTable {
     private final int[] taking;
     private final Racks apart;
 
-    NodeTable(Collection<BrokerImage> brokers, Set<Integer> leaving) {
+    NodeTable(Collection<BrokerImage> brokers, Set<Integer> leaving, Set<Integer> spared) {
         this.nodes = List.copyOf(brokers);
         this.roles = new Role[nodes.size()];
         for (int i = 0; i < roles.length; i++) {
-            roles[i] = role(nodes.get(i), leaving);
+            roles[i] = role(nodes.get(i), leaving, spared);
             numbers.put(nodes.get(i).id(), i);
         }
         this.taking = IntStream.range(0, roles.length)
                 .filter(i -> roles[i] == Role.TAKES)
                 .toArray();
         this.apart = new Racks(nodes.stream()
-                .filter(node -> role(node, leaving) != Role.LEAVES)
+                .filter(node -> role(node, leaving, spared) != Role.LEAVES)
                 .toList());
         this.racks = numbered(apart);
     }
 
-    private static Role role(BrokerImage node, Set<Integer> leaving) {
+    private static Role role(BrokerImage node, Set<Integer> leaving, Set<Integer> spared) {
         if (node.duty() == Duty.LEAVE || leaving.contains(node.id())) {
             return Role.LEAVES;
         }
-        return node.eligible() ? Role.TAKES : Role.KEEPS;
+        return node.eligible() && !spared.contains(node.id()) ? Role.TAKES : Role.KEEPS;
     }
 
     private int[] numbered(Racks apart) {

@@ -11,6 +11,7 @@ import io.varve.metadata.image.ReplicaId;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Set;
 import java.util.function.ToLongFunction;
 
 /**
@@ -35,10 +36,16 @@ public final class Planner {
 
     /** @param sizes bytes of one replica of each partition */
     public static Plan plan(MetadataImage image, ToLongFunction<ReplicaId> sizes, Goal goal) {
-        var nodes = new NodeTable(image.brokers().values(), goal.leaving());
-        var layout = new Layout(image, nodes, sizes);
+        return plan(new PlanTask(image, goal, partition -> true, Set.of()), sizes);
+    }
+
+    /** @param sizes bytes of one replica of each partition */
+    public static Plan plan(PlanTask task, ToLongFunction<ReplicaId> sizes) {
+        var goal = task.goal();
+        var nodes = new NodeTable(task.image().brokers().values(), goal.leaving(), task.spared());
+        var layout = new Layout(task.image(), nodes, sizes);
         var before = shares(layout);
-        var problems = NecessaryMoves.make(layout, goal);
+        var problems = NecessaryMoves.make(layout, goal, task.movable());
         if (!goal.onlyLeaving()) {
             evenOut(layout);
         }

@@ -287,11 +287,40 @@ public sealed interface CommandBody {
     /**
      * @param replicas node ids, the preferred leader first; none to give up the move under way
      * @param bytesPerSecond how fast a leader sends what its moving partitions lack, over all of them; 0 for no limit
+     * @param partitionEpoch for {@link MoveKind#HEALING}, the epoch on which the decision was based; otherwise 0
      */
-    record PartitionToMove(UUID topicId, int partition, List<Integer> replicas, long bytesPerSecond) {
+    record PartitionToMove(
+            UUID topicId,
+            int partition,
+            List<Integer> replicas,
+            long bytesPerSecond,
+            MoveKind kind,
+            int partitionEpoch) {
         public PartitionToMove {
             replicas = List.copyOf(replicas);
         }
+
+        public PartitionToMove(UUID topicId, int partition, List<Integer> replicas, long bytesPerSecond) {
+            this(topicId, partition, replicas, bytesPerSecond, MoveKind.OPERATOR, 0);
+        }
+
+        public static PartitionToMove pin(UUID topicId, int partition, boolean pinned) {
+            return new PartitionToMove(topicId, partition, List.of(), 0, pinned ? MoveKind.PIN : MoveKind.UNPIN, 0);
+        }
+    }
+
+    /** Who asks for a reassignment, and what becomes of the partition's pin (P59). All but the first need feature level 9. */
+    enum MoveKind {
+        /** An operator's choice, which pins the partition from feature level 9. */
+        OPERATOR,
+        /** An operator's reassignment that leaves the pin as it is, as in a decommission. */
+        KEEP_PIN,
+        /** A decision of healing, which is refused for a pinned partition. */
+        HEALING,
+        /** Only pins the partition. */
+        PIN,
+        /** Only removes the pin. */
+        UNPIN
     }
 
     /** What a node is to do beside keeping what it has. */

@@ -9,6 +9,7 @@ import io.varve.metadata.command.CommandBody.AcknowledgedLoss;
 import io.varve.metadata.command.CommandBody.AlterPartition;
 import io.varve.metadata.command.CommandBody.AlterReassignments;
 import io.varve.metadata.command.CommandBody.ElectLeaders;
+import io.varve.metadata.command.CommandBody.MoveKind;
 import io.varve.metadata.command.CommandBody.PartitionToAlter;
 import io.varve.metadata.command.CommandBody.PartitionToElect;
 import io.varve.metadata.command.CommandBody.PartitionToMove;
@@ -140,7 +141,9 @@ final class PartitionBodyCodec {
                     .setTopicId(Uuids.toBytes(p.topicId()))
                     .setPartition(p.partition())
                     .addAllReplicas(p.replicas())
-                    .setBytesPerSecond(p.bytesPerSecond());
+                    .setBytesPerSecond(p.bytesPerSecond())
+                    .setKind(kind(p.kind()))
+                    .setPartitionEpoch(p.partitionEpoch());
         }
         return out.build();
     }
@@ -152,8 +155,31 @@ final class PartitionBodyCodec {
                                 Uuids.fromBytes(p.getTopicId()),
                                 p.getPartition(),
                                 p.getReplicasList(),
-                                p.getBytesPerSecond()))
+                                p.getBytesPerSecond(),
+                                kind(p.getKind()),
+                                p.getPartitionEpoch()))
                         .toList());
+    }
+
+    private static io.varve.proto.metadata.v1.MoveKind kind(MoveKind kind) {
+        return switch (kind) {
+            case OPERATOR -> io.varve.proto.metadata.v1.MoveKind.MOVE_KIND_UNSPECIFIED;
+            case KEEP_PIN -> io.varve.proto.metadata.v1.MoveKind.MOVE_KIND_KEEP_PIN;
+            case HEALING -> io.varve.proto.metadata.v1.MoveKind.MOVE_KIND_HEALING;
+            case PIN -> io.varve.proto.metadata.v1.MoveKind.MOVE_KIND_PIN;
+            case UNPIN -> io.varve.proto.metadata.v1.MoveKind.MOVE_KIND_UNPIN;
+        };
+    }
+
+    private static MoveKind kind(io.varve.proto.metadata.v1.MoveKind kind) {
+        return switch (kind) {
+            case MOVE_KIND_UNSPECIFIED -> MoveKind.OPERATOR;
+            case MOVE_KIND_KEEP_PIN -> MoveKind.KEEP_PIN;
+            case MOVE_KIND_HEALING -> MoveKind.HEALING;
+            case MOVE_KIND_PIN -> MoveKind.PIN;
+            case MOVE_KIND_UNPIN -> MoveKind.UNPIN;
+            case UNRECOGNIZED -> throw new IllegalArgumentException("a reassignment has an unknown kind");
+        };
     }
 
     static MessageLite encode(ResignLeadership c) {

@@ -47,6 +47,9 @@ public record FeatureRange(int min, int max) {
     /** From here on the metadata records which nodes have replaced their disks. */
     public static final int REPLACED_DISKS = 9;
 
+    /** From here on the metadata records which partitions an operator placed, and the cluster can heal itself (P59). */
+    public static final int HEALING = 9;
+
     /** From here on the state of queues may contain bitmaps, which have format version 2 (Q23). */
     public static final int QUEUE_BITMAPS = 9;
 

@@ -33,15 +33,24 @@ public record PartitionImage(
      * @param replicas node ids, the preferred leader first
      * @param directories for each replica the directory that holds it
      * @param move where they are on their way to; meanwhile {@code replicas} has those of both sides (P43)
+     * @param pinned whether an operator placed the replicas, so that healing leaves them alone (P59)
      */
-    public record Assignment(List<Integer> replicas, List<UUID> directories, Optional<Move> move) {
+    public record Assignment(List<Integer> replicas, List<UUID> directories, Optional<Move> move, boolean pinned) {
         public Assignment {
             replicas = List.copyOf(replicas);
             directories = List.copyOf(directories);
         }
 
         public Assignment(List<Integer> replicas, List<UUID> directories) {
-            this(replicas, directories, Optional.empty());
+            this(replicas, directories, Optional.empty(), false);
+        }
+
+        public Assignment(List<Integer> replicas, List<UUID> directories, Optional<Move> move) {
+            this(replicas, directories, move, false);
+        }
+
+        public Assignment withPin(boolean next) {
+            return new Assignment(replicas, directories, move, next);
         }
     }
 
@@ -49,11 +58,17 @@ public record PartitionImage(
      * @param from the replicas as they were
      * @param to the replicas as they will be, the preferred leader first
      * @param bytesPerSecond how fast a leader sends what its moving partitions lack, over all of them; 0 for no limit
+     * @param automatic whether healing started it
      */
-    public record Move(List<Integer> from, List<Integer> to, long bytesPerSecond) {
+    public record Move(List<Integer> from, List<Integer> to, long bytesPerSecond, boolean automatic) {
         public Move {
             from = List.copyOf(from);
             to = List.copyOf(to);
+        }
+
+        /** An operator's reassignment. */
+        public Move(List<Integer> from, List<Integer> to, long bytesPerSecond) {
+            this(from, to, bytesPerSecond, false);
         }
 
         /** Node ids that it brings, in the order of its goal. */
@@ -102,6 +117,15 @@ public record PartitionImage(
 
     public Optional<Move> move() {
         return assignment.move();
+    }
+
+    public boolean pinned() {
+        return assignment.pinned();
+    }
+
+    /** Whether a reassignment that healing started is in progress. */
+    public boolean isHealing() {
+        return move().filter(Move::automatic).isPresent();
     }
 
     /**

@@ -271,12 +271,14 @@ public final class RecordCodec {
                 .setMinIsr(p.minIsr())
                 .setDurability(durability(p.durability()))
                 .setLastUncleanEpoch(p.lastUncleanEpoch())
-                .setLeaderChosen(p.leadership().chosen());
+                .setLeaderChosen(p.leadership().chosen())
+                .setPinned(p.pinned());
         p.move()
                 .ifPresent(m -> out.setMove(PartitionMove.newBuilder()
                         .addAllFrom(m.from())
                         .addAllTo(m.to())
-                        .setBytesPerSecond(m.bytesPerSecond())));
+                        .setBytesPerSecond(m.bytesPerSecond())
+                        .setAutomatic(m.automatic())));
         return out.build();
     }
 
@@ -290,7 +292,8 @@ public final class RecordCodec {
                 new Assignment(
                         p.getReplicasList(),
                         directories,
-                        p.hasMove() ? Optional.of(move(p.getMove())) : Optional.empty()),
+                        p.hasMove() ? Optional.of(move(p.getMove())) : Optional.empty(),
+                        p.getPinned()),
                 new InSync(p.getIsrList(), p.getElrList(), p.getLastKnownElrList()),
                 new Leadership(p.getLeader(), p.getLeaderEpoch(), p.getLeaderChosen()),
                 p.getPartitionEpoch(),
@@ -322,7 +325,7 @@ public final class RecordCodec {
     }
 
     private static Move move(PartitionMove m) {
-        return new Move(m.getFromList(), m.getToList(), m.getBytesPerSecond());
+        return new Move(m.getFromList(), m.getToList(), m.getBytesPerSecond(), m.getAutomatic());
     }
 
     public static io.varve.proto.metadata.v1.NodeReport report(NodeReport r) {

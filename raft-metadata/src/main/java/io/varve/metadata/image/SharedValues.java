@@ -22,7 +22,7 @@ public final class SharedValues {
     }
 
     private PartitionImage in(PartitionImage p) {
-        var assignment = new Assignment(each(p.replicas()), each(p.assignment().directories()), p.move());
+        var assignment = new Assignment(each(p.replicas()), each(p.assignment().directories()), p.move(), p.pinned());
         var replicas = assignment.replicas();
         return new PartitionImage(
                 p.partition(),

@@ -145,7 +145,7 @@ final class BrokerCommands {
     private static PartitionImage moved(PartitionImage p, int node, UUID directory) {
         var directories = new java.util.ArrayList<>(p.assignment().directories());
         directories.set(p.replicas().indexOf(node), directory);
-        var assignment = new PartitionImage.Assignment(p.replicas(), directories, p.move());
+        var assignment = new PartitionImage.Assignment(p.replicas(), directories, p.move(), p.pinned());
         return p.nextAssignment(assignment, p.inSync(), p.leadership(), p.minIsr());
     }
 

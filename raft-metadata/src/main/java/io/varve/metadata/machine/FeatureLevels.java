@@ -50,6 +50,9 @@ public final class FeatureLevels {
         if (body instanceof AddMqttRoute add && add.route().publisherOrder()) {
             return below(image, FeatureRange.MEMORY_BOUNDS);
         }
+        if (body instanceof AlterReassignments moves && MoveCommands.needsPins(moves)) {
+            return below(image, FeatureRange.HEALING);
+        }
         if (needsMqtt(body)) {
             return mqttRefusal(image);
         }

@@ -2,10 +2,12 @@
 package io.varve.metadata.machine;
 
 import io.varve.metadata.command.CommandBody.AlterReassignments;
+import io.varve.metadata.command.CommandBody.MoveKind;
 import io.varve.metadata.command.CommandBody.PartitionToMove;
 import io.varve.metadata.image.CommandResult;
 import io.varve.metadata.image.CommandResult.PartitionResult;
 import io.varve.metadata.image.CommandResult.Partitions;
+import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.MetadataError;
 import io.varve.metadata.image.MetadataRecord.BrokerRecord;
 import io.varve.metadata.image.MetadataRecord.PartitionRecord;
@@ -43,6 +45,7 @@ final class MoveCommands {
 
     static CommandResult alter(Draft draft, AlterReassignments c) {
         var results = new ArrayList<PartitionResult>();
+        var guard = new HealingGuard(draft.image());
         for (var one : c.partitions()) {
             var topic = draft.image().topic(one.topicId());
             var found = topic.flatMap(t -> t.partition(one.partition()));
@@ -50,16 +53,49 @@ final class MoveCommands {
                 results.add(PartitionCommands.missing(draft, one.topicId(), one.partition()));
                 continue;
             }
-            var refusal = one.replicas().isEmpty()
-                    ? giveUp(draft, topic.get(), found.get())
-                    : begin(draft, topic.get(), found.get(), one);
+            var refusal = alter(draft, topic.get(), found.get(), one, guard);
             var now = draft.image().partition(one.topicId(), one.partition());
             results.add(new PartitionResult(one.topicId(), one.partition(), now, refusal));
         }
         return new Partitions(results);
     }
 
-    private static Optional<MetadataError> begin(Draft draft, TopicImage topic, PartitionImage p, PartitionToMove one) {
+    /** Whether a command has more than the releases below {@link FeatureRange#HEALING} understand. */
+    static boolean needsPins(AlterReassignments c) {
+        return c.partitions().stream().anyMatch(one -> one.kind() != MoveKind.OPERATOR);
+    }
+
+    private static Optional<MetadataError> alter(
+            Draft draft, TopicImage topic, PartitionImage p, PartitionToMove one, HealingGuard guard) {
+        if (one.kind() == MoveKind.PIN || one.kind() == MoveKind.UNPIN) {
+            setPin(draft, topic, p, one.kind() == MoveKind.PIN);
+            return Optional.empty();
+        }
+        var forbidden =
+                one.kind() == MoveKind.HEALING ? guard.admit(p, one.partitionEpoch()) : Optional.<String>empty();
+        if (forbidden.isPresent()) {
+            return refuse(topic, p, ErrorReason.ERROR_REASON_POLICY_VIOLATION, forbidden.get());
+        }
+        // P59. A cancellation pins too, because healing would otherwise start the same reassignment again.
+        boolean pinned =
+                p.pinned() || (one.kind() == MoveKind.OPERATOR && draft.image().featureLevel() >= FeatureRange.HEALING);
+        if (p.move().isEmpty() && p.replicas().equals(one.replicas())) {
+            setPin(draft, topic, p, pinned); // Nothing moves, but the operator has chosen these replicas.
+        }
+        return one.replicas().isEmpty() ? giveUp(draft, topic, p, pinned) : begin(draft, topic, p, one, pinned);
+    }
+
+    /** A reassignment in progress continues, and is the operator's from then on. */
+    private static void setPin(Draft draft, TopicImage topic, PartitionImage p, boolean pinned) {
+        if (p.pinned() != pinned) {
+            var move = p.move().map(m -> new Move(m.from(), m.to(), m.bytesPerSecond()));
+            var next = assignment(draft, p, p.replicas(), move).withPin(pinned);
+            draft.emit(topic.id(), p.nextAssignment(next, p.inSync(), p.leadership(), p.minIsr()));
+        }
+    }
+
+    private static Optional<MetadataError> begin(
+            Draft draft, TopicImage topic, PartitionImage p, PartitionToMove one, boolean pinned) {
         var problem = problem(draft, p, one.replicas());
         if (problem.isPresent()) {
             return refuse(topic, p, ErrorReason.ERROR_REASON_INVALID_REPLICA_ASSIGNMENT, problem.get());
@@ -67,8 +103,8 @@ final class MoveCommands {
         var from = p.move().map(Move::from).orElse(p.replicas());
         var both = new LinkedHashSet<>(from);
         both.addAll(one.replicas());
-        var move = new Move(from, one.replicas(), one.bytesPerSecond());
-        var next = assignment(draft, p, List.copyOf(both), Optional.of(move));
+        var move = new Move(from, one.replicas(), one.bytesPerSecond(), one.kind() == MoveKind.HEALING);
+        var next = assignment(draft, p, List.copyOf(both), Optional.of(move)).withPin(pinned);
         var lost = lost(p, next, p.minIsr());
         if (lost.isPresent()) {
             return refuse(topic, p, ErrorReason.ERROR_REASON_INELIGIBLE_REPLICA, lost.get());
@@ -77,7 +113,7 @@ final class MoveCommands {
         return Optional.empty();
     }
 
-    private static Optional<MetadataError> giveUp(Draft draft, TopicImage topic, PartitionImage p) {
+    private static Optional<MetadataError> giveUp(Draft draft, TopicImage topic, PartitionImage p, boolean pinned) {
         if (p.move().isEmpty()) {
             return refuse(
                     topic,
@@ -85,7 +121,7 @@ final class MoveCommands {
                     ErrorReason.ERROR_REASON_NO_REASSIGNMENT_IN_PROGRESS,
                     "no reassignment is in progress; its replicas are " + p.replicas());
         }
-        var next = assignment(draft, p, p.move().get().from(), Optional.empty());
+        var next = assignment(draft, p, p.move().get().from(), Optional.empty()).withPin(pinned);
         var lost = lost(p, next, p.minIsr());
         if (lost.isPresent()) {
             return refuse(topic, p, ErrorReason.ERROR_REASON_INELIGIBLE_REPLICA, lost.get());
@@ -195,6 +231,9 @@ final class MoveCommands {
                 ? p.leadership()
                 : new Leadership(
                         staying.contains(p.leader()) ? p.leader() : PartitionImage.NO_LEADER, p.leaderEpoch() + 1);
+        if (p.isHealing() && p.leadership().chosen() && staying.contains(p.leader())) { // P59
+            leadership = new Leadership(p.leader(), leadership.leaderEpoch(), true);
+        }
         var settled = p.nextAssignment(next, inSync, leadership, minIsr);
         if (settled.hasLeader() || !someLeave) {
             return settled;
@@ -219,7 +258,7 @@ final class MoveCommands {
                                     .identity()
                                     .directoryId());
         }
-        return new Assignment(replicas, directories, move);
+        return new Assignment(replicas, directories, move, p.pinned());
     }
 
     private static List<Integer> among(List<Integer> order, List<Integer> nodes) {

@@ -3,6 +3,7 @@ package io.varve.metadata.machine;
 
 import io.varve.metadata.command.CommandBody.Placement;
 import io.varve.metadata.image.BrokerImage;
+import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.MetadataError;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.PartitionImage;
@@ -22,7 +23,10 @@ final class NewPartitions {
     private NewPartitions() {}
 
     /** Replicas of each new partition, or why not. */
-    record Assignments(List<List<Integer>> replicas, Optional<Refusal> refusal) {}
+    record Assignments(List<Replicas> replicas, Optional<Refusal> refusal) {}
+
+    /** @param explicit whether the request named the nodes */
+    record Replicas(List<Integer> nodes, boolean explicit) {}
 
     record Refusal(ErrorReason reason, String message, String hint) {
         MetadataError about(String topic) {
@@ -45,7 +49,8 @@ final class NewPartitions {
                 return refused("partition " + (first + i) + ": " + problem.get());
             }
         }
-        return new Assignments(given, Optional.empty());
+        return new Assignments(
+                given.stream().map(nodes -> new Replicas(nodes, true)).toList(), Optional.empty());
     }
 
     private static Assignments placed(MetadataImage image, long seed, int first, int count, int replicationFactor) {
@@ -61,9 +66,9 @@ final class NewPartitions {
                             "try again when they have started")));
         }
         var placement = new ReplicaPlacement(image, seed);
-        var replicas = new ArrayList<List<Integer>>(count);
+        var replicas = new ArrayList<Replicas>(count);
         for (int p = first; p < first + count; p++) {
-            replicas.add(placement.replicas(p, replicationFactor));
+            replicas.add(new Replicas(placement.replicas(p, replicationFactor), false));
         }
         return new Assignments(replicas, Optional.empty());
     }
@@ -94,12 +99,14 @@ final class NewPartitions {
                         "varve broker list shows the nodes")));
     }
 
-    static void emit(Draft draft, TopicImage topic, int minIsr, int first, List<List<Integer>> assignments) {
+    static void emit(Draft draft, TopicImage topic, int minIsr, int first, List<Replicas> assignments) {
         // A new topic has a new id, so no node has a log of it. A stale log must be cut whatever its high watermark is
         // (P13).
         int base = first == 0 ? 0 : Generations.epochBase(draft.image());
         for (int i = 0; i < assignments.size(); i++) {
-            var replicas = assignments.get(i);
+            var replicas = assignments.get(i).nodes();
+            boolean pinned =
+                    assignments.get(i).explicit() && draft.image().featureLevel() >= FeatureRange.HEALING; // P59
             var directories = replicas.stream()
                     .map(n -> draft.image().broker(n).orElseThrow().identity().directoryId())
                     .toList();
@@ -108,7 +115,7 @@ final class NewPartitions {
                     topic.id(),
                     new PartitionImage(
                             first + i,
-                            new Assignment(replicas, directories),
+                            new Assignment(replicas, directories).withPin(pinned),
                             new InSync(isr, List.of(), List.of()),
                             new Leadership(isr.get(0), base + 1),
                             base,

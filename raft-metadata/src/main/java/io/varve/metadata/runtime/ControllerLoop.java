@@ -54,6 +54,7 @@ public final class ControllerLoop implements AutoCloseable {
     private volatile long activeTerm; // volatile: written by the loop, read by every thread
     private volatile boolean closed; // volatile: any thread closes
     private LongSupplier lagNanos = () -> 0; // confined to the loop
+    private @Nullable Healing healing; // confined to the loop
 
     private ControllerLoop(
             Loop.Factory loops,
@@ -94,8 +95,16 @@ public final class ControllerLoop implements AutoCloseable {
         loop.post(() -> lagNanos = nanos);
     }
 
+    /** Lets this controller heal the cluster whenever it is active and the cluster's configs ask for it. Call it at most once. */
+    public void supportHealing(HealingSupport support) {
+        loop.post(() -> healing = new Healing(loop, core, quorum::image, support));
+    }
+
     private void tick() {
         core.tick(loop.nowNanos(), lagNanos.getAsLong());
+        if (healing != null) {
+            healing.tick();
+        }
     }
 
     /** Whether this node is the active controller. May be out of date the moment it is read. */
@@ -123,6 +132,9 @@ public final class ControllerLoop implements AutoCloseable {
                 () -> {
                     var answer = core.onHeartbeat(heartbeat, loop.nowNanos());
                     if (answer instanceof HeartbeatAnswer.Accepted accepted) {
+                        if (healing != null) {
+                            healing.heard(heartbeat);
+                        }
                         reply.complete(accepted.reply());
                     } else if (answer instanceof HeartbeatAnswer.Refused refused) {
                         reply.completeExceptionally(refused.rejection());
@@ -225,7 +237,12 @@ public final class ControllerLoop implements AutoCloseable {
     @Override
     public void close() {
         closed = true;
-        loop.post(core::onNotLeader);
+        loop.post(() -> {
+            core.onNotLeader();
+            if (healing != null) {
+                healing.stop();
+            }
+        });
         loop.close();
     }
 

@@ -7,6 +7,8 @@ import io.varve.proto.v1.AlterReassignmentsResponse;
 import io.varve.proto.v1.ListReassignmentsRequest;
 import io.varve.proto.v1.ListReassignmentsResponse;
 import io.varve.proto.v1.NodeDuty;
+import io.varve.proto.v1.PinPartitionsRequest;
+import io.varve.proto.v1.PinPartitionsResponse;
 import io.varve.proto.v1.PlacementServiceGrpc;
 import io.varve.proto.v1.PlanReassignmentsRequest;
 import io.varve.proto.v1.PlanReassignmentsResponse;
@@ -34,6 +36,20 @@ public final class PlacementMessages {
         return calls.question(
                 PlacementServiceGrpc.getListReassignmentsMethod(),
                 ListReassignmentsRequest.newBuilder().addAllTopics(topics).build());
+    }
+
+    /** Lists the reassignments and the pinned partitions of these topics, or of all if there are none. */
+    public CompletableFuture<ListReassignmentsResponse> listWithPins(Collection<String> topics) {
+        return calls.question(
+                PlacementServiceGrpc.getListReassignmentsMethod(),
+                ListReassignmentsRequest.newBuilder()
+                        .addAllTopics(topics)
+                        .setIncludePinned(true)
+                        .build());
+    }
+
+    public CompletableFuture<PinPartitionsResponse> pin(PinPartitionsRequest request) {
+        return calls.change(PlacementServiceGrpc.getPinPartitionsMethod(), request);
     }
 
     public CompletableFuture<PlanReassignmentsResponse> plan(PlanReassignmentsRequest request) {

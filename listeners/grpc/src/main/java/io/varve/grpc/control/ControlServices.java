@@ -116,6 +116,7 @@ public final class ControlServices implements AutoCloseable {
                 .async(PlacementServiceGrpc.getListReassignmentsMethod(), placement::listReassignments)
                 .async(PlacementServiceGrpc.getPlanReassignmentsMethod(), placement::planReassignments)
                 .async(PlacementServiceGrpc.getSetNodeDutyMethod(), placement::setNodeDuty)
+                .async(PlacementServiceGrpc.getPinPartitionsMethod(), placement::pinPartitions)
                 .async(PlacementServiceGrpc.getRemoveNodeMethod(), placement::removeNode);
     }
 

@@ -1,0 +1,62 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.cli.reassign;
+
+import io.varve.cli.AdminCalls;
+import io.varve.cli.ClientCommand;
+import io.varve.cli.CommandFailure;
+import io.varve.cli.Confirmation;
+import io.varve.cli.ExitStatus;
+import io.varve.cli.PartitionName;
+import io.varve.proto.v1.PinnedPartitions;
+import java.io.IOException;
+import java.util.List;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+@Command(
+        name = "unpin",
+        description = {
+            "Let healing move partitions that an operator placed.",
+            "A partition is pinned when it is created with explicit replicas, when you reassign it or cancel its reassignment, and by varve reassign pin."
+        },
+        footer = {"  varve reassign unpin orders:0", "  varve reassign unpin --all"})
+final class ReassignUnpin extends ClientCommand {
+    @Mixin
+    private Confirmation confirmation = new Confirmation();
+
+    @Parameters(
+            paramLabel = "TOPIC[:PARTITION]",
+            arity = "0..*",
+            converter = PartitionName.Converter.class,
+            description = "The partitions. A topic name selects all of its partitions. Required unless --all is given.")
+    private List<PartitionName> names = List.of();
+
+    @Option(names = "--all", description = "Remove every pin, after a confirmation.")
+    private boolean all;
+
+    @Override
+    protected int run() throws IOException {
+        if (all == !names.isEmpty()) {
+            throw CommandFailure.usage(
+                    "unpin needs partitions or --all" + (all ? ", and not both" : ""),
+                    "list the pinned partitions with varve reassign status --pinned");
+        }
+        AdminCalls calls = connect();
+        List<PinnedPartitions> topics =
+                all ? calls.placement(admin -> admin.listWithPins(List.of())).getPinnedList() : Pins.of(names);
+        if (all) {
+            console().print(Pins.render(topics));
+            if (topics.isEmpty()) {
+                return ExitStatus.OK.code();
+            }
+            if (!confirmation.given(console(), "This lets healing move the partitions shown above.")) {
+                println("nothing was done");
+                return ExitStatus.OK.code();
+            }
+        }
+        println(Pins.set(calls, topics, false));
+        return ExitStatus.OK.code();
+    }
+}
