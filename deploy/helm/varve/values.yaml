@@ -22,10 +22,69 @@ clusterDomain: cluster.local
 # Set exactly one of secret and open.
 security:
   # The name of a secret that enables TLS and authentication. It must contain ca.crt, node-N.crt and node-N.key for each
-  # node, admin (NAME:PASSWORD) and token (for /metrics).
+  # node, admin (NAME:PASSWORD) and token (for /metrics). With certManager.enabled, it needs only admin and token.
   secret: ""
   # Disables TLS and authentication. Every client that can reach a pod has full access.
   open: false
+
+# Node certificates from cert-manager. Node N uses tls.crt, tls.key and ca.crt of the secret RELEASE-N-tls.
+certManager:
+  enabled: false
+  # The issuer, such as {name: varve-ca, kind: Issuer}, whose CA must serve only this cluster. With it, the chart creates
+  # a Certificate for each node. Without it, you create them.
+  issuerRef: {}
+  # Further DNS names, wildcards and IP addresses for every node's certificate.
+  extraNames: []
+  # ECDSA or RSA.
+  keyAlgorithm: ECDSA
+  # The lifetime of a certificate, such as 720h. Default: that of cert-manager.
+  duration: ""
+  # A secret whose ca.crt is trusted instead. Set it if the issuer writes no ca.crt, or to trust two CAs during a change.
+  caSecret: ""
+
+# An address for each node, for Kafka and gRPC clients outside Kubernetes: the services RELEASE-N-external.
+external:
+  enabled: false
+  # LoadBalancer or NodePort.
+  type: LoadBalancer
+  # The host name or IP address that each node advertises, in the order of the node ids.
+  hosts: []
+  # Instead of hosts: node N advertises RELEASE-N.DOMAIN. With neither, a starting pod discovers the address of its load
+  # balancer, or of its machine with NodePort.
+  domain: ""
+  # Which address of its machine a pod discovers: ExternalIP, ExternalDNS, InternalIP, InternalDNS or Hostname.
+  machineAddress: ExternalIP
+  # With NodePort, the ports of the bootstrap service, such as {grpc: 31100, kafka: 31200}. Node N has these ports plus N.
+  # Default: Kubernetes chooses the ports, and a starting pod discovers them.
+  nodePorts: {}
+  # Whether to create the service RELEASE-external, which leads to any ready node.
+  bootstrap: true
+  # The annotations of the services. In a value, {name} stands for RELEASE-N, or for RELEASE in the bootstrap service.
+  annotations: {}
+  # The services' loadBalancerClass and loadBalancerSourceRanges.
+  loadBalancerClass: ""
+  sourceRanges: []
+  # The services' externalTrafficPolicy. Default: Local, which keeps the clients' addresses, but Cluster for NodePort with
+  # hosts or domain. A bootstrap service of type NodePort always has Cluster.
+  trafficPolicy: ""
+  # A secret with tls.crt and tls.key that all nodes present to external clients, such as a wildcard certificate from a
+  # public CA. Default: each node's own certificate.
+  tlsSecret: ""
+
+# Sets each node's node.rack from a label of its machine. This creates a ClusterRole that may get Kubernetes nodes.
+rack:
+  enabled: false
+  label: topology.kubernetes.io/zone
+
+# Resources for the Prometheus Operator.
+monitoring:
+  # A ServiceMonitor that scrapes every node.
+  serviceMonitor: false
+  interval: 15s
+  # A PrometheusRule with Varve's alerts. They cover all Varve clusters that a Prometheus scrapes.
+  prometheusRule: false
+  # The labels by which your Prometheus selects both resources, such as {release: kube-prometheus-stack}.
+  labels: {}
 
 # MQTT listeners. With security.secret, they use TLS and require authentication.
 mqtt:
@@ -66,10 +125,15 @@ minReadySeconds: 30
 rollout:
   # Also replace a node whose restart always causes downtime, such as the node with the only replica of a partition.
   allowDowntime: false
-  # The image tag of the rollout pod. Default: image.tag. Set it when the nodes run an image that is older than this chart.
+  # The image tag of the rollout pod and of the nodes' init container. Default: image.tag. Set it when the nodes run an
+  # image that is older than this chart.
   imageTag: ""
   # The resources of the rollout pod. Default: requests of 50m CPU and 192Mi, and a limit of 512Mi.
   resources: {}
 
 # Node settings for node.yaml, such as "log.level: debug". The command varve node settings lists them.
 settings: {}
+# The names of further secrets, for settings that name a file. Each is mounted at /etc/varve-secrets/NAME.
+extraSecrets: []
+# Further environment variables of the nodes, in Kubernetes' form, such as {name: VARVE_JAVA_OPTS_NODE, value: ...}.
+extraEnv: []

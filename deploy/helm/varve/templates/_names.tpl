@@ -24,6 +24,11 @@ app.kubernetes.io/instance: {{ .Release.Name | quote }}
 {{ required "set image.repository to the repository that you pushed Varve's image to" .Values.image.repository }}
 {{- end }}
 
+{{/* The image of the containers that run "varve kubernetes". */}}
+{{- define "varve.toolImage" -}}
+{{ include "varve.repository" . }}:{{ (.Values.rollout).imageTag | default .Values.image.tag | default .Chart.AppVersion }}
+{{- end }}
+
 {{/* They differ from the labels of nodes, so that the services and the disruption budget do not select these pods. */}}
 {{- define "varve.rolloutLabels" -}}
 app.kubernetes.io/name: varve-rollout

@@ -29,7 +29,7 @@ securityContext:
   seccompProfile: {type: RuntimeDefault}
 containers:
   - name: varve
-    image: "{{ include "varve.repository" .root }}:{{ $rollout.imageTag | default $values.image.tag | default .root.Chart.AppVersion }}"
+    image: {{ include "varve.toolImage" .root | quote }}
     imagePullPolicy: {{ $values.image.pullPolicy }}
     command: [varve, kubernetes]
     args: {{ concat .args (ternary list (list "--ca=/etc/varve-secret/ca.crt" "--admin-file=/etc/varve-secret/admin") (empty $secret)) | toJson }}
@@ -57,9 +57,17 @@ volumes:
   - {name: tmp, emptyDir: {}}
   {{- if $secret }}
   - name: secret
+    {{- if ($values.certManager).enabled }}
+    projected:
+      defaultMode: 288 # r--r-----
+      sources:
+        - secret: {name: {{ include "varve.caSecret" .root | quote }}, items: [{key: ca.crt, path: ca.crt}]}
+        - secret: {name: {{ $secret | quote }}, items: [{key: admin, path: admin}]}
+    {{- else }}
     secret:
       secretName: {{ $secret | quote }}
       defaultMode: 288 # r--r-----
       items: [{key: ca.crt, path: ca.crt}, {key: admin, path: admin}]
+    {{- end }}
   {{- end }}
 {{- end }}

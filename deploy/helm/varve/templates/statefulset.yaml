@@ -9,6 +9,12 @@
 {{- if not (regexMatch "^[a-z][-a-z0-9]{0,51}$" .Release.Name) }}
 {{- fail (printf "%s cannot name a service: use a release name of up to 52 characters from a-z, 0-9 and -, beginning with a letter" .Release.Name) }}
 {{- end }}
+{{- if and (.Values.rack).enabled (or (hasKey (.Values.settings | default dict) "node.rack") ((.Values.settings).node).rack) }}
+{{- fail "set either rack.enabled or node.rack in settings, but not both" }}
+{{- end }}
+{{- $external := include "varve.external" . | fromYaml }}
+{{- $discover := include "varve.discoverOptions" . }}
+{{- $certManager := .Values.certManager | default dict }}
 {{- $host := printf "$(POD).%s" (include "varve.domain" .) }}
 {{- $scheme := ternary "HTTP" "HTTPS" .Values.security.open }}
 apiVersion: apps/v1
@@ -41,6 +47,9 @@ spec:
       # A graceful shutdown transfers partition leadership. It times out after 30 s.
       terminationGracePeriodSeconds: 40
       automountServiceAccountToken: false
+      {{- if $discover }}
+      serviceAccountName: {{ .Release.Name }}-discover
+      {{- end }}
       # The environment variables of services could be mistaken for node settings.
       enableServiceLinks: false
       {{- with .Values.image.pullSecrets }}
@@ -72,20 +81,41 @@ spec:
         fsGroup: 7171
         fsGroupChangePolicy: OnRootMismatch
         seccompProfile: {type: RuntimeDefault}
+      {{- if $discover }}
+      initContainers:
+        - name: discover
+          image: {{ include "varve.toolImage" . | quote }}
+          imagePullPolicy: {{ .Values.image.pullPolicy }}
+          command: [varve, kubernetes, discover, /run/varve]
+          args: {{- trim $discover | nindent 12 }}
+          env:
+            - name: POD
+              valueFrom: {fieldRef: {fieldPath: metadata.name}}
+            - name: MACHINE
+              valueFrom: {fieldRef: {fieldPath: spec.nodeName}}
+          # A pod reserves the larger of its containers' resources, so this costs nothing and keeps its QoS class.
+          resources: {{ toJson .Values.resources }}
+          terminationMessagePolicy: FallbackToLogsOnError
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: {drop: [ALL]}
+          volumeMounts:
+            - {name: discovered, mountPath: /run/varve}
+            - {name: tmp, mountPath: /tmp}
+            - {name: account, mountPath: /var/run/secrets/kubernetes.io/serviceaccount, readOnly: true}
+      {{- end }}
       containers:
         - name: varve
           image: "{{ include "varve.repository" . }}:{{ .Values.image.tag | default .Chart.AppVersion }}"
           imagePullPolicy: {{ .Values.image.pullPolicy }}
-          {{- if $secret }}
+          {{- with include "varve.start" . }}
           # The certificates are linked, not copied, so that a renewed secret takes effect without a restart.
           command:
             - bash
             - -ec
             - |
-              mkdir -p /tmp/tls
-              ln -sf /etc/varve-secret/ca.crt /tmp/tls/ca.crt
-              ln -sf "/etc/varve-secret/node-${VARVE_NODE_NODE_ID}.crt" /tmp/tls/tls.crt
-              ln -sf "/etc/varve-secret/node-${VARVE_NODE_NODE_ID}.key" /tmp/tls/tls.key
+              {{- trim . | nindent 14 }}
               exec /opt/varve/container/entrypoint
           {{- end }}
           env:
@@ -109,12 +139,19 @@ spec:
             # Authenticates the varve command in kubectl exec.
             - {name: VARVE_OWNER, value: /var/lib/varve/data}
             {{- end }}
+            {{- range .Values.extraEnv }}
+            - {{ toJson . }}
+            {{- end }}
           ports:
             - {name: grpc, containerPort: 7171}
             - {name: peer, containerPort: 7172}
             - {name: raft, containerPort: 7173}
             - {name: http, containerPort: 7180}
             - {name: kafka, containerPort: 9092}
+            {{- if $external }}
+            - {name: grpc-external, containerPort: 7174}
+            - {name: kafka-external, containerPort: 9094}
+            {{- end }}
             {{- range $name, $port := include "varve.mqttPorts" . | fromYaml }}
             - {name: {{ $name }}, containerPort: {{ $port }}}
             {{- end }}
@@ -145,11 +182,58 @@ spec:
             {{- if $secret }}
             - {name: secret, mountPath: /etc/varve-secret, readOnly: true}
             {{- end }}
+            {{- if $certManager.enabled }}
+            - {name: tls, mountPath: /etc/varve-tls, readOnly: true}
+            {{- end }}
+            {{- if $external.tlsSecret }}
+            - {name: external-tls, mountPath: /etc/varve-external-tls, readOnly: true}
+            {{- end }}
+            {{- range $i, $name := .Values.extraSecrets }}
+            - {name: extra-{{ $i }}, mountPath: /etc/varve-secrets/{{ $name }}, readOnly: true}
+            {{- end }}
+            {{- if $discover }}
+            - {name: discovered, mountPath: /run/varve, readOnly: true}
+            {{- end }}
       volumes:
         - {name: settings, configMap: {name: {{ .Release.Name | quote }}}}
         - {name: tmp, emptyDir: {}}
         {{- if $secret }}
         - {name: secret, secret: {secretName: {{ $secret | quote }}, defaultMode: 288}} # r--r-----
+        {{- end }}
+        {{- if $certManager.enabled }}
+        # The pods of a StatefulSet share one template, so each mounts the secrets of all nodes.
+        - name: tls
+          projected:
+            defaultMode: 288
+            sources:
+              {{- with $certManager.caSecret }}
+              - secret: {name: {{ . | quote }}, items: [{key: ca.crt, path: ca.crt}]}
+              {{- end }}
+              {{- range $node := untilStep 1 (int (add1 .Values.nodes)) 1 }}
+              - secret:
+                  name: {{ $.Release.Name }}-{{ $node }}-tls
+                  items:
+                    - {key: tls.crt, path: node-{{ $node }}.crt}
+                    - {key: tls.key, path: node-{{ $node }}.key}
+                    {{- if not $certManager.caSecret }}
+                    - {key: ca.crt, path: ca-{{ $node }}.crt}
+                    {{- end }}
+              {{- end }}
+        {{- end }}
+        {{- with $external.tlsSecret }}
+        - {name: external-tls, secret: {secretName: {{ . | quote }}, defaultMode: 288}}
+        {{- end }}
+        {{- range $i, $name := .Values.extraSecrets }}
+        - {name: extra-{{ $i }}, secret: {secretName: {{ $name | quote }}, defaultMode: 288}}
+        {{- end }}
+        {{- if $discover }}
+        - {name: discovered, emptyDir: {}}
+        - name: account
+          projected:
+            sources:
+              - serviceAccountToken: {path: token, expirationSeconds: 600}
+              - configMap: {name: kube-root-ca.crt, items: [{key: ca.crt, path: ca.crt}]}
+              - downwardAPI: {items: [{path: namespace, fieldRef: {fieldPath: metadata.namespace}}]}
         {{- end }}
   volumeClaimTemplates:
     - metadata: {name: data}

@@ -34,7 +34,7 @@ final class CheckScaleCommand extends Subcommand {
 
     @Override
     public Integer call() throws InterruptedException {
-        int replicas = KubernetesApi.inPod(console(), name).statefulSet().replicas();
+        int replicas = KubernetesApi.inPod(console()).statefulSet(name).replicas();
         // A rollback that deletes no pod must also work while the cluster is down.
         if (replicas > remaining) {
             try (VarveClient client = connection.client(console())) {

@@ -19,7 +19,7 @@ import java.time.Duration;
 import java.util.Map;
 
 /**
- * The API server's calls about one StatefulSet and its pods, with the service account of the pod that this process runs
+ * The API server's calls that the chart's commands need, with the service account of the pod that this process runs
  * in. A call that fails throws a {@link CommandFailure} with the status UNAVAILABLE. <i>Thread-safe.</i>
  */
 final class KubernetesApi {
@@ -31,17 +31,14 @@ final class KubernetesApi {
     private final HttpClient http;
     private final String server;
     private final String namespace;
-    private final String name;
 
-    private KubernetesApi(HttpClient http, String server, String namespace, String name) {
+    private KubernetesApi(HttpClient http, String server, String namespace) {
         this.http = http;
         this.server = server;
         this.namespace = namespace;
-        this.name = name;
     }
 
-    /** @param name of the StatefulSet */
-    static KubernetesApi inPod(Console console, String name) {
+    static KubernetesApi inPod(Console console) {
         String host = console.variable("KUBERNETES_SERVICE_HOST")
                 .orElseThrow(() -> outsidePod("KUBERNETES_SERVICE_HOST is not set"));
         String port = console.variable("KUBERNETES_SERVICE_PORT").orElse("443");
@@ -53,8 +50,7 @@ final class KubernetesApi {
                             .connectTimeout(TIMEOUT)
                             .build(),
                     "https://" + (host.contains(":") ? "[" + host + "]" : host) + ":" + port,
-                    Files.readString(ACCOUNT.resolve("namespace")).strip(),
-                    name);
+                    Files.readString(ACCOUNT.resolve("namespace")).strip());
         } catch (IOException | GeneralSecurityException e) {
             throw outsidePod("its service account cannot be read: " + e.getMessage());
         }
@@ -66,13 +62,22 @@ final class KubernetesApi {
                 "outside Kubernetes, do a rolling restart with varve cluster restart");
     }
 
-    StatefulSet statefulSet() throws InterruptedException {
+    StatefulSet statefulSet(String name) throws InterruptedException {
         return StatefulSet.of(
                 body(send("GET", "/apis/apps/v1/namespaces/" + namespace + "/statefulsets/" + name, Map.of())));
     }
 
-    Pod pod(int nodeId) throws InterruptedException {
-        String pod = name + "-" + nodeId;
+    JsonNode service(String name) throws InterruptedException {
+        return body(send("GET", "/api/v1/namespaces/" + namespace + "/services/" + name, Map.of()));
+    }
+
+    /** Returns a Kubernetes node. */
+    JsonNode machine(String name) throws InterruptedException {
+        return body(send("GET", "/api/v1/nodes/" + name, Map.of()));
+    }
+
+    Pod pod(String statefulSet, int nodeId) throws InterruptedException {
+        String pod = statefulSet + "-" + nodeId;
         HttpResponse<String> response = send("GET", podPath(pod), Map.of());
         return response.statusCode() == NOT_FOUND ? Pod.absent(nodeId, pod) : Pod.of(nodeId, body(response));
     }

@@ -6,6 +6,6 @@ import picocli.CommandLine.Command;
 
 @Command(
         name = "kubernetes",
-        description = "Keep a cluster available during Helm upgrades. The Helm chart runs these commands.",
-        subcommands = {RolloutCommand.class, CheckScaleCommand.class})
+        description = "Start and upgrade a cluster on Kubernetes. The Helm chart runs these commands.",
+        subcommands = {RolloutCommand.class, CheckScaleCommand.class, DiscoverCommand.class})
 public final class KubernetesCommand extends ParentCommand {}

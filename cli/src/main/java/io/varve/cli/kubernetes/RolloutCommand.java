@@ -63,7 +63,7 @@ final class RolloutCommand extends Subcommand {
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        KubernetesApi api = KubernetesApi.inPod(console(), name);
+        KubernetesApi api = KubernetesApi.inPod(console());
         while (true) {
             try {
                 step(api);
@@ -79,7 +79,7 @@ final class RolloutCommand extends Subcommand {
     }
 
     private void step(KubernetesApi api) throws IOException, InterruptedException {
-        StatefulSet set = api.statefulSet();
+        StatefulSet set = api.statefulSet(name);
         if (set.generation() == completedGeneration) {
             return;
         }
@@ -88,7 +88,7 @@ final class RolloutCommand extends Subcommand {
         }
         List<Pod> pods = new ArrayList<>();
         for (int nodeId = 1; nodeId <= set.replicas(); nodeId++) {
-            pods.add(api.pod(nodeId));
+            pods.add(api.pod(name, nodeId));
         }
         RolloutPlan.Step step = new RolloutPlan(set, pods, allowDowntime, Instant.now()).next(this::clusterState);
         if (step instanceof RolloutPlan.Wait wait) {

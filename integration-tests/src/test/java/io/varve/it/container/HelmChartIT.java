@@ -14,6 +14,8 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -28,6 +30,13 @@ class HelmChartIT {
     private static final String SECURE = "security.secret=varve,settings.io\\.threads=3";
     private static final String MQTT = ",mqtt.enabled=true,mqtt.webSocket=true,mqtt.connectionsPerAddress=0"
             + ",mqtt.service.type=LoadBalancer,mqtt.service.annotations.internal=true";
+    private static final String PLATFORM = ",external.enabled=true,external.domain=example.com,rack.enabled=true"
+            + ",certManager.enabled=true,certManager.issuerRef.name=ca,monitoring.serviceMonitor=true,monitoring.prometheusRule=true";
+    private static final String EXTERNAL = "security.open=true,external.enabled=true";
+
+    /** The chart of release 0.3.0. */
+    private static final Path RELEASED_CHART =
+            ComposeProject.SOURCES.resolve("integration-tests/src/test/resources/chart-0.3.0.tgz");
 
     @TempDir
     private Path directory = Path.of("");
@@ -40,7 +49,16 @@ class HelmChartIT {
                 "security.open=true,security.secret=s | either",
                 "security.open=true,nodes=2 | 2 nodes cannot have 3 voters",
                 "security.open=true,voters=2 | voters",
-                "security.open=true,replicas=5 | replicas"
+                "security.open=true,replicas=5 | replicas",
+                "security.open=true,certManager.enabled=true | needs security.secret",
+                "security.open=true,rack.enabled=true,settings.node.rack=a | either rack.enabled or node.rack",
+                EXTERNAL + ",external.hosts={a,b} | 2 hosts for 3 nodes",
+                EXTERNAL + ",external.hosts={a,b,c:9092} | hosts/2",
+                EXTERNAL + ",external.hosts={a,b,c},external.domain=d | either external.hosts or external.domain",
+                EXTERNAL + ",external.nodePorts.grpc=31100 | needs external.type=NodePort",
+                EXTERNAL
+                        + ",external.type=NodePort,external.nodePorts.grpc=31100,external.nodePorts.kafka=31103 | more than 3 apart",
+                SECURE + PLATFORM + ",external.domain= | discovered later"
             })
     void shouldRefuseValuesThatCannotWork(String values, String why) {
         Commands.assumed("helm");
@@ -77,7 +95,52 @@ class HelmChartIT {
     }
 
     @Test
-    void shouldBeValidForTheApiServerUnderItsStrictestRulesForPods() throws Exception {
+    @Tag("quick")
+    void shouldHaveTheSameAlertsAsPrometheusWithoutKubernetes() {
+        assertThat(Path.of(CHART, "files/alarms.yaml"))
+                .as("run: cp deploy/prometheus/alarms.yaml deploy/helm/varve/files")
+                .hasSameTextualContentAs(ComposeProject.SOURCES.resolve("deploy/prometheus/alarms.yaml"));
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            value = {
+                "external.domain=example.com | varve-2.example.com:7171 | varve-2.example.com:9092",
+                "external.hosts={a,2001:db8::2,c} | [2001:db8::2]:7171 | [2001:db8::2]:9092",
+                "external.hosts={a,b,c},external.type=NodePort,external.nodePorts.grpc=31100,external.nodePorts.kafka=31200 | b:31102 | b:31202"
+            })
+    void shouldAdvertiseGivenAddressesWithoutAskingTheApiServer(String values, String grpc, String kafka)
+            throws IOException {
+        String manifests = render(EXTERNAL + "," + values);
+        String script = manifests.substring(manifests.indexOf("- |\n") + 4, manifests.indexOf("exec /opt/varve"));
+
+        assertThat(manifests).doesNotContain("initContainers", "varve-discover");
+        assertThat(Commands.run(
+                        List.of("bash", "-ec", script + "printf %s \"$VARVE_NODE_LISTENERS\""),
+                        Map.of("POD", "varve-2", "VARVE_NODE_NODE_ID", "2")))
+                .isEqualTo(",external=0.0.0.0:7174@" + grpc + ",kafka-external:kafka=0.0.0.0:9094@" + kafka);
+    }
+
+    @Test
+    void shouldGrantOnlyThePermissionsThatDiscoveryNeeds() throws IOException {
+        assertThat(render(EXTERNAL)).contains("resources: [services]").doesNotContain("ClusterRole");
+        assertThat(render("security.open=true,rack.enabled=true"))
+                .contains("resources: [nodes]")
+                .doesNotContain("resources: [services]");
+    }
+
+    @Test
+    void shouldMountFurtherSecretsForSettingsThatNameAFile() throws IOException {
+        assertThat(render(SECURE + ",extraSecrets={sso},settings.oidc\\.issuer=https://id.example.com"))
+                .contains(
+                        "oidc.issuer: https://id.example.com",
+                        "mountPath: /etc/varve-secrets/sso",
+                        "secretName: \"sso\"");
+    }
+
+    @Test
+    void shouldBeValidForTheApiServerAndUpgradeTheReleasedChart() throws Exception {
         int port = Ports.run(3);
         String store = "http://127.0.0.1:" + (port + 1);
         Path key = directory.resolve("key");
@@ -108,9 +171,13 @@ class HelmChartIT {
                     .until(() -> kubectl(port, "get", "--raw=/readyz").equals("ok"));
             kubectl(port, "create", "namespace", "logs");
             kubectl(port, "label", "namespace", "logs", "pod-security.kubernetes.io/warn=restricted");
+            kubectl(port, "create", "--filename=" + CustomResources.writeDefinitions(directory));
+            kubectl(port, "wait", "--for=condition=Established", "--all", "customresourcedefinitions");
 
             for (String values : List.of(
-                    SECURE + MQTT,
+                    SECURE + MQTT + PLATFORM
+                            + ",extraSecrets={sso},extraEnv[0].name=A,certManager.caSecret=ca,external.tlsSecret=public",
+                    EXTERNAL + ",external.type=NodePort,external.nodePorts.grpc=31100,external.nodePorts.kafka=31200",
                     "security.open=true,nodes=1,voters=1",
                     SECURE
                             + ",nodes=7,voters=5,antiAffinity=preferred,updateStrategy=OnDelete,storage.className=fast,image.pullSecrets={pull},nodeSelector.disk=ssd,tolerations[0].operator=Exists,podAnnotations.port=7180")) {
@@ -120,7 +187,43 @@ class HelmChartIT {
             }
             assertThatThrownBy(() -> validate(port, render(SECURE).replace("livenessProbe", "livenesProbe")))
                     .hasMessageContaining("unknown field");
+            upgradeTheReleasedChart(port);
         }
+    }
+
+    private void upgradeTheReleasedChart(int port) throws IOException {
+        String values = "--set=image.repository=varve,image.tag=same," + SECURE + MQTT;
+        String[] template = {"get", "statefulset/varve", "--namespace=logs", "--output=jsonpath={.spec.template}"};
+        helm(port, "install", "varve", RELEASED_CHART.toString(), values);
+        String released = kubectl(port, template);
+
+        helm(port, "upgrade", "varve", CHART, "--reuse-values");
+        assertThat(kubectl(port, template))
+                .as("the chart alone restarts no node")
+                .isEqualTo(released);
+
+        // The reused values have none of the new sections, and so none of their defaults.
+        helm(port, "upgrade", "varve", CHART, "--reuse-values", "--set=" + PLATFORM.substring(1));
+        String kinds = "services,certificates,servicemonitors,prometheusrules";
+        assertThat(kubectl(port, "get", kinds, "--namespace=logs", "--output=yaml"))
+                .contains("name: varve-external", "name: varve-3-external", "varve-3.example.com", "varve:node:3")
+                .contains("name: varve-1-tls", "interval: 15s", "alert: VarvePartitionsOffline", "{{ $value }}");
+
+        helm(port, "rollback", "varve", "1", "--no-hooks");
+        helm(port, "upgrade", "varve", CHART, values + PLATFORM);
+        assertThat(kubectl(port, template)).contains("--rack-label=topology.kubernetes.io/zone", "kafka-external");
+    }
+
+    private void helm(int port, String... arguments) throws IOException {
+        List<String> command = new ArrayList<>(List.of(
+                "helm",
+                "--kubeconfig=/dev/null",
+                "--kube-apiserver=https://127.0.0.1:" + port,
+                "--kube-token=test",
+                "--kube-ca-file=" + directory.resolve("apiserver.crt"),
+                "--namespace=logs"));
+        command.addAll(List.of(arguments));
+        Commands.run(command, Map.of("HOME", directory.toString()));
     }
 
     private String validate(int port, String manifests) throws IOException {

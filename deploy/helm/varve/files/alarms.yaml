@@ -1,0 +1,179 @@
+# Alerting rules for Prometheus. List this file under rule_files; docs/operations.md says what to do about each alert.
+# Each cluster is evaluated on its own. The targets of one cluster must agree in the labels job, cluster and namespace
+# (the last two may be absent), and those of two clusters must differ in one of them.
+# The thresholds are starting points. The "for" durations keep the restart of one node from firing an alert.
+groups:
+  - name: varve
+    rules:
+      # Severity page: clients are affected now.
+      - alert: VarvePartitionsOffline
+        expr: sum by (job, cluster, namespace) (varve_partitions_offline) > 0
+        for: 30s
+        labels: {severity: page}
+        annotations: {summary: "{{ $value }} partitions have no leader"}
+      - alert: VarvePartitionsUnderMinIsr
+        expr: sum by (job, cluster, namespace) (varve_partitions_under_min_isr) > 0
+        for: 30s
+        labels: {severity: page}
+        annotations: {summary: "{{ $value }} partitions are below min.insync.replicas and reject writes with acks=all"}
+      - alert: VarveNoController
+        # The second line covers a cluster whose nodes are all down, and the third a Prometheus that knows no node at all.
+        expr: >-
+          (sum by (job, cluster, namespace) (varve_controller_active)
+          or 0 * count by (job, cluster, namespace) (max_over_time(varve_node_info[1d]))
+          or 0 * absent_over_time(varve_node_info[1d])) != 1
+        for: 30s
+        labels: {severity: page}
+        annotations: {summary: "the cluster has {{ $value }} active controllers instead of one"}
+      - alert: VarveRecordsLost
+        # The second line covers a counter whose first sample is already above 0, as after a restart.
+        expr: >-
+          increase(varve_unclean_elections_total[1h]) > 0
+          or (varve_unclean_elections_total > 0 unless varve_unclean_elections_total offset 1h)
+        labels: {severity: page}
+        annotations: {summary: "{{ $labels.instance }} won an unclean leader election, so acknowledged records may be lost"}
+      - alert: VarveDiskOffline
+        expr: varve_disk_offline == 1
+        labels: {severity: page}
+        annotations: {summary: "the storage directory of {{ $labels.instance }} is offline"}
+      - alert: VarveDiskFull
+        expr: varve_disk_full == 1
+        labels: {severity: page}
+        annotations: {summary: "the disk of {{ $labels.instance }} is full, and the node rejects writes"}
+      - alert: VarveStateMemoryExhausted
+        expr: varve_state_memory_exhausted == 1
+        for: 1m
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.instance }} has no memory left for {{ $labels.share }}; raise VARVE_MEMORY, which state.memory.bytes follows"
+          holders: >-
+            {{ range printf `varve_state_memory_holder_bytes{job=%q, cluster=%q, namespace=%q, instance=%q, share=%q}`
+            $labels.job $labels.cluster $labels.namespace $labels.instance $labels.share | query | sortByLabel "holder" -}}
+            {{ .Labels.holder }}: {{ humanize1024 .Value }}B; {{ end }}
+      - alert: VarveDirectMemoryExhausted
+        expr: increase(varve_direct_memory_failed_allocations_total[5m]) > 0
+        labels: {severity: page}
+        annotations: {summary: "{{ $labels.instance }} has run out of direct memory; varve cluster health names what holds it; raise VARVE_MEMORY"}
+      - alert: VarveMqttUnavailable
+        expr: sum by (job, cluster, namespace) (rate(varve_mqtt_disconnects_total{reason="unavailable"}[3m])) > 0
+        for: 5m
+        labels: {severity: page}
+        annotations: {summary: "MQTT clients keep being refused or disconnected, because their sessions or topics are unavailable"}
+      # Severity ticket: the cluster is degraded, but still serves clients.
+      - alert: VarvePartitionsUnderReplicated
+        expr: sum by (job, cluster, namespace) (varve_partitions_under_replicated) > 0
+        for: 5m
+        labels: {severity: ticket}
+        annotations: {summary: "{{ $value }} partitions are under-replicated"}
+      - alert: VarveNodeSlow
+        expr: varve_node_slow == 1
+        for: 1m
+        labels: {severity: ticket}
+        annotations: {summary: "the {{ $labels.cause }} of {{ $labels.instance }} is much slower than those of its peers"}
+      - alert: VarveNodeSilent
+        # The expression finds Varve's targets by their metric, so the job can have any name.
+        expr: up == 0 and on (job, cluster, namespace) max_over_time(varve_node_info[1d])
+        for: 5m
+        labels: {severity: ticket}
+        annotations: {summary: "Prometheus cannot scrape {{ $labels.instance }}"}
+      - alert: VarveGroupBehind
+        expr: max by (job, cluster, namespace, group) (varve_group_lag_seconds) > 600
+        for: 10m
+        labels: {severity: ticket}
+        annotations: {summary: "consumer group {{ $labels.group }} has a lag of {{ $value }} s"}
+      - alert: VarveQueueBehind
+        # The second line keeps a queue quiet whose old records only wait for their due time.
+        expr: >-
+          max by (job, cluster, namespace, queue) (varve_queue_oldest_seconds) > 600
+          and sum by (job, cluster, namespace, queue) (varve_queue_records{state=~"unread|available|dead"}) > 0
+        for: 10m
+        labels: {severity: ticket}
+        annotations: {summary: "queue {{ $labels.queue }} has a backlog, whose oldest record is {{ $value }} s old"}
+      - alert: VarveTransactionOpenTooLong
+        expr: max by (job, cluster, namespace, topic) (varve_partition_oldest_transaction_seconds and varve_partition_leading == 1) > 600
+        for: 1m
+        labels: {severity: ticket}
+        annotations: {summary: "a transaction has blocked the committed readers of topic {{ $labels.topic }} for {{ $value }} s"}
+      - alert: VarveFollowerBehind
+        expr: max by (job, cluster, namespace, follower) (varve_partition_follower_lag_seconds) > 60
+        for: 5m
+        labels: {severity: ticket}
+        annotations: {summary: "a follower on node {{ $labels.follower }} has a replication lag of {{ $value }} s"}
+      - alert: VarveReplicaFailed
+        expr: varve_partitions_failed > 0
+        for: 1m
+        labels: {severity: ticket}
+        annotations: {summary: "{{ $value }} replicas on {{ $labels.instance }} have failed"}
+      - alert: VarveTaskFails
+        expr: varve_tasks_failing > 0
+        for: 5m
+        labels: {severity: ticket}
+        annotations: {summary: "a periodic task, such as retention or compaction, is failing on {{ $labels.instance }}"}
+      # The lowest value of each half hour hides the rise and fall of single passes.
+      - alert: VarveCompactionFallsBehind
+        expr: min_over_time(varve_compaction_backlog_bytes[30m]) > (min_over_time(varve_compaction_backlog_bytes[30m] offset 30m) > 0) + 256 * 2^20
+        for: 15m
+        labels: {severity: ticket}
+        annotations: {summary: "the compaction backlog of {{ $labels.instance }} has grown to {{ $value | humanize1024 }}B"}
+      - alert: VarveDiskFills
+        expr: varve_disk_throttle_seconds > 0 or varve_disk_free_bytes / varve_disk_total_bytes < 0.1
+        for: 5m
+        labels: {severity: ticket}
+        annotations: {summary: "the disk of {{ $labels.instance }} is nearly full"}
+      - alert: VarveProduceSlow
+        expr: histogram_quantile(0.99, sum by (job, cluster, namespace, instance, le) (rate(varve_produce_duration_seconds_bucket[5m]))) > 1
+        for: 5m
+        labels: {severity: ticket}
+        annotations: {summary: "the p99 produce latency on {{ $labels.instance }} is {{ $value }} s"}
+      - alert: VarveFetchSlow
+        expr: histogram_quantile(0.99, sum by (job, cluster, namespace, instance, le) (rate(varve_fetch_duration_seconds_bucket[5m]))) > 1
+        for: 5m
+        labels: {severity: ticket}
+        annotations: {summary: "the p99 fetch latency on {{ $labels.instance }} is {{ $value }} s"}
+      - alert: VarveBudgetExhausted
+        expr: avg_over_time(varve_budget_exhausted[5m]) > 0.5
+        for: 5m
+        labels: {severity: ticket}
+        annotations: {summary: "clients are waiting for the {{ $labels.budget }} memory budget on {{ $labels.instance }}; varve cluster health names the largest holders"}
+      - alert: VarveStateMemoryFills
+        # Producers do not count, because they may fill whatever is free, and are evicted to make room.
+        expr: sum without (share) (varve_state_memory_used_bytes{share!="producers"}) / varve_state_memory_pool_bytes >= 0.8
+        for: 5m
+        labels: {severity: ticket}
+        annotations: {summary: "stored state takes {{ humanizePercentage $value }} of state.memory.bytes on {{ $labels.instance }}; raise VARVE_MEMORY"}
+      - alert: VarveProducersEvictedEarly
+        expr: increase(varve_producer_evictions_total{kind="early"}[5m]) > 0
+        labels: {severity: ticket}
+        annotations: {summary: "{{ $labels.instance }} forgot producers before producer.min.idle.ms, so retries can be stored twice; raise VARVE_MEMORY"}
+      - alert: VarveDiskSlow
+        expr: histogram_quantile(0.99, sum by (job, cluster, namespace, instance, le) (rate(varve_flush_duration_seconds_bucket[5m]))) > 0.5
+        for: 5m
+        labels: {severity: ticket}
+        annotations: {summary: "the p99 disk flush latency on {{ $labels.instance }} is {{ $value }} s"}
+      - alert: VarveMqttMessagesDropped
+        # The other reasons follow from a client's own choices, such as QoS 0, an expiry interval or a denied topic.
+        expr: >-
+          sum by (job, cluster, namespace, reason)
+          (increase(varve_mqtt_dropped_total{reason=~"retention|invalid_record|retained_limit|will_refused"}[15m])) > 0
+        labels: {severity: ticket}
+        annotations: {summary: "MQTT messages were dropped with the reason {{ $labels.reason }}"}
+      - alert: VarveMqttDeliveryBehind
+        expr: varve_mqtt_dispatch_lag_seconds > 60
+        for: 5m
+        labels: {severity: ticket}
+        annotations: {summary: "the MQTT sessions that {{ $labels.instance }} coordinates are {{ $value }} s behind the log"}
+      - alert: VarveMqttPublishSlow
+        expr: histogram_quantile(0.99, sum by (job, cluster, namespace, instance, le) (rate(varve_mqtt_publish_duration_seconds_bucket[5m]))) > 1
+        for: 5m
+        labels: {severity: ticket}
+        annotations: {summary: "the p99 MQTT publish latency on {{ $labels.instance }} is {{ $value }} s"}
+      - alert: VarveMqttConnectionsNearLimit
+        expr: varve_mqtt_connections / varve_mqtt_connections_limit > 0.9
+        for: 5m
+        labels: {severity: ticket}
+        annotations: {summary: "{{ $labels.instance }} is at {{ $value | humanizePercentage }} of its limit of MQTT connections"}
+      - alert: VarveMqttSessionsNearLimit
+        expr: varve_mqtt_sessions / varve_mqtt_sessions_limit > 0.9
+        for: 5m
+        labels: {severity: ticket}
+        annotations: {summary: "{{ $labels.instance }} is at {{ $value | humanizePercentage }} of its limit of MQTT sessions"}
