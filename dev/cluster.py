@@ -191,6 +191,9 @@ class VarveCluster(Cluster):
             "quorum.voters": voters,
         }
 
+    def initial_voters(self, node: int) -> str:
+        return "derived"
+
     def environment(self, node: int) -> dict[str, object]:
         # By default, each node would take a quarter of the machine.
         return {"VARVE_MEMORY": os.environ.get("VARVE_MEMORY") or "768m"}
@@ -207,7 +210,7 @@ class VarveCluster(Cluster):
             (home / "node.yaml").write_text(json.dumps(config, indent=2))
             variables = [f"{name}={value}" for name, value in self.environment(node).items()]
             command, options = ["env", *variables, launcher, "node"], ["--config", str(home / "node.yaml")]
-            identity = ["--cluster-id", CLUSTER_ID, "--initial-voters", "derived"]
+            identity = ["--cluster-id", CLUSTER_ID, "--initial-voters", self.initial_voters(node)]
             formatting.commands.append(([*command, "format", *identity, *options], home, home / "format.log"))
             self.commands.append(([*command, "run", *options], home, home / "node.log"))
         formatting.start()

@@ -17,6 +17,11 @@ public interface ClusterView {
 
     boolean isRunning(int node);
 
+    /** Whether the node will never run again. */
+    default boolean isLost(int node) {
+        return false;
+    }
+
     default long wallMillis(int node) {
         return 0;
     }

@@ -42,7 +42,7 @@ final class Liveness {
             }
         }
         for (int node : evidence.cluster.nodes()) {
-            if (SlowReplicas.isSlow(image, node)) {
+            if (SlowReplicas.isSlow(image, node) && !evidence.cluster.isLost(node)) {
                 missing.add(new Violation("L13", null, "node " + node + " is still marked as slow"));
             }
             long bytes = evidence.cluster.bytesInFlight(node);
@@ -62,8 +62,15 @@ final class Liveness {
         return missing().stream().map(Violation::invariant).noneMatch(Set.of("L1", "L2")::contains);
     }
 
+    /** A pinned partition keeps its replica on a lost node (P59). */
+    private List<Integer> expected(PartitionImage p) {
+        return p.replicas().stream()
+                .filter(node -> !p.pinned() || !evidence.cluster.isLost(node))
+                .toList();
+    }
+
     private void inSync(PartitionTruth partition, PartitionImage p, MetadataImage image, List<Violation> missing) {
-        for (int node : p.replicas()) {
+        for (int node : expected(p)) {
             boolean lives = evidence.cluster.isRunning(node)
                     && !image.broker(node).map(BrokerImage::fenced).orElse(true);
             if (!lives) {
@@ -76,7 +83,7 @@ final class Liveness {
 
     private void equalLogs(PartitionTruth partition, PartitionImage p, List<Violation> missing) {
         long end = partition.committed.endOffset();
-        for (int node : p.replicas()) {
+        for (int node : expected(p)) {
             ReplicaView view = evidence.cluster.replica(node, partition.id);
             ReplicaMirror mirror = partition.replica(node);
             if (view == null || !view.isSound()) {

@@ -4,6 +4,7 @@ package io.varve.simulation.client;
 import io.varve.metadata.command.BrokerRef;
 import io.varve.metadata.command.CommandBody;
 import io.varve.metadata.command.CommandBody.AlterConfigs;
+import io.varve.metadata.command.CommandBody.AlterEntityConfigs;
 import io.varve.metadata.command.CommandBody.AlterReassignments;
 import io.varve.metadata.command.CommandBody.CreatePartitions;
 import io.varve.metadata.command.CommandBody.CreateTopics;
@@ -20,6 +21,7 @@ import io.varve.metadata.command.CommandBody.TopicToDelete;
 import io.varve.metadata.command.CommandBody.UncleanChoice;
 import io.varve.metadata.command.CommandBody.UnregisterBroker;
 import io.varve.metadata.image.BrokerImage;
+import io.varve.metadata.image.EntityType;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.NodeReport;
 import io.varve.metadata.image.PartitionImage;
@@ -30,6 +32,7 @@ import io.varve.storage.Durability;
 import io.varve.storage.LogId;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -101,6 +104,24 @@ public final class SimOperator {
         TopicToCreate topic = new TopicToCreate(
                 name, randomId(), partitions, replicas, configs, Placement.seeded(random()), internal);
         wish(new CreateTopics(List.of(topic)));
+    }
+
+    /** Creates a topic with explicit replicas for each partition. */
+    public void createTopic(String name, List<List<Integer>> assignments) {
+        wish(new CreateTopics(List.of(new TopicToCreate(
+                name,
+                randomId(),
+                assignments.size(),
+                assignments.get(0).size(),
+                new TreeMap<>(),
+                new Placement(0, assignments),
+                false))));
+    }
+
+    public void setClusterConfigs(Map<String, String> configs) {
+        SortedMap<String, Optional<String>> changes = new TreeMap<>();
+        configs.forEach((key, value) -> changes.put(key, Optional.of(value)));
+        wish(new AlterEntityConfigs(EntityType.CLUSTER, "", false, changes));
     }
 
     public void deleteTopic(TopicImage topic) {

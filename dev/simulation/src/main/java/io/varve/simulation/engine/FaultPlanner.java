@@ -45,9 +45,37 @@ public final class FaultPlanner {
             FaultClass.QUORUM_LOSS,
             FaultClass.SLOW_NODE);
 
+    /**
+     * Runs with healing leave these out. The lost node is the one loss of data that the guarantees cover, the scenario has its own operator, and
+     * a slow node takes longer to be marked than the faults last.
+     */
+    private static final Set<FaultClass> NOT_WITH_HEALING = EnumSet.of(
+            FaultClass.DISK_SWAP,
+            FaultClass.OLD_DISK,
+            FaultClass.POWER_FLICKER,
+            FaultClass.BIT_ROT,
+            FaultClass.QUORUM_LOSS,
+            FaultClass.VOTERS,
+            FaultClass.SLOW_NODE,
+            FaultClass.MOVE,
+            FaultClass.DUTY,
+            FaultClass.EVACUATION,
+            FaultClass.TOPIC_CREATE,
+            FaultClass.TOPIC_DELETE,
+            FaultClass.TOPIC_RECREATE,
+            FaultClass.PARTITION_ADD,
+            FaultClass.MIN_ISR,
+            FaultClass.PREFERRED_ELECTION,
+            FaultClass.OPERATOR);
+
     /** The plan of a seed: the same for ever, as long as nobody changes this class. */
     public static FaultPlan plan(long seed, Shape shape) {
         SimRandom random = new SimRandom(seed).stream("plan");
+        if (shape.healing()) {
+            List<Fault> faults = new FaultPlanner(random, shape).draw();
+            faults.removeIf(fault -> NOT_WITH_HEALING.contains(fault.what()));
+            return new FaultPlan(seed, shape, faults);
+        }
         if (shape.mqtt()) {
             // The seeds without faults show that connections survive a rolling restart of the other nodes (M12).
             FaultPlanner planner = new FaultPlanner(random, shape);

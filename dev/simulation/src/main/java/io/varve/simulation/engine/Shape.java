@@ -24,6 +24,7 @@ public record Shape(
     private static final String TRANSACTIONS = " transactions";
     private static final String QUEUES = " queues";
     private static final String WITH_MQTT = " mqtt";
+    private static final String WITH_HEALING = " healing";
 
     /**
      * Five nodes, three voters, eight partitions; faults for half a minute, then more than the 37 s that the slowest rules need together: a connection that
@@ -36,7 +37,14 @@ public record Shape(
      * may notice only after a minute that a member is gone.
      */
     public static final Shape MQTT =
-            new Shape(4, 3, 2, 0, 0, 20 * SECOND, 150 * SECOND, new Extras(0, false, false, true));
+            new Shape(4, 3, 2, 0, 0, 20 * SECOND, 150 * SECOND, new Extras(0, false, false, true, false));
+
+    /**
+     * Four nodes, of which one is lost for good, and a fifth that joins. The scenario has its own topics and clients, and a run ends as soon as the
+     * cluster has healed and stayed so.
+     */
+    public static final Shape HEALING =
+            new Shape(5, 3, 8, 0, 0, 16 * SECOND, 150 * SECOND, new Extras(0, false, false, false, true));
 
     /**
      * The clients that only some runs have.
@@ -45,8 +53,9 @@ public record Shape(
      * @param transactions whether there are transactional clients and conditional appends
      * @param queues whether there are queues and their workers
      * @param mqtt whether MQTT devices and their topics replace the usual topics
+     * @param healing whether the scenario of healing replaces the usual topics and clients
      */
-    public record Extras(int members, boolean transactions, boolean queues, boolean mqtt) {}
+    public record Extras(int members, boolean transactions, boolean queues, boolean mqtt, boolean healing) {}
 
     /** Without groups, transactions and queues. */
     public Shape(
@@ -59,7 +68,7 @@ public record Shape(
                 consumers,
                 faultsEndNanos,
                 endNanos,
-                new Extras(0, false, false, false));
+                new Extras(0, false, false, false, false));
     }
 
     /**
@@ -86,16 +95,20 @@ public record Shape(
         return extras.mqtt();
     }
 
+    public boolean healing() {
+        return extras.healing();
+    }
+
     public Shape withMembers(int newMembers) {
-        return with(new Extras(newMembers, transactions(), queues(), mqtt()));
+        return with(new Extras(newMembers, transactions(), queues(), mqtt(), healing()));
     }
 
     public Shape withTransactions(boolean enabled) {
-        return with(new Extras(members(), enabled, queues(), mqtt()));
+        return with(new Extras(members(), enabled, queues(), mqtt(), healing()));
     }
 
     public Shape withQueues(boolean enabled) {
-        return with(new Extras(members(), transactions(), enabled, mqtt()));
+        return with(new Extras(members(), transactions(), enabled, mqtt(), healing()));
     }
 
     private Shape with(Extras changed) {
@@ -122,7 +135,8 @@ public record Shape(
                 + (members() == 0 ? "" : " members=" + members())
                 + (transactions() ? TRANSACTIONS : "")
                 + (queues() ? QUEUES : "")
-                + (mqtt() ? WITH_MQTT : "");
+                + (mqtt() ? WITH_MQTT : "")
+                + (healing() ? WITH_HEALING : "");
     }
 
     static Shape parse(String text) {
@@ -130,6 +144,7 @@ public record Shape(
         String[] words = text.replace(TRANSACTIONS, "")
                 .replace(QUEUES, "")
                 .replace(WITH_MQTT, "")
+                .replace(WITH_HEALING, "")
                 .trim()
                 .split(" +", -1);
         String[] names = {"nodes", "voters", "partitions", "producers", "consumers", "faultsEnd", "end", "members"};
@@ -150,6 +165,10 @@ public record Shape(
                 values[5] * 1000,
                 values[6] * 1000,
                 new Extras(
-                        (int) values[7], text.contains(TRANSACTIONS), text.contains(QUEUES), text.contains(WITH_MQTT)));
+                        (int) values[7],
+                        text.contains(TRANSACTIONS),
+                        text.contains(QUEUES),
+                        text.contains(WITH_MQTT),
+                        text.contains(WITH_HEALING)));
     }
 }

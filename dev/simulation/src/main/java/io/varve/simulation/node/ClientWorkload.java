@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
 /** Who uses the simulated cluster: producers and consumers of two topics, one of each durability, and an administrator. */
 final class ClientWorkload implements World.Administration {
@@ -53,6 +54,7 @@ final class ClientWorkload implements World.Administration {
     private final TransactionTraffic transactions;
     private final QueueTraffic queues;
     private final MqttTraffic devices;
+    private final @Nullable HealingTraffic healing;
     private int created;
     private boolean hasStopped;
 
@@ -81,6 +83,7 @@ final class ClientWorkload implements World.Administration {
         this.transactions = new TransactionTraffic(world, view, operator, TOPICS, partitionsEach());
         this.queues = new QueueTraffic(world, view, operator);
         this.devices = new MqttTraffic(world, view, operator);
+        this.healing = world.plan().shape().healing() ? new HealingTraffic(world, view, operator, nodes()) : null;
     }
 
     private ProducerSetup setup(int number) {
@@ -107,8 +110,18 @@ final class ClientWorkload implements World.Administration {
         return Math.max(1, world.plan().shape().partitions() / TOPICS.size());
     }
 
+    /** Returns the scenario of healing, if this run has it. */
+    @Nullable
+    HealingTraffic healing() {
+        return healing;
+    }
+
     /** As soon as there is a cluster. */
     void begin() {
+        if (healing != null) {
+            healing.begin();
+            return;
+        }
         createTopics();
         if (manual) {
             operator.startRecovering();
@@ -181,11 +194,14 @@ final class ClientWorkload implements World.Administration {
         transactions.stop();
         queues.stop();
         devices.stop();
+        if (healing != null) {
+            healing.stop();
+        }
     }
 
     /** Batches of which nobody has heard yet what became of them. */
     int waiting() {
-        return producers.stream().mapToInt(SimProducer::waiting).sum();
+        return producers.stream().mapToInt(SimProducer::waiting).sum() + (healing == null ? 0 : healing.waiting());
     }
 
     /** Returns the number of calls to transaction coordinators that have no final answer. */

@@ -4,7 +4,9 @@ package io.varve.simulation.node;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.PartitionImage;
 import io.varve.metadata.image.TopicImage;
+import io.varve.proto.v1.Options;
 import io.varve.simulation.check.Checker;
+import io.varve.simulation.check.HealingCheck;
 import io.varve.simulation.check.SlowNodeCheck;
 import io.varve.simulation.check.Violation;
 import io.varve.simulation.engine.FaultPlan;
@@ -63,6 +65,7 @@ public final class ClusterRun implements SeedRun {
         private final Checker checker;
         private final SlowNodeCheck slowNodes;
         private final ClientWorkload traffic;
+        private final @Nullable HealingCheck healing;
         private final Map<LogId, Integer> epochs = new HashMap<>();
         private long elections;
         private SeedResult.@Nullable Failure failure;
@@ -77,6 +80,8 @@ public final class ClusterRun implements SeedRun {
             this.slowNodes = new SlowNodeCheck(plan);
             this.traffic = new ClientWorkload(world, world.operatorView());
             world.administration(traffic);
+            HealingTraffic scenario = traffic.healing();
+            this.healing = scenario == null ? null : scenario.check();
         }
 
         SeedResult run() {
@@ -84,7 +89,9 @@ public final class ClusterRun implements SeedRun {
                 world.begin();
                 world.log().onCommit(this::committed);
                 scheduler.at(START_NANOS, "traffic begins", traffic::begin);
-                if (plan.shape().mqtt()) {
+                if (healing != null) {
+                    awaitHealing(healing);
+                } else if (plan.shape().mqtt()) {
                     until(plan.shape().faultsEndNanos() + 2 * SECOND);
                 } else {
                     until(plan.shape().endNanos() - QUIET_NANOS, checker::hasRecovered);
@@ -104,6 +111,17 @@ public final class ClusterRun implements SeedRun {
             return result;
         }
 
+        /** The producers continue after the cluster has healed, because changing sizes must not start further reassignments. */
+        private void awaitHealing(HealingCheck check) {
+            until(plan.shape().faultsEndNanos());
+            until(plan.shape().endNanos() - QUIET_NANOS, () -> check.missing().isEmpty());
+            if (failure == null && scheduler.executed() < options.maxEvents()) {
+                check.missing().ifPresent(this::fail);
+            }
+            check.expectNoMoreMoves();
+            until(scheduler.now() + 3 * SECOND);
+        }
+
         /** A failed run may not even end well; what it failed by is known already. */
         private void end() {
             try {
@@ -118,6 +136,9 @@ public final class ClusterRun implements SeedRun {
         private void committed(MetadataImage image) {
             checker.committed(image);
             slowNodes.committed(image, scheduler.now());
+            if (healing != null) {
+                healing.committed(image, scheduler.now());
+            }
             for (TopicImage topic : image.topics().all()) {
                 for (PartitionImage p : topic.partitions()) {
                     Integer before = epochs.put(new LogId(topic.id(), p.partition()), p.leaderEpoch());
@@ -128,11 +149,12 @@ public final class ClusterRun implements SeedRun {
             }
         }
 
-        /** A run with transactions, queues or MQTT stops waiting in the first second in which the condition holds and no request can be in limbo. */
+        /** A run with transactions, queues, MQTT or healing stops waiting in the first second in which the condition holds and no request can be in limbo. */
         private void until(long limitNanos, BooleanSupplier condition) {
-            long nanos =
-                    Math.max(plan.shape().faultsEndNanos() + RequestLimbo.DELAY_MAX_NANOS, scheduler.now() + SECOND);
-            boolean endsEarly = plan.shape().transactions()
+            long limboNanos = healing == null ? RequestLimbo.DELAY_MAX_NANOS : 0;
+            long nanos = Math.max(plan.shape().faultsEndNanos() + limboNanos, scheduler.now() + SECOND);
+            boolean endsEarly = healing != null
+                    || plan.shape().transactions()
                     || plan.shape().queues()
                     || plan.shape().mqtt();
             for (; endsEarly && nanos < limitNanos; nanos += SECOND) {
@@ -195,7 +217,8 @@ public final class ClusterRun implements SeedRun {
                             checker.acknowledgedBatches(),
                             checker.transactionCounts(),
                             checker.queueCounts(),
-                            checker.mqtt().counts()),
+                            checker.mqtt().counts(),
+                            healing == null ? Map.of() : healing.counts()),
                     elections,
                     world.truncations(),
                     world.pressure(),

@@ -6,6 +6,9 @@ import io.varve.metadata.Controller;
 import io.varve.metadata.MetadataSource;
 import io.varve.metadata.QuorumListener;
 import io.varve.metadata.VoterSet;
+import io.varve.metadata.balance.Plan;
+import io.varve.metadata.balance.PlanTask;
+import io.varve.metadata.balance.Planner;
 import io.varve.metadata.command.CommandBody;
 import io.varve.metadata.command.CommandBody.CreateTopics;
 import io.varve.metadata.command.CommandBody.TopicToCreate;
@@ -15,6 +18,7 @@ import io.varve.metadata.image.MetadataDelta;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.RequestId;
 import io.varve.metadata.runtime.ControllerLoop;
+import io.varve.metadata.runtime.HealingSupport;
 import io.varve.metadata.stream.FeedSettings;
 import io.varve.metadata.stream.FollowerSettings;
 import io.varve.node.config.HostPort;
@@ -38,6 +42,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -123,6 +128,9 @@ final class ControlPlane {
                 ControllerSettings.DEFAULT.with(TightLimits.SLOW_NODES),
                 new SimReach(process, world.network()),
                 RunningNode.TASKS);
+        if (world.plan().shape().healing()) {
+            here.supportHealing(new HealingSupport(this::plan, HealingTraffic.STEADY, status -> {}));
+        }
         MetadataStream former = stream;
         stream = null;
         source.follow(quorum, () -> {
@@ -131,6 +139,17 @@ final class ControlPlane {
             }
         });
         voters.changed();
+    }
+
+    /** The plan arrives late, so that the metadata may have changed. */
+    private CompletableFuture<Plan> plan(PlanTask task) {
+        CompletableFuture<Plan> plan = new CompletableFuture<>();
+        process.after(
+                random.logUniform(1_000_000, 1_000_000_000),
+                "healing has a plan",
+                null,
+                () -> plan.complete(Planner.plan(task, world.logSizes())));
+        return plan;
     }
 
     private void leave() {

@@ -53,6 +53,8 @@ public final class SimHost {
     private Stop left = Stop.CLEAN;
     private long diskLostBy; // the last process on the disk that was lost
     private long metadataDelayNanos;
+    private boolean absent;
+    private boolean nextRelease;
 
     SimHost(int nodeId, NodeWorld world, NodeProcess process) {
         this.nodeId = nodeId;
@@ -61,8 +63,9 @@ public final class SimHost {
         this.random = world.random().stream("host", nodeId);
         this.pace = new DiskPace(world.scheduler());
         this.disk = newDisk();
-        this.upgraded =
-                world.plan().shape().mqtt() || world.random().stream("release").nextInt(4) > 0;
+        this.upgraded = world.plan().shape().mqtt()
+                || world.plan().shape().healing()
+                || world.random().stream("release").nextInt(4) > 0;
     }
 
     private SimFs newDisk() {
@@ -123,7 +126,24 @@ public final class SimHost {
 
     /** What its process understands: where an upgrade is under way, whatever was not restarted yet is of the release before. */
     FeatureRange features() {
+        if (nextRelease) {
+            return new FeatureRange(1, FeatureRange.SUPPORTED.max() + 1);
+        }
         return upgraded || starts > 1 ? FeatureRange.SUPPORTED : new FeatureRange(1, FeatureRange.MOVES - 1);
+    }
+
+    /** Whether its later processes announce a feature level above the cluster's, as during an upgrade. */
+    void installNextRelease(boolean installed) {
+        nextRelease = installed;
+    }
+
+    /** An absent machine starts no process: it has not been added yet, or it is lost. */
+    void setAbsent(boolean isAbsent) {
+        absent = isAbsent;
+    }
+
+    boolean isAbsent() {
+        return absent;
     }
 
     /** How much later, on average, its process learns of the metadata. */
@@ -226,7 +246,7 @@ public final class SimHost {
 
     /** Starts its process, unless there is one. If its disk does not let it start, it ends again at once. */
     void boot() {
-        if (process.alive()) {
+        if (process.alive() || absent) {
             return;
         }
         process.start();

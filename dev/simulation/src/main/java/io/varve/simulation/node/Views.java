@@ -46,6 +46,11 @@ final class Views implements ClusterView {
     }
 
     @Override
+    public boolean isLost(int node) {
+        return Objects.requireNonNull(hosts.get(node)).isAbsent();
+    }
+
+    @Override
     public long wallMillis(int node) {
         return Objects.requireNonNull(hosts.get(node)).process().clock().wallMillis();
     }

@@ -4,6 +4,7 @@ package io.varve.simulation.node;
 import io.varve.metadata.VoterSet;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.PartitionImage;
+import io.varve.metadata.image.ReplicaId;
 import io.varve.metadata.image.ReplicaReport;
 import io.varve.metadata.image.TopicImage;
 import io.varve.simulation.check.Checker;
@@ -84,7 +85,8 @@ public final class World implements FaultTarget {
                 random,
                 checker,
                 new NodeWorld.Cluster(new UUID(random.nextLong(), random.nextLong()), nodes, voters),
-                plan);
+                plan,
+                this::logSize);
         Map<Integer, NodeProcess> processes = new TreeMap<>();
         for (int node : nodes) {
             NodeProcess process = machine(node);
@@ -212,7 +214,18 @@ public final class World implements FaultTarget {
         return host(node).running();
     }
 
-    private SimHost host(int node) {
+    private long logSize(ReplicaId id) {
+        RunningNode leader = log.committed()
+                .topics()
+                .find(id)
+                .filter(PartitionImage::hasLeader)
+                .map(p -> running(p.leader()))
+                .orElse(null);
+        HostedReplica replica = leader == null ? null : leader.replicas().find(new LogId(id.topicId(), id.partition()));
+        return replica == null ? 0 : replica.log().sizeBytes();
+    }
+
+    SimHost host(int node) {
         SimHost host = hosts.get(node);
         if (host == null) {
             throw new IllegalArgumentException("no node " + node);

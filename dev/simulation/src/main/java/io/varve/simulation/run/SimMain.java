@@ -66,6 +66,9 @@ public final class SimMain implements Callable<Integer> {
     @Option(names = "--mqtt", description = "simulate MQTT devices instead of the other clients, on a smaller cluster")
     private boolean mqtt;
 
+    @Option(names = "--healing", description = "lose a node for good and add another, and let the cluster heal itself")
+    private boolean healing;
+
     @Option(names = "--keep-going", description = "continue after a seed fails, and list all failed seeds")
     private boolean keepGoing;
 
@@ -89,7 +92,12 @@ public final class SimMain implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        if (mqtt && (members > 0 || Boolean.TRUE.equals(transactions) || Boolean.TRUE.equals(queues))) {
+        boolean hasMoreClients = members > 0 || Boolean.TRUE.equals(transactions) || Boolean.TRUE.equals(queues);
+        if (healing && (mqtt || hasMoreClients)) {
+            out.println("error: --healing cannot be combined with --mqtt, --members, --transactions or --queues");
+            return 2;
+        }
+        if (mqtt && hasMoreClients) {
             out.println("error: --mqtt cannot be combined with --members, --transactions or --queues");
             return 2;
         }
@@ -111,6 +119,9 @@ public final class SimMain implements Callable<Integer> {
     }
 
     private Shape shape(long ofSeed) {
+        if (healing) {
+            return Shape.HEALING;
+        }
         Shape usual = mqtt ? Shape.MQTT : Shape.usual(ofSeed).withMembers(members);
         return usual.withTransactions(transactions == null ? usual.transactions() : transactions)
                 .withQueues(queues == null ? usual.queues() : queues);
@@ -167,7 +178,8 @@ public final class SimMain implements Callable<Integer> {
         out.println("  " + failure.text());
         out.println("again with: dev/sim --seed " + found.plan().seed() + (members == 0 ? "" : " --members " + members)
                 + (transactions == null ? "" : transactions ? " --transactions" : " --no-transactions")
-                + (queues == null ? "" : queues ? " --queues" : " --no-queues") + (mqtt ? " --mqtt" : ""));
+                + (queues == null ? "" : queues ? " --queues" : " --no-queues") + (mqtt ? " --mqtt" : "")
+                + (healing ? " --healing" : ""));
     }
 
     private static String text(Campaign.Failed failed) {

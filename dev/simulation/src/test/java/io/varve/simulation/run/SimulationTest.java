@@ -25,6 +25,7 @@ import org.junit.jupiter.api.Test;
 class SimulationTest {
     private static final long QUICK_SEEDS = 8;
     private static final long QUICK_MQTT_SEEDS = 4;
+    private static final long QUICK_HEALING_SEEDS = 6;
     private static final int SEEDS_AT_A_TIME = 20;
     private static final int THREADS = 2;
 
@@ -38,6 +39,11 @@ class SimulationTest {
     @Test
     void shouldKeepTheInvariantsOfMqttWithTheFirstSeeds() throws InterruptedException {
         runSeeds(seed -> Shape.MQTT, 1, QUICK_MQTT_SEEDS);
+    }
+
+    @Test
+    void shouldHealAfterALostAndAnAddedNodeWithTheFirstSeeds() throws InterruptedException {
+        runSeeds(seed -> Shape.HEALING, 1, QUICK_HEALING_SEEDS);
     }
 
     @Test
@@ -82,11 +88,13 @@ class SimulationTest {
     @Tag("slow")
     void shouldKeepWhatOnceFailedWithSomeSeed() throws IOException {
         for (String line : lines("seeds.txt")) {
-            Shape shape = line.endsWith(" mqtt")
-                    ? Shape.MQTT
-                    : Shape.USUAL
-                            .withTransactions(line.contains(" transactions"))
-                            .withQueues(line.endsWith(" queues"));
+            Shape shape = line.endsWith(" healing")
+                    ? Shape.HEALING
+                    : line.endsWith(" mqtt")
+                            ? Shape.MQTT
+                            : Shape.USUAL
+                                    .withTransactions(line.contains(" transactions"))
+                                    .withQueues(line.endsWith(" queues"));
             check(FaultPlanner.plan(Long.parseLong(line.split(" ", 2)[0]), shape));
         }
     }

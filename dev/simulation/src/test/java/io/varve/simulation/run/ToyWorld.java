@@ -2,6 +2,7 @@
 package io.varve.simulation.run;
 
 import io.varve.metadata.QuorumListener;
+import io.varve.proto.v1.Options;
 import io.varve.simulation.engine.Fault;
 import io.varve.simulation.engine.FaultClass;
 import io.varve.simulation.engine.FaultDriver;
@@ -15,6 +16,7 @@ import io.varve.simulation.engine.NodeProcess;
 import io.varve.simulation.engine.Scheduler;
 import io.varve.simulation.engine.SimRandom;
 import io.varve.simulation.engine.StreamHandler;
+import io.varve.simulation.engine.StreamHandler.Closed;
 import io.varve.simulation.engine.StreamKind;
 import io.varve.simulation.engine.Trace;
 import io.varve.simulation.engine.Transfer;
@@ -92,7 +94,7 @@ final class ToyWorld implements SeedRun {
                     new SeedResult.Stats(
                             scheduler.executed(),
                             scheduler.now(),
-                            new SeedResult.Traffic(pulses, Map.of(), Map.of(), Map.of()),
+                            new SeedResult.Traffic(pulses, Map.of(), Map.of(), Map.of(), Map.of()),
                             log.elections(),
                             0,
                             SeedResult.Pressure.NONE,
