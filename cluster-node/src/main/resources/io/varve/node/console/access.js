@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The pages of users, roles, ACLs and quotas. They only show; the varve command makes the changes.
-import { unlessDenied } from "./api.js";
-import { count, rate, time } from "./format.js";
+import { attempt, unlessDenied } from "./api.js";
+import { count, frequency, rate, time } from "./format.js";
 import {
   address,
   denied,
@@ -62,7 +62,7 @@ function listing(page, query, all, searched, columns) {
 
 export async function usersPage(query) {
   const answer = await unlessDenied("ListUsers");
-  const roles = answer.error ? {} : await unlessDenied("ListRoles");
+  const roles = answer.error ? {} : await attempt("ListRoles");
   return framed("users", answer, () => [
     answer.users.length === 0
       ? nothing("There are no users. Create one:", "varve user create billing")
@@ -129,7 +129,7 @@ export async function aclsPage(query) {
   if (answer.error) return framed("acls", answer);
   const [refused, roles] = await Promise.all([
     unlessDenied("ListRefusals", { includeMqtt: true }),
-    principal ? unlessDenied("ListRoles") : {},
+    principal ? attempt("ListRoles") : {},
   ]);
   const rules = principal ? aclsOf(principal, answer.rules, roles) : answer.rules;
   const [tone, mode, meaning] = MODES[answer.mode] ?? MODES.ACCESS_MODE_OFF;
@@ -151,15 +151,27 @@ export async function aclsPage(query) {
 
 const limit = (value, unit) => (value > 0 ? unit(value) : quiet("none"));
 
+/** A quota names a principal, a client id or both, and `wildcard` is the default for each one without its own. */
+function entity(name, wildcard) {
+  if (!name) return quiet("any");
+  return name === wildcard ? "default for each" : verbatim(name);
+}
+
 export async function quotasPage(query) {
-  const answer = await unlessDenied("ListQuotas");
+  const answer = await unlessDenied("ListQuotas", { includeClientIds: true });
   return framed("quotas", answer, () =>
     answer.quotas.length === 0
       ? nothing("There are no quotas. Set one:", "varve quota set billing --produce 10MB/s")
-      : listing("quotas", query, answer.quotas, (quota) => [quota.principal], {
-          User: (quota) => verbatim(quota.principal),
-          "#Produce": (quota) => limit(quota.produceBytesPerSecond, rate),
-          "#Consume": (quota) => limit(quota.consumeBytesPerSecond, rate),
-        }),
+      : [
+          listing("quotas", query, answer.quotas, (quota) => [quota.principal, quota.clientId], {
+            User: (quota) => entity(quota.principal, "User:*"),
+            "Client id": (quota) => entity(quota.clientId, "*"),
+            "#Produce": (quota) => limit(quota.produceBytesPerSecond, rate),
+            "#Consume": (quota) => limit(quota.consumeBytesPerSecond, rate),
+            "#Request time": (quota) => limit(quota.requestPercentage, (percent) => `${percent}% of a thread`),
+            "#Partition changes": (quota) => limit(quota.controllerMutationRate, frequency),
+          }),
+          h("p", { class: "quiet" }, "Each node applies these limits separately."),
+        ],
   );
 }

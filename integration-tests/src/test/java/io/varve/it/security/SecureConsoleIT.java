@@ -71,6 +71,16 @@ class SecureConsoleIT {
             node.password("ann", "another " + SecureNode.PASSWORD);
 
             browser.sees("Password", "the token has expired");
+
+            node.allow("ann", "READ GROUP <b>ü</b>");
+            browser.open(console + "/#users").sees("Password");
+            browser.click("name").type("admin\t" + SecureNode.PASSWORD + "\n").sees("super user", "Show ACLs");
+            browser.looksRight("users");
+            browser.click("Show ACLs")
+                    .sees("ACLs are enforced", "User:ann ● allow read group <b>ü</b>", "Recent denials");
+            assertThat(browser.script("return document.querySelectorAll('main b').length"))
+                    .isEqualTo("0");
+            browser.looksRight("acls");
         }
     }
 
