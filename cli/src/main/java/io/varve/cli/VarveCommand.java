@@ -3,6 +3,7 @@ package io.varve.cli;
 
 import io.varve.cli.access.AclCommand;
 import io.varve.cli.access.QuotaCommand;
+import io.varve.cli.access.RoleCommand;
 import io.varve.cli.access.UserCommand;
 import io.varve.cli.bench.BenchCommand;
 import io.varve.cli.cert.CertCommand;
@@ -78,6 +79,7 @@ public final class VarveCommand implements Runnable {
             WhyCommand.class,
             CertCommand.class,
             UserCommand.class,
+            RoleCommand.class,
             AclCommand.class,
             QuotaCommand.class,
             ProfileCommand.class,

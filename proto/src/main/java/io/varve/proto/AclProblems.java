@@ -30,6 +30,7 @@ import java.util.stream.Collectors;
  */
 public final class AclProblems {
     private static final Pattern TOPIC = Pattern.compile("[A-Za-z0-9._-]{1,249}");
+    private static final Pattern ROLE = Pattern.compile("[A-Za-z0-9._-]{1,100}");
     /** Finds %u and %c in any letter case, but not a percent-encoded byte such as %c3. */
     private static final Pattern PLACEHOLDER = Pattern.compile("(?i)%(u|c(?![0-9a-f]))");
 
@@ -77,7 +78,10 @@ public final class AclProblems {
         boolean grantsDescribe = acl.getAllows()
                 && acl.getResource() != Resource.RESOURCE_MQTT_TOPIC
                 && IMPLY_DESCRIBE.contains(acl.getOperation());
-        return ofPrincipal(acl.getPrincipal(), hasPassword)
+        String principal = acl.getPrincipal();
+        return (principal.startsWith(AclWords.ROLE)
+                        ? ofRole(principal.substring(AclWords.ROLE.length()))
+                        : ofPrincipal(principal, hasPassword))
                 .or(() -> ofName(acl.getResource(), acl.getName(), acl.getIsPrefix()))
                 .or(() -> ofOperation(acl.getResource(), acl.getOperation()).filter(cause -> !grantsDescribe))
                 .or(() -> ofHost(acl.getHost()));
@@ -86,6 +90,11 @@ public final class AclProblems {
     public static Optional<String> ofPrincipal(String principal, Predicate<String> hasPassword) {
         String name = principal.startsWith(AclWords.USER) ? principal.substring(AclWords.USER.length()) : principal;
         return hasPassword.test(name) ? Optional.empty() : PrincipalNames.problem(name);
+    }
+
+    /** @param name without {@code Role:} */
+    public static Optional<String> ofRole(String name) {
+        return unless(ROLE.matcher(name).matches(), "a role's name has 1 to 100 of the characters A-Z a-z 0-9 . _ -");
     }
 
     public static Optional<String> ofOperation(Resource resource, Operation operation) {

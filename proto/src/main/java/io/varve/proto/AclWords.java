@@ -7,6 +7,7 @@ import io.varve.proto.v1.Resource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /** Writes ACLs as the arguments of {@code varve acl}: {@code allow billing read topic:orders-*}. */
@@ -16,6 +17,12 @@ public final class AclWords {
 
     public static final String USER = "User:";
 
+    /** Before the name of a role, in the principal of an ACL. */
+    public static final String ROLE = "Role:";
+
+    /** Before the name of a group in an access token, in a member of a role. */
+    public static final String GROUP = "Group:";
+
     /** Every principal, name or address. */
     public static final String ANY = "*";
 
@@ -24,6 +31,8 @@ public final class AclWords {
 
     /** The level of an MQTT topic filter that stands for the client id. */
     public static final String MQTT_CLIENT = "%c";
+
+    private static final Pattern OTHER_TYPE = Pattern.compile("(?i)\\s*(role|group)\\s*:");
 
     private AclWords() {}
 
@@ -51,7 +60,11 @@ public final class AclWords {
     /** Omits {@code User:}, unless the rest would then read as another principal or as an option. */
     public static String name(String principal) {
         String name = principal.startsWith(USER) ? principal.substring(USER.length()) : principal;
-        return name.startsWith(USER) || name.startsWith("-") ? principal : name;
+        return name.startsWith(USER)
+                        || name.startsWith("-")
+                        || OTHER_TYPE.matcher(name).lookingAt()
+                ? principal
+                : name;
     }
 
     public static String of(Operation operation) {

@@ -13,7 +13,8 @@ import javax.security.auth.x500.X500Principal;
 
 /**
  * The names that clients authenticate as, without {@code User:}. ACLs and quotas compare them as exact text. A certificate's name is its
- * subject as Java writes it (RFC 2253), which other tools print with spaces, slashes or in the opposite order.
+ * subject as Java writes it (RFC 2253), which other tools print with spaces, slashes or in the opposite order. A mapped certificate, and
+ * an access token with its prefix, such as {@code oidc:jane}, can have almost any other name.
  */
 public final class PrincipalNames {
     private static final String KEYS =
@@ -22,6 +23,9 @@ public final class PrincipalNames {
     private static final Pattern SUBJECT = Pattern.compile("(?is)/?(" + KEYS + ") *=.*");
     private static final Pattern SPACED_EQUALS = Pattern.compile("[\\w.]+ += .*");
     private static final Pattern ATTRIBUTE = Pattern.compile("(?:\"(?:\\\\.|[^\"\\\\])*+\"|\\\\.|[^,\\\\])++");
+    private static final Pattern GROUP = Pattern.compile("(?i)group *:");
+    private static final Pattern OTHER_TYPE = Pattern.compile("(?i)(user|role) *:");
+    private static final Pattern SUBJECT_MISSING = Pattern.compile("\\w+:( .*)?");
     private static final Pattern WILDCARD_VALUE = Pattern.compile("=\\*(,|$)");
 
     /** Java writes any other attribute as the bytes of its encoding, which the printed text does not reveal. */
@@ -48,10 +52,21 @@ public final class PrincipalNames {
         if (name.contains("*")) {
             return Optional.of("a principal is one name or * alone, never a pattern");
         }
-        boolean isLogin = name.equals(name.strip()) && name.matches("[ -~&&[^:]]+");
-        return isLogin || (!name.isEmpty() && canonical(name).equals(Optional.of(name)))
+        if (GROUP.matcher(name).lookingAt()) {
+            return Optional.of(
+                    "a group of an access token has permissions only as a member of a role (`varve role add`)");
+        }
+        if (OTHER_TYPE.matcher(name).lookingAt()) {
+            return Optional.of("the name of a user does not begin with User: or Role:");
+        }
+        boolean isPlain =
+                !name.isEmpty() && name.equals(name.strip()) && name.chars().noneMatch(Character::isISOControl);
+        if (isPlain && SUBJECT_MISSING.matcher(name).matches()) {
+            return Optional.of("the subject of an access token follows its prefix directly, as in oidc:jane");
+        }
+        return isPlain || (!name.isEmpty() && canonical(name).equals(Optional.of(name)))
                 ? Optional.empty()
-                : Optional.of("a user name is ASCII, without a colon and without spaces at its ends");
+                : Optional.of("a user name is not empty, and has no control characters and no spaces at its ends");
     }
 
     /** Whether the name is a subject with the label, slashes or spaces that OpenSSL and keytool print. */

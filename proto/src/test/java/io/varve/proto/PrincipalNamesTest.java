@@ -32,14 +32,37 @@ class PrincipalNamesTest {
 
     @ParameterizedTest
     @ValueSource(
-            strings = {"billing", "*", "Jane Doe", "dG9rZW4=", "CN=*.example.com", "CN=a b,O=c\\, d", "CN=a+UID=b"})
+            strings = {
+                "billing",
+                "*",
+                "Jane Doe",
+                "dG9rZW4=",
+                "CN=*.example.com",
+                "CN=a b,O=c\\, d",
+                "CN=a+UID=b",
+                "müller",
+                "oidc:auth0|17",
+                "sso:https://id.example/jane"
+            })
     void shouldLeaveANameThatAClientCanHave(String name) {
         assertThat(PrincipalNames.problem(name)).isEmpty();
         assertThat(PrincipalNames.normalize(name)).isEqualTo(name);
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"app-*", "CN=*,O=Acme", "Group:admins", "billing ", "müller", "a\nb", ""})
+    @ValueSource(
+            strings = {
+                "app-*",
+                "CN=*,O=Acme",
+                "Group:admins",
+                "billing ",
+                "Role:ops",
+                "oidc:",
+                "oidc: jane",
+                "oidc:app-*",
+                "a\nb",
+                ""
+            })
     void shouldFindANameThatNoClientHas(String name) {
         assertThat(PrincipalNames.problem(name)).isPresent();
     }

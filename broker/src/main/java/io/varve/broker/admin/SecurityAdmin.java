@@ -78,6 +78,14 @@ public final class SecurityAdmin {
         return context.image().get().security();
     }
 
+    public RoleAdmin roles() {
+        return new RoleAdmin(context, access.audit());
+    }
+
+    public PartitionCapAdmin partitionCaps() {
+        return new PartitionCapAdmin(context, access.audit());
+    }
+
     /** Needs no permission. */
     public WhoAmIResponse whoAmI(Caller caller, WhoAmIRequest request) {
         return WhoAmIResponse.newBuilder()
@@ -188,12 +196,16 @@ public final class SecurityAdmin {
 
     public TestAccessResponse testAccess(Caller caller, TestAccessRequest request) {
         caller.authorize(request);
-        ClientPrincipal client = new ClientPrincipal(request.getPrincipal(), SecurityProtos.host(request.getHost()));
+        ClientPrincipal client = new ClientPrincipal(
+                request.getPrincipal(), SecurityProtos.host(request.getHost()), Set.copyOf(request.getGroupsList()));
         AclIndex.Decision decision = request.getResource() == Resource.RESOURCE_MQTT_TOPIC
                 ? decideMqtt(client, request)
                 : access.decide(client, request.getOperation(), request.getResource(), request.getName());
         var response = TestAccessResponse.newBuilder().setAllowed(decision.isAllowed());
         decision.rule().ifPresent(rule -> response.setRule(SecurityProtos.rule(rule)));
+        decision.rule()
+                .flatMap(rule -> access.rules().roles().member(rule.principal(), client))
+                .ifPresent(response::setRoleMember);
         return response.build();
     }
 

@@ -203,7 +203,11 @@ final class MqttSessionExplanation {
         ClientPrincipal who = new ClientPrincipal(session.getPrincipal(), session.getAddress());
         for (String filter : filters) {
             AclIndex.Decision decision = acls.decideMqtt(who, Operation.OPERATION_READ, filter, session.getClientId());
-            if (!decision.isAllowed()) {
+            // A session does not record the groups of its token, through which a role may allow what no other ACL does.
+            boolean isUncertain = decision.rule().isEmpty()
+                    && acls.roles().haveGroups()
+                    && acls.image().user(AclWords.name(who.principal())).isEmpty();
+            if (!decision.isAllowed() && !isUncertain) {
                 String permission = argument(AclWords.name(who.principal()), "USER") + " read "
                         + argument("mqtt:" + filter, "mqtt:FILTER");
                 response.addProblems(finding(

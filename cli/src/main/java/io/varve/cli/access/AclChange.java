@@ -22,7 +22,9 @@ abstract class AclChange extends ClientCommand {
     @Parameters(
             index = "0",
             paramLabel = "PRINCIPAL",
-            description = "A user name, a certificate subject such as CN=billing, or '*' for all principals.")
+            description =
+                    "A user name, a certificate subject such as CN=billing, a token's principal such as oidc:jane,"
+                            + " Role:NAME for the members of a role, or '*' for all principals.")
     private String who = "";
 
     @Parameters(
@@ -92,6 +94,7 @@ abstract class AclChange extends ClientCommand {
                 "  varve acl allow billing --consume orders --group billing",
                 "  varve acl allow mailer --consume mails --queue mailers",
                 "  varve acl allow billing --produce invoices --transactional-id 'billing-*'",
+                "  varve acl allow Role:analysts read 'topic:sales-*'",
                 "  # Allow all topics whose names begin with orders-, from one address.",
                 "  varve acl allow CN=billing read 'topic:orders-*' --from 10.0.0.7",
                 "  # Let each MQTT device publish below its own user name.",
@@ -141,6 +144,14 @@ abstract class AclChange extends ClientCommand {
         calls.security(admin -> admin.changeRules(request));
         acls.forEach(acl -> println(AclSyntax.of(acl)));
         input.printNotes(console());
+        if (acls.get(0).getPrincipal().startsWith(AclWords.ROLE)) {
+            String name = AclInput.role(who);
+            RoleCommand.find(calls, name)
+                    .filter(role -> role.getMembersCount() == 0)
+                    .ifPresent(role -> note(
+                            "the role " + name + " has no members yet; names are case-sensitive, and `varve role add "
+                                    + name + " MEMBER` adds one"));
+        }
         AclMode.noteUnlessEnforced(console(), calls);
         return ExitStatus.OK.code();
     }

@@ -19,7 +19,8 @@ import picocli.CommandLine.Command;
         },
         footer = {
             "",
-            "PRINCIPAL is a user name, a certificate subject, or '*' for all principals. Write a"
+            "PRINCIPAL is a user name, a certificate subject, a token's principal such as oidc:jane, Role:NAME for"
+                    + " the members of a role, or '*' for all principals. Write a"
                     + " subject as CN=billing,O=Acme, or as openssl x509 -subject prints it.",
             "OPERATION is " + AclCommand.OPERATIONS + ".",
             "RESOURCE is topic:NAME, group:NAME, transactional-id:NAME, mqtt:FILTER or cluster. A final * in NAME"

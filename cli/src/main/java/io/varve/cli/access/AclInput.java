@@ -17,11 +17,14 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** Turns what an operator typed into principals and ACLs that can match, and refuses the rest. <i>Confined to one command.</i> */
 final class AclInput {
     private static final Set<String> BUILT_IN = Set.of(AclWords.ANY, "ANONYMOUS", "OWNER");
+    private static final String TOKEN_PREFIX = "oidc:";
+    private static final Pattern GROUP = Pattern.compile("(?i)^\\s*group\\s*:\\s*");
 
     private final @Nullable List<UserListing> users;
     private final Set<String> notes = new LinkedHashSet<>();
@@ -125,10 +128,41 @@ final class AclInput {
     private AccessRule corrected(
             boolean allows, String who, String operation, String thing, String host, boolean isLiteral) {
         String resource = isLiteral ? thing : thing.strip().replaceFirst(":\\s*", ":");
-        AccessRule acl = AclSyntax.of(allows, principal(who), operation, resource, address(host), isLiteral);
+        String principal = AclSyntax.ROLE.matcher(who).lookingAt() ? AclWords.ROLE + role(who) : principal(who);
+        AccessRule acl = AclSyntax.of(allows, principal, operation, resource, address(host), isLiteral);
         return acl.getResource() == Resource.RESOURCE_CLUSTER
                 ? acl.toBuilder().setName(AclWords.CLUSTER).setIsPrefix(false).build()
                 : acl;
+    }
+
+    /** Returns the name of a role, which may be typed with {@code Role:}, or throws a usage error. */
+    static String role(String typed) {
+        String name = AclSyntax.ROLE.matcher(typed).replaceFirst("").strip();
+        AclProblems.ofRole(name).ifPresent(cause -> {
+            throw CommandFailure.usage(
+                    "\"" + typed + "\" is not a valid role: " + cause, "name one role, such as Role:analysts");
+        });
+        return name;
+    }
+
+    /** Returns the name of a group in a token, which may be typed with {@code Group:}, or throws a usage error. */
+    static String group(String typed) {
+        String name = GROUP.matcher(typed).replaceFirst("").strip();
+        if (name.isEmpty() || name.equals(AclWords.ANY)) {
+            throw CommandFailure.usage(
+                    "\"" + typed + "\" does not name a group",
+                    "write the group exactly as tokens name it, such as Group:admins");
+        }
+        return name;
+    }
+
+    /** Returns a member of a role, or throws a usage error. */
+    String member(String typed) {
+        if (AclSyntax.ROLE.matcher(typed).lookingAt()) {
+            throw CommandFailure.usage(
+                    "the role \"" + typed + "\" cannot be a member of a role", "add its users and groups instead");
+        }
+        return GROUP.matcher(typed).lookingAt() ? AclWords.GROUP + group(typed) : principal(typed);
     }
 
     /** Returns a principal that a client can have, or throws a usage error. */
@@ -142,9 +176,15 @@ final class AclInput {
         });
         if (!name.equals(typed)) {
             notes.add("the certificate with that subject is known as " + name);
+        } else if (name.contains(":") && !name.contains("=")) {
+            if (!name.startsWith(TOKEN_PREFIX)) {
+                notes.add(name
+                        + " can be a token's principal only if the node setting oidc.principal.prefix is its beginning;"
+                        + " the default is " + TOKEN_PREFIX);
+            }
         } else if (users != null && user(name).isEmpty() && !name.contains("=") && !BUILT_IN.contains(name)) {
             notes.add("there is no user " + name + " yet; names are case-sensitive, and a certificate is known as CN="
-                    + name);
+                    + name + " unless ssl.principal.mapping.rules maps it");
         }
         return AclWords.USER + name;
     }

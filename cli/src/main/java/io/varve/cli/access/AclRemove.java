@@ -29,7 +29,7 @@ final class AclRemove extends ClientCommand {
     @Parameters(
             index = "1",
             paramLabel = "PRINCIPAL",
-            description = "The principal of the ACL: a user name, a certificate subject, or '*'.")
+            description = "The principal of the ACL: a user name, a certificate subject, Role:NAME, or '*'.")
     private String who = "";
 
     @Parameters(index = "2", paramLabel = "OPERATION", description = "The operation: " + AclCommand.OPERATIONS + ".")

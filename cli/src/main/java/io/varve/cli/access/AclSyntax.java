@@ -8,12 +8,17 @@ import io.varve.proto.v1.Operation;
 import io.varve.proto.v1.Resource;
 import java.util.Arrays;
 import java.util.Locale;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /** Rules as people type and read them: {@code allow billing read topic:orders-*}. */
 final class AclSyntax {
     private static final String USER = AclWords.USER;
     private static final String ANY = AclWords.ANY;
+
+    /** The beginning of a role, as people type it. */
+    static final Pattern ROLE = Pattern.compile("(?i)^\\s*role\\s*:\\s*");
 
     private AclSyntax() {}
 
@@ -45,7 +50,11 @@ final class AclSyntax {
 
     /** {@code billing} is a user; what Kafka writes is taken as it stands. */
     static String principal(String who) {
-        return who.startsWith(USER) ? who : USER + who;
+        if (who.startsWith(USER) || who.startsWith(AclWords.ROLE)) {
+            return who;
+        }
+        Matcher role = ROLE.matcher(who);
+        return role.lookingAt() ? AclWords.ROLE + who.substring(role.end()) : USER + who;
     }
 
     static String who(String principal) {

@@ -18,18 +18,22 @@ import picocli.CommandLine.Parameters;
         name = "test",
         description = {
             "Test whether ACLs allow a request.",
-            "The output names the ACL that decides. The exit code is 5 if the request is denied."
+            "The output names the ACL that decides, and the role through which it applies."
+                    + " The exit code is 5 if the request is denied."
         },
         footer = {
             "  varve acl test billing read topic:orders",
             "  varve acl test CN=billing write topic:orders --from 10.0.0.7",
+            "  varve acl test oidc:jane read topic:sales-eu --group data-team",
             "  varve acl test sensors write mqtt:dev/42/temperature --mqtt-client-id 42"
         })
 final class AclTest extends ReportCommand {
     @Parameters(
             index = "0",
             paramLabel = "PRINCIPAL",
-            description = "A user name, or a certificate subject such as CN=billing.")
+            description =
+                    "A user name, a certificate subject such as CN=billing, a token's principal such as oidc:jane,"
+                            + " or Role:NAME for a client that has only this role.")
     private String who = "";
 
     @Parameters(index = "1", paramLabel = "OPERATION", description = "The operation: " + AclCommand.OPERATIONS + ".")
@@ -55,6 +59,12 @@ final class AclTest extends ReportCommand {
                     "The client id that %%c stands for in the ACLs of MQTT topics (default: none, so such an ACL can deny, but not allow).")
     private String mqttClientId = "";
 
+    @Option(
+            names = "--group",
+            paramLabel = "GROUP",
+            description = "A group that the client's access token names, not a consumer group. May be repeated.")
+    private List<String> groups = List.of();
+
     @Override
     protected int run() {
         new AclInput(List.of())
@@ -69,6 +79,7 @@ final class AclTest extends ReportCommand {
                 .setResource(question.getResource())
                 .setName(question.getName())
                 .setMqttClientId(mqttClientId)
+                .addAllGroups(groups.stream().map(AclInput::group).toList())
                 .build();
         TestAccessResponse answer = calls.security(admin -> admin.test(request));
         input.printNotes(console());
@@ -80,6 +91,10 @@ final class AclTest extends ReportCommand {
                     ? "by the ACL: " + AclSyntax.of(answer.getRule())
                     : answer.getAllowed() ? "as a super user" : "no ACL allows it";
             println((answer.getAllowed() ? "yes, " : "no, ") + why);
+            if (!answer.getRoleMember().isEmpty()) {
+                println("the role " + answer.getRule().getPrincipal().substring(AclWords.ROLE.length())
+                        + " applies through its member " + AclWords.name(answer.getRoleMember()));
+            }
         }
         return (answer.getAllowed() ? ExitStatus.OK : ExitStatus.DENIED).code();
     }

@@ -8,5 +8,5 @@ import picocli.CommandLine.Command;
         name = "quota",
         aliases = "quotas",
         description = "Manage produce and consume quotas.",
-        subcommands = {QuotaSet.class, QuotaList.class})
+        subcommands = {QuotaSet.class, QuotaList.class, QuotaPrefixCommand.class})
 public final class QuotaCommand extends ParentCommand {}

@@ -35,7 +35,8 @@ class AclInputTest {
             billing | read  | mqtt:$share/g/dev      | *       | without $share/GROUP/
             billing | alter | mqtt:dev               | *       | an MQTT topic has only the operations read, write
             app-*   | read  | topic:orders           | *       | never a pattern
-            Group:a | read  | topic:orders           | *       | without a colon
+            Group:a | read  | topic:orders           | *       | only as a member of a role
+            Role:*  | read  | topic:orders           | *       | a role's name has
             """)
     void shouldRefuseADenyThatCanNeverMatch(String who, String operation, String thing, String host, String cause) {
         assertThatThrownBy(() -> input.acl(false, who, operation, thing, host, false))
@@ -49,6 +50,8 @@ class AclInputTest {
             ' user:billing '           | ' Topic: orders-* ' | ::1 | deny billing read topic:orders-* --from 0:0:0:0:0:0:0:1
             'subject=O = Acme, CN = b' | topic:*             | *   | deny CN=b,O=Acme read topic:*
             billing                    | 'MQTT: dev/%u/# '   | *   | deny billing read mqtt:dev/%u/#
+            ' role: ops '              | topic:a             | *   | deny Role:ops read topic:a
+            User:oidc:jane             | topic:a             | *   | deny oidc:jane read topic:a
             cn=ldap                    | group:a b           | *   | deny cn=ldap read group:a b
             """)
     void shouldCorrectWhatHasOneMeaning(String who, String thing, String host, String expected) {
@@ -72,6 +75,25 @@ class AclInputTest {
     }
 
     @Test
+    void shouldNotLookForATokensPrincipalAmongTheUsers() {
+        input.acl(true, "oidc:jane", "read", "topic:orders", "", false);
+        assertThat(input.notes()).isEmpty();
+
+        input.acl(true, "odic:jane", "read", "topic:orders", "", false);
+        assertThat(input.notes()).singleElement().asString().contains("oidc.principal.prefix");
+    }
+
+    @Test
+    void shouldReadTheMembersOfARole() {
+        assertThat(List.of("billing", " group: Data Team ", "/O=Acme/CN=b", "oidc:jane"))
+                .map(input::member)
+                .containsExactly("User:billing", "Group:Data Team", "User:CN=b,O=Acme", "User:oidc:jane");
+        for (String typed : List.of("Role:ops", "Group:", "Group:*", "app-*")) {
+            assertThatThrownBy(() -> input.member(typed)).as(typed).isInstanceOf(CommandFailure.class);
+        }
+    }
+
+    @Test
     void shouldFindEveryStoredAclByTheWordsThatListIt() {
         AccessRule plain = AclSyntax.of(false, "billing", "read", "topic:orders*", "", false);
         List<AccessRule> stored = List.of(
@@ -81,6 +103,10 @@ class AclInputTest {
                 plain.toBuilder().setPrincipal("User:CN = billing").build(),
                 plain.toBuilder().setPrincipal("User:CN=billing").build(),
                 plain.toBuilder().setPrincipal("User:User:billing").build(),
+                plain.toBuilder().setPrincipal("Role:ops").build(),
+                plain.toBuilder().setPrincipal("Role: *").build(),
+                plain.toBuilder().setPrincipal("User:Role:ops").build(),
+                plain.toBuilder().setPrincipal("User:role:ops").build(),
                 plain.toBuilder()
                         .setResource(Resource.RESOURCE_CLUSTER)
                         .setName("prod")

@@ -10,17 +10,21 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Consumer;
 
 /**
  * What follows from all rules, as Kafka reads them: what is forbidden is never allowed, and what no rule allows is not either.
  * One difference: topics of the cluster itself are reached by their full name only, not by prefixes or {@code *}.
- * *Immutable.*
+ * An ACL that names a role applies to its members, whether it allows or denies. *Immutable.*
  */
 public final class AclIndex {
 
+    private static final String EVERYBODY = ClientPrincipal.USER + AclEntry.ANY;
+
     private final SecurityImage image;
+    private final Roles roles;
     private final Map<Place, List<AclEntry>> byPlace = new HashMap<>();
     private final Map<Resource, TreeSet<Integer>> prefixLengths = new HashMap<>();
     private final Map<String, List<AclEntry>> mqttByPrincipal = new HashMap<>();
@@ -30,6 +34,7 @@ public final class AclIndex {
 
     public AclIndex(SecurityImage image) {
         this.image = image;
+        this.roles = new Roles(image.roles());
         for (var rule : image.rules()) {
             if (rule.isForMqtt()) {
                 mqttByPrincipal
@@ -52,6 +57,10 @@ public final class AclIndex {
         return image;
     }
 
+    public Roles roles() {
+        return roles;
+    }
+
     /** @param rule that decided; empty if none did: a super user, or somebody whom no rule names */
     public record Decision(boolean isAllowed, Optional<AclEntry> rule) {}
 
@@ -59,7 +68,7 @@ public final class AclIndex {
         if (image.isSuper(who.principal())) {
             return new Decision(true, Optional.empty());
         }
-        var verdict = new Verdict(who, operation);
+        var verdict = new Verdict(who, roles.of(who), operation);
         each(resource, name, verdict);
         return verdict.decision();
     }
@@ -73,15 +82,21 @@ public final class AclIndex {
             return new Decision(true, Optional.empty());
         }
         String wanted = operation == Operation.OPERATION_READ ? MqttFilters.unshared(nameOrFilter) : nameOrFilter;
-        var verdict = new Verdict(who, operation);
-        for (String principal : List.of(who.principal(), ClientPrincipal.USER + AclEntry.ANY)) {
-            for (AclEntry acl : mqttByPrincipal.getOrDefault(principal, List.of())) {
-                if (MqttAclMatcher.covers(acl, wanted, who.principal(), clientId)) {
-                    verdict.accept(acl);
-                }
+        var verdict = new Verdict(who, roles.of(who), operation);
+        eachMqtt(who.principal(), wanted, clientId, verdict);
+        for (String role : verdict.roles) {
+            eachMqtt(role, wanted, clientId, verdict);
+        }
+        eachMqtt(EVERYBODY, wanted, clientId, verdict);
+        return verdict.decision();
+    }
+
+    private void eachMqtt(String principal, String wanted, String clientId, Verdict verdict) {
+        for (AclEntry acl : mqttByPrincipal.getOrDefault(principal, List.of())) {
+            if (MqttAclMatcher.covers(acl, wanted, verdict.who.principal(), clientId)) {
+                verdict.accept(acl);
             }
         }
-        return verdict.decision();
     }
 
     /** Whether somebody may do this to anything of its kind, as far as rules say. */
@@ -94,21 +109,20 @@ public final class AclIndex {
         if (image.isSuper(who.principal())) {
             return new Decision(true, Optional.empty());
         }
-        var everything = new Verdict(who, operation);
+        var everything = new Verdict(who, roles.of(who), operation);
         at(resource, AclEntry.ANY, false, everything);
         if (everything.denied.isPresent()) {
             return everything.decision();
         }
         Optional<AclEntry> allowing = image.rules().stream()
-                .filter(r -> r.resource() == resource && r.allows() && allows(r, operation) && isFor(r, who))
-                .filter(r -> !isCovered(r, who, operation))
+                .filter(r -> r.resource() == resource && r.allows() && allows(r, operation) && everything.applies(r))
+                .filter(r -> !isCovered(r, new Verdict(who, everything.roles, operation)))
                 .findFirst();
         return new Decision(allowing.isPresent(), allowing);
     }
 
     /** Whether everything that this rule allows is forbidden by another. */
-    private boolean isCovered(AclEntry rule, ClientPrincipal who, Operation operation) {
-        var verdict = new Verdict(who, operation);
+    private boolean isCovered(AclEntry rule, Verdict verdict) {
         if (!rule.isPrefix()) {
             at(rule.resource(), rule.name(), false, verdict);
         }
@@ -140,12 +154,6 @@ public final class AclIndex {
         byPlace.getOrDefault(new Place(resource, name, isPrefix), List.of()).forEach(action);
     }
 
-    private static boolean isFor(AclEntry rule, ClientPrincipal who) {
-        return (rule.principal().equals(who.principal())
-                        || rule.principal().equals(ClientPrincipal.USER + AclEntry.ANY))
-                && (rule.host().equals(AclEntry.ANY) || rule.host().equals(who.host()));
-    }
-
     /** Who may change something, or read it, may know of it. */
     private static boolean allows(AclEntry rule, Operation wanted) {
         var given = rule.operation();
@@ -169,18 +177,26 @@ public final class AclIndex {
     /** What the rules seen so far come to. */
     private static final class Verdict implements Consumer<AclEntry> {
         private final ClientPrincipal who;
+        private final Set<String> roles;
         private final Operation operation;
         private Optional<AclEntry> denied = Optional.empty();
         private Optional<AclEntry> allowed = Optional.empty();
 
-        Verdict(ClientPrincipal who, Operation operation) {
+        Verdict(ClientPrincipal who, Set<String> roles, Operation operation) {
             this.who = who;
+            this.roles = roles;
             this.operation = operation;
+        }
+
+        boolean applies(AclEntry rule) {
+            String principal = rule.principal();
+            return (principal.equals(who.principal()) || principal.equals(EVERYBODY) || roles.contains(principal))
+                    && (rule.host().equals(AclEntry.ANY) || rule.host().equals(who.host()));
         }
 
         @Override
         public void accept(AclEntry rule) {
-            if (!isFor(rule, who)) {
+            if (!applies(rule)) {
                 return;
             }
             if (rule.allows()) {

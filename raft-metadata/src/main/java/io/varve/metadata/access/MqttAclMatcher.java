@@ -4,10 +4,14 @@ package io.varve.metadata.access;
 import io.varve.proto.AclWords;
 import io.varve.proto.MqttFilters;
 import java.util.Arrays;
+import java.util.regex.Pattern;
 
 /** Matches the topic filters of ACLs, whose levels {@code %u} and {@code %c} stand for the user name and the client id. */
 final class MqttAclMatcher {
     private static final String COMMON_NAME = "CN=";
+
+    /** The attribute types with which Java begins a subject in RFC 2253 form. */
+    private static final Pattern SUBJECT = Pattern.compile("(CN|OU?|C|L|ST|STREET|DC|UID|[0-9][0-9.]*)=");
 
     private MqttAclMatcher() {}
 
@@ -51,6 +55,9 @@ final class MqttAclMatcher {
             return "";
         }
         String name = principal.substring(ClientPrincipal.USER.length());
+        if (!SUBJECT.matcher(name).lookingAt()) {
+            return name; // A token's subject may contain ",CN=", and must not gain the topics of that certificate.
+        }
         int start = 0;
         while (start < name.length()) {
             int end = endOfAttribute(name, start);

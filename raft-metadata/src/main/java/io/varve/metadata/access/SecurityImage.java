@@ -2,6 +2,7 @@
 package io.varve.metadata.access;
 
 import java.util.Optional;
+import java.util.SortedMap;
 import org.pcollections.PSortedMap;
 import org.pcollections.PSortedSet;
 import org.pcollections.TreePMap;
@@ -14,6 +15,7 @@ import org.pcollections.TreePSet;
  * @param users by name
  * @param quotas by principal
  * @param revoked serial numbers of certificates
+ * @param roles the entity configs of the {@link Roles}. They are repeated here because cached permissions last until this image changes.
  */
 public record SecurityImage(
         AccessMode mode,
@@ -21,10 +23,17 @@ public record SecurityImage(
         PSortedMap<String, UserImage> users,
         PSortedSet<AclEntry> rules,
         PSortedMap<String, Quota> quotas,
-        PSortedSet<String> revoked) {
+        PSortedSet<String> revoked,
+        SortedMap<String, SortedMap<String, String>> roles) {
 
     public static final SecurityImage EMPTY = new SecurityImage(
-            AccessMode.OFF, SecretBytes.NONE, TreePMap.empty(), TreePSet.empty(), TreePMap.empty(), TreePSet.empty());
+            AccessMode.OFF,
+            SecretBytes.NONE,
+            TreePMap.empty(),
+            TreePSet.empty(),
+            TreePMap.empty(),
+            TreePSet.empty(),
+            TreePMap.empty());
 
     public Optional<UserImage> user(String name) {
         return Optional.ofNullable(users.get(name));
@@ -46,31 +55,35 @@ public record SecurityImage(
     }
 
     public SecurityImage with(AccessMode nextMode, SecretBytes nextSecret) {
-        return new SecurityImage(nextMode, nextSecret, users, rules, quotas, revoked);
+        return new SecurityImage(nextMode, nextSecret, users, rules, quotas, revoked, roles);
     }
 
     public SecurityImage with(String principal, Quota quota) {
         var next = quota.equals(Quota.NONE) ? quotas.minus(principal) : quotas.plus(principal, quota);
-        return new SecurityImage(mode, secret, users, rules, next, revoked);
+        return new SecurityImage(mode, secret, users, rules, next, revoked, roles);
+    }
+
+    public SecurityImage withRoles(SortedMap<String, SortedMap<String, String>> nextRoles) {
+        return new SecurityImage(mode, secret, users, rules, quotas, revoked, nextRoles);
     }
 
     public SecurityImage plusRevoked(String serial) {
-        return new SecurityImage(mode, secret, users, rules, quotas, revoked.plus(serial));
+        return new SecurityImage(mode, secret, users, rules, quotas, revoked.plus(serial), roles);
     }
 
     public SecurityImage plus(UserImage user) {
-        return new SecurityImage(mode, secret, users.plus(user.name(), user), rules, quotas, revoked);
+        return new SecurityImage(mode, secret, users.plus(user.name(), user), rules, quotas, revoked, roles);
     }
 
     public SecurityImage minusUser(String name) {
-        return new SecurityImage(mode, secret, users.minus(name), rules, quotas, revoked);
+        return new SecurityImage(mode, secret, users.minus(name), rules, quotas, revoked, roles);
     }
 
     public SecurityImage plus(AclEntry rule) {
-        return new SecurityImage(mode, secret, users, rules.plus(rule), quotas, revoked);
+        return new SecurityImage(mode, secret, users, rules.plus(rule), quotas, revoked, roles);
     }
 
     public SecurityImage minus(AclEntry rule) {
-        return new SecurityImage(mode, secret, users, rules.minus(rule), quotas, revoked);
+        return new SecurityImage(mode, secret, users, rules.minus(rule), quotas, revoked, roles);
     }
 }

@@ -195,11 +195,9 @@ public record MetadataImage(
         } else if (r instanceof OfMqtt fact) {
             return with(new Policies(security(), policies.groupConfigs(), fact.in(mqttRoutes()), entityConfigs()));
         } else if (r instanceof EntityConfigRecord e) {
-            return with(new Policies(
-                    security(),
-                    policies.groupConfigs(),
-                    mqttRoutes(),
-                    entityConfigs().plus(e)));
+            var next = entityConfigs().plus(e);
+            var security = e.type() == EntityType.ROLE ? security().withRoles(next.all(EntityType.ROLE)) : security();
+            return with(new Policies(security, policies.groupConfigs(), mqttRoutes(), next));
         }
         throw new IllegalStateException("unknown record " + r);
     }

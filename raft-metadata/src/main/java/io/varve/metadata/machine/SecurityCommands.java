@@ -17,8 +17,11 @@ import io.varve.metadata.command.CommandBody.SetUser;
 import io.varve.metadata.image.CommandResult;
 import io.varve.metadata.image.CommandResult.Done;
 import io.varve.metadata.image.CommandResult.Rejected;
+import io.varve.metadata.image.EntityType;
+import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.MetadataError;
 import io.varve.metadata.image.MetadataRecord.AccessModeRecord;
+import io.varve.metadata.image.MetadataRecord.EntityConfigRecord;
 import io.varve.metadata.image.MetadataRecord.QuotaRecord;
 import io.varve.metadata.image.MetadataRecord.RevocationRecord;
 import io.varve.metadata.image.MetadataRecord.RuleRecord;
@@ -209,12 +212,26 @@ public final class SecurityCommands {
             if (security.quotas().containsKey(ClientPrincipal.USER + c.name())) {
                 draft.emit(new QuotaRecord(ClientPrincipal.USER + c.name(), Quota.NONE));
             }
+            leaveRoles(draft, ClientPrincipal.USER + c.name());
         }
         return new Done();
     }
 
+    /** S3: the next user of the same name must not inherit the roles. */
+    private static void leaveRoles(Draft draft, String principal) {
+        draft.image().security().roles().forEach((role, configs) -> {
+            if (configs.containsKey(principal)) {
+                var rest = new TreeMap<>(configs);
+                rest.remove(principal);
+                draft.emit(new EntityConfigRecord(EntityType.ROLE, role, rest));
+            }
+        });
+    }
+
     private static CommandResult changeRules(Draft draft, ChangeRules c) {
-        var problem = c.added().stream().flatMap(r -> problem(r).stream()).findFirst();
+        var problem = c.added().stream()
+                .flatMap(r -> problem(r, draft.image().featureLevel()).stream())
+                .findFirst();
         if (problem.isPresent()) {
             return new Rejected(problem.get());
         }
@@ -275,9 +292,11 @@ public final class SecurityCommands {
     }
 
     private static boolean isPrincipal(String text) {
-        return text.startsWith(ClientPrincipal.USER)
-                && text.length() > ClientPrincipal.USER.length()
-                && text.length() <= ClientPrincipal.USER.length() + LONGEST_NAME;
+        return isPrincipal(ClientPrincipal.USER, text);
+    }
+
+    private static boolean isPrincipal(String type, String text) {
+        return text.startsWith(type) && text.length() > type.length() && text.length() <= type.length() + LONGEST_NAME;
     }
 
     /** SCRAM as Kafka's clients speak it carries nothing but ASCII, and Basic ends a name at its colon. */
@@ -291,13 +310,22 @@ public final class SecurityCommands {
     }
 
     /** Why there can be no such ACL (S2); empty if there can. */
-    public static Optional<MetadataError> problem(AclEntry rule) {
-        if (!isPrincipal(rule.principal()) || !HOST.matcher(rule.host()).matches()) {
+    public static Optional<MetadataError> problem(AclEntry rule, int featureLevel) {
+        boolean isRole = isPrincipal(AclWords.ROLE, rule.principal());
+        if (isRole && featureLevel < FeatureRange.ENTITY_CONFIGS) {
+            return bad(
+                    ErrorReason.ERROR_REASON_INVALID_REQUEST,
+                    "an ACL for a role needs feature level " + FeatureRange.ENTITY_CONFIGS
+                            + ", and the cluster is at level " + featureLevel,
+                    "when every node runs the new release, run varve cluster upgrade");
+        }
+        if (!(isRole || isPrincipal(rule.principal()))
+                || !HOST.matcher(rule.host()).matches()) {
             return bad(
                     ErrorReason.ERROR_REASON_INVALID_REQUEST,
                     "an ACL for principal \"" + rule.principal() + "\" and host \"" + rule.host() + "\" is not valid",
-                    "use the principal User:NAME or User:*, and as the host * or one address in numeric form, not a host name"
-                            + " or a range");
+                    "use the principal User:NAME, User:* or Role:NAME, and as the host * or one address in numeric form,"
+                            + " not a host name or a range");
         }
         boolean isKnown = rule.resource() != Resource.RESOURCE_UNSPECIFIED
                 && rule.resource() != Resource.UNRECOGNIZED

@@ -14,6 +14,7 @@ import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.MetadataRecord.TopicRecord;
 import io.varve.metadata.image.MetadataRecord.TopicRemovedRecord;
 import io.varve.metadata.topic.KafkaConfigs;
+import io.varve.metadata.topic.PartitionCaps;
 import io.varve.metadata.topic.TopicConfigCatalog;
 import io.varve.metadata.topic.TopicLimits;
 import io.varve.metadata.topic.TopicNames;
@@ -31,20 +32,26 @@ final class TopicCommands {
     /** Each topic for itself: some may be created, some refused. */
     static CommandResult create(Draft draft, CreateTopics c) {
         var results = new ArrayList<TopicResult>();
+        var caps = new PartitionCaps();
         for (var topic : c.topics()) {
-            results.add(create(draft, topic));
+            results.add(create(draft, topic, caps));
         }
         return new Topics(results);
     }
 
     static TopicResult create(Draft draft, TopicToCreate t) {
+        return create(draft, t, new PartitionCaps());
+    }
+
+    private static TopicResult create(Draft draft, TopicToCreate t, PartitionCaps caps) {
         var sameId = draft.image().topic(t.topicId());
         if (sameId.isPresent() && sameId.get().name().equals(t.name())) {
             // The same command once more.
             return TopicResult.of(sameId.get());
         }
         int replicationFactor = replicationFactor(draft.image(), t);
-        var refusal = refusal(draft.image(), t, replicationFactor);
+        var refusal = refusal(draft.image(), t, replicationFactor)
+                .or(() -> caps.refusal(draft.image(), t.name(), t.partitions()));
         if (refusal.isPresent()) {
             return TopicResult.failed(t.name(), t.topicId(), refusal.get());
         }
@@ -56,6 +63,7 @@ final class TopicCommands {
         draft.emit(new TopicRecord(t.topicId(), t.name(), t.configs(), durability(t)));
         var topic = draft.image().topic(t.topicId()).orElseThrow();
         NewPartitions.emit(draft, topic, minIsr(t, replicationFactor), 0, assignments.replicas());
+        caps.created(t.name(), t.partitions());
         return TopicResult.of(draft.image().topic(t.topicId()).orElseThrow());
     }
 
@@ -152,7 +160,10 @@ final class TopicCommands {
         var results = new ArrayList<TopicResult>();
         for (var t : c.topics()) {
             var topic = draft.image().topic(t.topicId());
-            if (topic.isPresent()) {
+            if (topic.filter(TopicConfigCatalog::isProtected).isPresent()) {
+                results.add(TopicResult.failed(
+                        t.name(), t.topicId(), protectedTopic(topic.get().name())));
+            } else if (topic.isPresent()) {
                 draft.emit(new TopicRemovedRecord(t.topicId()));
                 results.add(TopicResult.of(topic.get()));
             } else {
@@ -160,6 +171,14 @@ final class TopicCommands {
             }
         }
         return new Topics(results);
+    }
+
+    private static MetadataError protectedTopic(String name) {
+        return MetadataError.of(
+                ErrorReason.ERROR_REASON_POLICY_VIOLATION,
+                "topic " + name + " is protected from deletion",
+                "to delete it, first run varve topic alter " + name + " --unset "
+                        + TopicConfigCatalog.DELETION_PROTECTION);
     }
 
     static CommandResult createPartitions(Draft draft, CreatePartitions c) {
@@ -175,6 +194,10 @@ final class TopicCommands {
                     "topic " + topic.name() + " has " + now + " partitions and cannot have " + c.totalPartitions(),
                     "ask for " + (now + 1) + " to " + TopicLimits.MAX_PARTITIONS
                             + "; the number of partitions can only be increased"));
+        }
+        var overCap = new PartitionCaps().refusal(draft.image(), topic.name(), c.totalPartitions() - now);
+        if (overCap.isPresent()) {
+            return new Rejected(overCap.get());
         }
         var assignments = NewPartitions.assignments(
                 draft.image(), c.placement(), now, c.totalPartitions() - now, topic.replicationFactor());

@@ -28,6 +28,7 @@ public final class TopicConfigCatalog {
     public static final String DEAD_LETTERS_ENABLE = "errors.deadletterqueue.group.enable";
     public static final String DELAYED_DELIVERY = "delayed.delivery";
     public static final String DELETE_RETENTION_MS = "delete.retention.ms";
+    public static final String DELETION_PROTECTION = "deletion.protection";
     public static final String DURABILITY = "durability";
     public static final String INDEX_INTERVAL_BYTES = "index.interval.bytes";
     public static final String MAX_COMPACTION_LAG_MS = "max.compaction.lag.ms";
@@ -101,6 +102,14 @@ public final class TopicConfigCatalog {
                         DEAD_LETTERS_ENABLE,
                         List.of("false", "true"),
                         "Whether a queue may name this topic as its dead-letter topic. It needs feature level 6."));
+        add(
+                levels,
+                FeatureRange.ENTITY_CONFIGS,
+                words(
+                        DELETION_PROTECTION,
+                        List.of("false", "true"),
+                        "Whether requests to delete the topic are refused with POLICY_VIOLATION, even those of super users."
+                                + " Retention, compaction and requests to delete records still apply. Kafka has no such config."));
         return Collections.unmodifiableNavigableMap(levels);
     }
 
@@ -340,6 +349,11 @@ public final class TopicConfigCatalog {
     /** Whether segments go by age and size. */
     public static boolean isDeleted(TopicImage topic) {
         return value(topic, CLEANUP_POLICY).contains("delete");
+    }
+
+    /** Whether the topic cannot be deleted. */
+    public static boolean isProtected(TopicImage topic) {
+        return "true".equals(topic.configs().get(DELETION_PROTECTION));
     }
 
     /** Whether only the last record of each key stays. */

@@ -28,6 +28,8 @@ class MqttAclMatcherTest {
             dev/%u    | O=Acme,CN=d1           | c    | dev/d1      | true  | true
             dev/%u    | CN=a\\,b,CN=Users      | c    | dev/a,b     | true  | true
             dev/%u    | O=x\\,CN=admin,CN=d1   | c    | dev/admin   | false | false
+            dev/%u    | oidc:x,CN=d1           | c    | dev/d1      | false | false
+            dev/%u    | oidc:d1                | c    | dev/oidc:d1 | true  | true
             dev/%u    | ANONYMOUS              | c    | dev/        | false | true
             dev/%c/t  | ann                    | +    | dev/bob/t   | false | true
             dev/%c    | ann                    | '#'  | dev/#       | false | true

@@ -65,6 +65,14 @@ public final class AccessMessages {
                 .build();
     }
 
+    public RoleMessages roles() {
+        return new RoleMessages(calls);
+    }
+
+    public PartitionCapMessages partitionCaps() {
+        return new PartitionCapMessages(calls);
+    }
+
     public CompletableFuture<WhoAmIResponse> whoAmI() {
         return calls.question(SecurityServiceGrpc.getWhoAmIMethod(), WhoAmIRequest.getDefaultInstance());
     }

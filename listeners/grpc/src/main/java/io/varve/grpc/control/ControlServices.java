@@ -68,6 +68,8 @@ public final class ControlServices implements AutoCloseable {
                 quorumService(),
                 recoveryService(),
                 securityService(),
+                TenantServices.roles(broker, replies),
+                TenantServices.partitionCaps(broker, replies),
                 metadataService(),
                 groupService(),
                 transactionService(),

@@ -117,14 +117,14 @@ public record AclRequests(Broker broker) {
         result.setErrorCode(Codes.error(why).code()).setErrorMessage(Codes.sentence(why));
     }
 
-    private static AclEntry validRule(AclCreation creation) {
+    private AclEntry validRule(AclCreation creation) {
         AclEntry rule;
         try {
             rule = rule(CreateAclsRequest.aclBinding(creation));
         } catch (IllegalArgumentException e) { // ANY or MATCH, which only filters may have
             throw Errors.INVALID_REQUEST.exception(e.getMessage());
         }
-        SecurityCommands.problem(rule).ifPresent(why -> {
+        SecurityCommands.problem(rule, broker.image().get().featureLevel()).ifPresent(why -> {
             throw Codes.of(why.reason()).exception(why.message() + " (" + why.hint() + ")");
         });
         return rule;

@@ -1,0 +1,82 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.metadata.access;
+
+import io.varve.proto.AclWords;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+
+/**
+ * Finds the roles of a client. A role is stored as the entity configs of its name, with one key for each member: {@code User:NAME} or
+ * {@code Group:NAME}. The values are unused, and other keys are ignored. <i>Immutable.</i>
+ */
+public final class Roles {
+    private final Map<String, List<String>> byPrincipal = new HashMap<>();
+    private final Map<String, List<String>> byGroup = new HashMap<>();
+
+    /** @param stored the configs of each role, by its name */
+    Roles(SortedMap<String, SortedMap<String, String>> stored) {
+        stored.forEach((name, configs) -> {
+            String role = AclWords.ROLE + name;
+            for (String member : members(configs)) {
+                boolean isGroup = member.startsWith(AclWords.GROUP);
+                (isGroup ? byGroup : byPrincipal)
+                        .computeIfAbsent(
+                                isGroup ? member.substring(AclWords.GROUP.length()) : member, key -> new ArrayList<>())
+                        .add(role);
+            }
+        });
+    }
+
+    /** Returns the members among the configs of a role, in order. */
+    public static List<String> members(SortedMap<String, String> configs) {
+        return configs.keySet().stream().filter(Roles::isMember).toList();
+    }
+
+    /** Whether the text has the form of a member. */
+    public static boolean isMember(String text) {
+        return text.startsWith(AclWords.USER) || text.startsWith(AclWords.GROUP);
+    }
+
+    /** Returns the client's roles as ACLs name them. It allocates nothing for a client without roles. */
+    Set<String> of(ClientPrincipal who) {
+        Set<String> roles = plus(Set.of(), byPrincipal.getOrDefault(who.principal(), List.of()));
+        if (!byGroup.isEmpty()) {
+            for (String group : who.groups()) {
+                roles = plus(roles, byGroup.getOrDefault(group, List.of()));
+            }
+        }
+        return roles;
+    }
+
+    private static Set<String> plus(Set<String> roles, List<String> added) {
+        if (added.isEmpty()) {
+            return roles;
+        }
+        Set<String> all = roles.isEmpty() ? new HashSet<>() : roles;
+        all.addAll(added);
+        return all;
+    }
+
+    /** Returns the member through which the client has a role, which is named as in an ACL; empty if it does not have it. */
+    public Optional<String> member(String role, ClientPrincipal who) {
+        if (byPrincipal.getOrDefault(who.principal(), List.of()).contains(role)) {
+            return Optional.of(who.principal());
+        }
+        return who.groups().stream()
+                .filter(group -> byGroup.getOrDefault(group, List.of()).contains(role))
+                .sorted()
+                .findFirst()
+                .map(group -> AclWords.GROUP + group);
+    }
+
+    /** Whether any role has a group as a member, so that a principal alone may not determine a client's permissions. */
+    public boolean haveGroups() {
+        return !byGroup.isEmpty();
+    }
+}
