@@ -105,7 +105,7 @@ class VarveCommandTest {
             topic trim t:x --before end     | USAGE | 't:x' is not a partition
             config get topik t              | USAGE | 'topik' is not a resource type that has configs
             config get broker one           | USAGE | 'one' is not a node id
-            config set broker 1 io.threads=4 | USAGE | the settings of node 1 come from its configuration file
+            config set broker log.level=debug | USAGE | 'log.level=debug' is not a node id
             local up --nodes 10             | USAGE | a local cluster has 1 to 9 nodes, not 10
             local up --port-base 70000      | USAGE | --port-base must be from 1 to 65326, not 70000
             bench produce --size 1parsec    | USAGE | '1parsec' is not a size

@@ -12,8 +12,9 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Administrative operations for topic configs and node settings. Obtain an instance from {@link Admin#configs}. Topic
- * configs can be read and changed. Node settings are read-only here; change them in the node's configuration file.
+ * Administrative operations for topic configs, cluster configs and node settings. Obtain an instance from
+ * {@link Admin#configs}. Configs can be read and changed. A cluster config overrides the node setting of the same name;
+ * change the other settings in the node's configuration file.
  * {@link Admin} describes failures, retries and threads. <i>Thread-safe.</i>
  */
 public interface AdminConfigs {
@@ -48,7 +49,22 @@ public interface AdminConfigs {
         throw unsupported("validateTopicConfigs");
     }
 
-    /** Returns the settings that a node was started with, keyed and ordered by name. */
+    /** Returns the cluster configs, keyed and ordered by name. {@link #describeNodeConfigs} shows what applies on a node. */
+    default CompletableFuture<Map<String, ConfigValue>> describeClusterConfigs() {
+        throw unsupported("describeClusterConfigs");
+    }
+
+    /** Sets and removes cluster configs atomically. The future completes when the change is committed. */
+    default CompletableFuture<Void> alterClusterConfigs(Map<String, String> set, Collection<String> unset) {
+        throw unsupported("alterClusterConfigs");
+    }
+
+    /** As {@link #alterClusterConfigs}, for one node's overrides of the log level and the throttles. */
+    default CompletableFuture<Void> alterNodeConfigs(int nodeId, Map<String, String> set, Collection<String> unset) {
+        throw unsupported("alterNodeConfigs");
+    }
+
+    /** Returns the effective settings of a node, keyed and ordered by name. */
     default CompletableFuture<Map<String, ConfigValue>> describeNodeConfigs(int nodeId) {
         throw unsupported("describeNodeConfigs");
     }

@@ -8,7 +8,7 @@ import java.util.Map;
 /**
  * The specification of a topic to create. <i>Immutable.</i>
  *
- * @param partitions the number of partitions, or 0 to derive it from {@code assignments}
+ * @param partitions the number of partitions, {@link #DEFAULT_PARTITIONS}, or 0 to derive it from {@code assignments}
  * @param replicationFactor the number of replicas, or 0 to derive it from {@code assignments} or use the cluster's
  *     default
  * @param configs the topic configs, with Kafka's names. In addition, {@code durability} is {@code flushed} (the
@@ -22,6 +22,9 @@ public record NewTopic(
         int replicationFactor,
         Map<String, String> configs,
         List<List<Integer>> assignments) {
+    /** As the number of partitions, it asks for the cluster config {@code num.partitions}. */
+    public static final int DEFAULT_PARTITIONS = -1;
+
     public NewTopic {
         configs = Map.copyOf(configs);
         assignments = assignments.stream().map(List::copyOf).toList();

@@ -46,7 +46,7 @@ public record AdminOperations(
         return new AdminOperations(
                 topics,
                 new AutoTopicCreator(context, topics, createOffsetsTopic),
-                new ConfigAdmin(context, new GroupConfigAdmin(context, requireNoConsumerGroup)),
+                new ConfigAdmin(context, new GroupConfigAdmin(context, requireNoConsumerGroup), access.audit()),
                 new PlacementAdmin(context),
                 new ClusterAdmin(context, partitions),
                 new RecoveryAdmin(context),

@@ -89,8 +89,10 @@ public final class AutoTopicCreator {
         // A topic that is created while a new cluster is still starting must not end up with a single replica.
         // Later the setting may be stale, because nodes can be removed.
         int nodes = image.brokers().size();
-        int replicas = TopicLimits.defaultReplicationFactor(
-                image.topics().all().isEmpty() ? Math.max(context.node().configuredVoters(), nodes) : nodes);
+        int replicas = TopicDefaults.replicationFactor(
+                image,
+                TopicLimits.defaultReplicationFactor(
+                        image.topics().all().isEmpty() ? Math.max(context.node().configuredVoters(), nodes) : nodes));
         List<NewTopic> started = new ArrayList<>();
         synchronized (this) {
             for (String name : names) {
@@ -99,6 +101,7 @@ public final class AutoTopicCreator {
                     started.add(NewTopic.newBuilder()
                             .setName(name)
                             .setPartitions(PARTITIONS)
+                            .setPreferClusterPartitions(true)
                             .setReplicationFactor(replicas)
                             .build());
                 }

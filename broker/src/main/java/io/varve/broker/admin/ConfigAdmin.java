@@ -3,10 +3,15 @@ package io.varve.broker.admin;
 
 import io.varve.broker.error.Futures;
 import io.varve.broker.security.AccessControl;
+import io.varve.broker.security.AuditLog;
 import io.varve.broker.security.Caller;
 import io.varve.metadata.image.MetadataImage;
+import io.varve.proto.v1.AlterClusterConfigsRequest;
+import io.varve.proto.v1.AlterClusterConfigsResponse;
 import io.varve.proto.v1.AlterTopicConfigsRequest;
 import io.varve.proto.v1.AlterTopicConfigsResponse;
+import io.varve.proto.v1.DescribeClusterConfigsRequest;
+import io.varve.proto.v1.DescribeClusterConfigsResponse;
 import io.varve.proto.v1.DescribeNodeConfigsRequest;
 import io.varve.proto.v1.DescribeNodeConfigsResponse;
 import io.varve.proto.v1.DescribeTopicConfigsRequest;
@@ -22,13 +27,15 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
-/** Describes and changes the configs of topics, and describes the settings of nodes. {@link AdminOperations} states the contract. */
+/** Describes and changes the configs of topics and of the cluster, and describes the settings of nodes. {@link AdminOperations} states the contract. */
 public final class ConfigAdmin {
 
     private final AdminContext context;
     private final GroupConfigAdmin groups;
+    private final ClusterConfigChanges clusterChanges;
 
-    ConfigAdmin(AdminContext context, GroupConfigAdmin groups) {
+    ConfigAdmin(AdminContext context, GroupConfigAdmin groups, AuditLog audit) {
+        this.clusterChanges = new ClusterConfigChanges(context, audit);
         this.context = context;
         this.groups = groups;
     }
@@ -89,15 +96,27 @@ public final class ConfigAdmin {
                     .settings(node)
                     .thenApply(settings -> DescribeNodeConfigsResponse.newBuilder()
                             .setNodeId(node)
-                            .addAllConfigs(settings)
+                            .addAllConfigs(ClusterConfigDescriptions.effective(
+                                    context.image().get(), node, settings))
                             .build());
         });
+    }
+
+    public DescribeClusterConfigsResponse describeClusterConfigs(Caller caller, DescribeClusterConfigsRequest request) {
+        caller.authorize(request);
+        return ClusterConfigDescriptions.describe(context.image().get());
+    }
+
+    public Authorized<AlterClusterConfigsRequest, AlterClusterConfigsResponse> clusterConfigChanges(Caller caller) {
+        caller.authorize(AlterClusterConfigsRequest.getDefaultInstance());
+        return context.onCallThread(caller, request -> clusterChanges.alter(caller, request));
     }
 
     /** Needs no permission. */
     public ListConfigKeysResponse listConfigKeys(Caller caller, ListConfigKeysRequest request) {
         return ListConfigKeysResponse.newBuilder()
                 .addAllTopicKeys(TopicConfigDescriptions.keys())
+                .addAllClusterKeys(ClusterConfigDescriptions.keys())
                 .addAllNodeKeys(context.local().settingKeys())
                 .build();
     }

@@ -12,7 +12,6 @@ import io.varve.metadata.image.CommandResult.TopicResult;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.TopicImage;
 import io.varve.metadata.machine.FeatureLevels;
-import io.varve.metadata.topic.KafkaConfigs;
 import io.varve.metadata.topic.TopicConfigCatalog;
 import io.varve.metadata.topic.TopicNames;
 import io.varve.proto.ErrorReasons;
@@ -46,9 +45,7 @@ import io.varve.replication.PartitionStatus;
 import io.varve.replication.Role;
 import java.util.Iterator;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
-import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -85,7 +82,9 @@ public final class TopicAdmin {
     Authorized<List<NewTopic>, List<CreateTopicResult>> creation(Caller caller, boolean validateOnly) {
         return context.onCallThread(caller, topics -> {
             MetadataImage image = context.image().get();
-            List<NewTopicSpec> specs = topics.stream().map(this::spec).toList();
+            List<NewTopicSpec> specs = topics.stream()
+                    .map(topic -> TopicDefaults.apply(image, context.node().topicDefaults(), topic))
+                    .toList();
             List<NewTopicSpec> valid = specs.stream()
                     .filter(spec -> problem(image, spec).isEmpty())
                     .toList();
@@ -101,23 +100,6 @@ public final class TopicAdmin {
                         .toList();
             }));
         });
-    }
-
-    private NewTopicSpec spec(NewTopic topic) {
-        Map<String, String> configs = new TreeMap<>(context.node().topicDefaults());
-        configs.putAll(topic.getConfigsMap());
-        configs.replaceAll(TopicConfigCatalog::plain);
-        if (KafkaConfigs.flushLimit(configs).isPresent() && !topic.containsConfigs(TopicConfigCatalog.DURABILITY)) {
-            configs.remove(
-                    TopicConfigCatalog.DURABILITY); // A topic that asks for flushes overrides the node's default.
-        }
-        NewTopicSpec spec =
-                NewTopicSpec.of(topic.getName(), topic.getPartitions(), topic.getReplicationFactor(), configs);
-        return topic.getAssignmentsCount() == 0
-                ? spec
-                : spec.assigned(topic.getAssignmentsList().stream()
-                        .map(ReplicaAssignment::getReplicasList)
-                        .toList());
     }
 
     /** Why this node refuses the topic without asking the controller. */

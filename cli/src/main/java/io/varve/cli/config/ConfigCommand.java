@@ -7,6 +7,6 @@ import picocli.CommandLine.Command;
 @Command(
         name = "config",
         aliases = "configs",
-        description = "Inspect topic configs and node settings, and change topic configs.",
+        description = "Inspect and change topic configs and cluster configs, and inspect node settings.",
         subcommands = {ConfigGet.class, ConfigSet.class, ConfigUnset.class, ConfigDiff.class, ConfigExplain.class})
 public final class ConfigCommand extends ParentCommand {}

@@ -4,6 +4,7 @@ package io.varve.cli.config;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.varve.cli.AdminCalls;
+import io.varve.cli.CommandFailure;
 import io.varve.cli.ReportCommand;
 import io.varve.cli.Table;
 import io.varve.client.internal.messages.ConfigMessages;
@@ -39,6 +40,9 @@ final class ConfigDiff extends ReportCommand {
 
     @Override
     protected int run() throws JsonProcessingException {
+        if (kind == Kind.CLUSTER) {
+            throw CommandFailure.usage("only two topics or two nodes can be compared", "use varve config get cluster");
+        }
         kind.check(first);
         kind.check(second);
         AdminCalls calls = connect();

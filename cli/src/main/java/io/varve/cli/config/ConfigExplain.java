@@ -15,7 +15,7 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "explain",
         description = {
-            "Explain topic configs and node settings.",
+            "Explain topic configs, cluster configs and node settings.",
             "For each key, the command shows its meaning, its default, its valid values and when a"
                     + " change takes effect."
         },
@@ -24,7 +24,7 @@ final class ConfigExplain extends ReportCommand {
     @Parameters(
             arity = "0..*",
             paramLabel = "KEY",
-            description = "The names of topic configs or node settings (default: list all of them in a table).")
+            description = "The names of configs or node settings (default: list all of them in a table).")
     private List<String> keys = List.of();
 
     @Override
@@ -32,10 +32,12 @@ final class ConfigExplain extends ReportCommand {
         ListConfigKeysResponse all = connect().configs(ConfigMessages::keys);
         TreeSet<String> known = new TreeSet<>();
         all.getTopicKeysList().forEach(key -> known.add(key.getName()));
+        all.getClusterKeysList().forEach(key -> known.add(key.getName()));
         all.getNodeKeysList().forEach(key -> known.add(key.getName()));
         ConfigLookup.requireKnown(keys, known, "config or setting");
         ListConfigKeysResponse chosen = ListConfigKeysResponse.newBuilder()
                 .addAllTopicKeys(chosen(all.getTopicKeysList()))
+                .addAllClusterKeys(chosen(all.getClusterKeysList()))
                 .addAllNodeKeys(chosen(all.getNodeKeysList()))
                 .build();
         if (output.json()) {
@@ -47,6 +49,8 @@ final class ConfigExplain extends ReportCommand {
             chosen.getTopicKeysList()
                     .forEach(key ->
                             explain(text, key, "topic", "varve topic alter TOPIC --set " + key.getName() + "=…"));
+            chosen.getClusterKeysList()
+                    .forEach(key -> explain(text, key, "cluster", "varve config set cluster " + key.getName() + "=…"));
             chosen.getNodeKeysList().forEach(key -> explain(text, key, "node", "in the node's configuration file"));
             console().print(text.toString());
         }
@@ -62,6 +66,7 @@ final class ConfigExplain extends ReportCommand {
     private static String table(ListConfigKeysResponse keys) {
         Table table = new Table("OF", "CONFIG", "DEFAULT", "UNIT", "ALLOWED");
         keys.getTopicKeysList().forEach(key -> row(table, "topic", key));
+        keys.getClusterKeysList().forEach(key -> row(table, "cluster", key));
         keys.getNodeKeysList().forEach(key -> row(table, "node", key));
         return table.render();
     }

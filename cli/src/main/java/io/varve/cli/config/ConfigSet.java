@@ -7,19 +7,27 @@ import picocli.CommandLine.Parameters;
 
 @Command(
         name = "set",
-        description = {"Set configs of a topic.", "The change is atomic, applies to all nodes, and needs no restart."},
-        footer = {"  varve config set topic orders retention.ms=86400000 min.insync.replicas=2"})
-final class ConfigSet extends TopicConfigCommand {
+        description = {
+            "Set configs of a topic, of the cluster or of one node.",
+            "The change is atomic, is stored in the cluster's metadata, and needs no restart."
+        },
+        footer = {
+            "  varve config set topic orders retention.ms=86400000 min.insync.replicas=2",
+            "  varve config set cluster num.partitions=6 topic.default.retention.ms=3d",
+            "  varve config set broker 2 log.level=debug"
+        })
+final class ConfigSet extends ConfigChangeCommand {
     @Parameters(
-            index = "2..*",
-            arity = "1..*",
-            paramLabel = "KEY=VALUE",
-            description = "The configs to set, such as retention.ms=86400000. varve config explain lists the keys"
-                    + " and their valid values.")
-    private List<String> assignments = List.of();
+            index = "1..*",
+            paramLabel = "[NAME] KEY=VALUE",
+            description = "The topic name or node id, which the cluster does not need, and the configs to set, such as"
+                    + " retention.ms=86400000. varve config explain lists the keys and their valid values.")
+    private List<String> arguments = List.of();
 
     @Override
-    ConfigChangeRequest changes(String topic, boolean dryRun) {
-        return ConfigChangeRequest.of(List.of(topic), assignments, List.of(), dryRun);
+    protected int run() {
+        Target target = target("set", arguments, "KEY=VALUE");
+        String example = target.kind() == Kind.TOPIC ? "retention.ms=86400000" : "log.level=debug";
+        return change(target, ConfigChangeRequest.assignments(target.rest(), example), List.of());
     }
 }

@@ -2,26 +2,29 @@
 package io.varve.cli.config;
 
 import java.util.List;
+import java.util.Map;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
 @Command(
         name = "unset",
         description = {
-            "Reset configs of a topic to their defaults.",
-            "The change is atomic, applies to all nodes, and needs no restart."
+            "Remove configs of a topic, of the cluster or of one node.",
+            "A topic returns to the default. A node returns to the cluster's value, or else to its own setting."
+                    + " The change is atomic and needs no restart."
         },
-        footer = {"  varve config unset topic orders retention.ms"})
-final class ConfigUnset extends TopicConfigCommand {
+        footer = {"  varve config unset topic orders retention.ms", "  varve config unset cluster log.level"})
+final class ConfigUnset extends ConfigChangeCommand {
     @Parameters(
-            index = "2..*",
-            arity = "1..*",
-            paramLabel = "KEY",
-            description = "The configs to reset, such as retention.ms.")
-    private List<String> keys = List.of();
+            index = "1..*",
+            paramLabel = "[NAME] KEY",
+            description = "The topic name or node id, which the cluster does not need, and the configs to remove, such"
+                    + " as retention.ms.")
+    private List<String> arguments = List.of();
 
     @Override
-    ConfigChangeRequest changes(String topic, boolean dryRun) {
-        return ConfigChangeRequest.of(List.of(topic), List.of(), keys, dryRun);
+    protected int run() {
+        Target target = target("unset", arguments, "KEY");
+        return change(target, Map.of(), target.rest());
     }
 }

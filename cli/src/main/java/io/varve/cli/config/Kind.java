@@ -8,17 +8,8 @@ import picocli.CommandLine.ITypeConverter;
 /** Whose configs are meant. */
 enum Kind {
     TOPIC,
-    BROKER;
-
-    /** Only topics can be changed while everything runs. */
-    void requireChangeable(String name) {
-        if (this == BROKER) {
-            throw CommandFailure.usage(
-                    "the settings of node " + name + " come from its configuration file and its environment",
-                    "change them there and restart the node; varve config get broker " + name
-                            + " shows the source of each setting");
-        }
-    }
+    BROKER,
+    CLUSTER;
 
     /** Refuses a name that nothing of this kind can have. */
     void check(String name) {
@@ -42,9 +33,11 @@ enum Kind {
             return switch (value.toLowerCase(Locale.ROOT)) {
                 case "topic", "topics" -> TOPIC;
                 case "broker", "brokers", "node", "nodes" -> BROKER;
+                case "cluster" -> CLUSTER;
                 default ->
                     throw CommandFailure.usage(
-                            "'" + value + "' is not a resource type that has configs", "write topic NAME or broker ID");
+                            "'" + value + "' is not a resource type that has configs",
+                            "write topic NAME, broker ID or cluster");
             };
         }
     }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** The {@code varve config} commands, which show topic configs and node settings, and change topic configs. */
+/** The {@code varve config} commands, which show and change topic configs and cluster configs, and show node settings. */
 @NullMarked
 package io.varve.cli.config;
 

@@ -32,13 +32,14 @@ final class TopicCreate extends ReportCommand {
     @Option(
             names = {"-p", "--partitions"},
             paramLabel = "N",
-            description = "The number of partitions of each topic (default: 1).")
+            description = "The number of partitions of each topic (default: the cluster config num.partitions, or 1).")
     private @Nullable Integer partitions;
 
     @Option(
             names = {"-r", "--replicas", "--replication-factor"},
             paramLabel = "N",
-            description = "The replication factor (default: the number of nodes, up to 3).")
+            description = "The replication factor (default: the cluster config default.replication.factor, or the"
+                    + " number of nodes, up to 3).")
     private @Nullable Integer replicas;
 
     @Option(
@@ -64,7 +65,11 @@ final class TopicCreate extends ReportCommand {
 
     private NewTopic topic(String name) {
         return assignment.isEmpty()
-                ? new NewTopic(name, partitions == null ? 1 : partitions, replicas == null ? 0 : replicas, configs)
+                ? new NewTopic(
+                        name,
+                        partitions == null ? NewTopic.DEFAULT_PARTITIONS : partitions,
+                        replicas == null ? 0 : replicas,
+                        configs)
                 : new NewTopic(name, 0, 0, configs, assignment);
     }
 

@@ -11,6 +11,7 @@ import io.varve.node.config.LoadedConfig;
 import io.varve.node.config.NodeConfig;
 import io.varve.node.health.NodeHealth;
 import io.varve.node.health.RecentRefusals;
+import io.varve.node.logging.LiveLogLevel;
 import io.varve.node.metrics.CallMetrics;
 import io.varve.node.metrics.NodeGauges;
 import io.varve.node.metrics.NodeMetrics;
@@ -95,7 +96,9 @@ public final class ClusterNode implements AutoCloseable {
         var features = new Features(new FeatureContext(base, disk, metrics, health), furtherFeatures);
         this.partitions = new PartitionsStep(base, push, features, changes, () -> stopWanted, this::metadataLost);
         var upkeep = new UpkeepStep(base, partitions, disk, health, metrics);
-        var scrub = new ScrubStep(config.storage().scrub(), data, metrics, base.threads());
+        var scrub = new ScrubStep(base, metrics);
+        var logLevel = new LiveLogLevel(config.identity());
+        changes.listen(() -> logLevel.follow(base.image()));
         var services = new ServicesStep(partitions, features, changes, disk, loaded.settings());
         this.listeners = new ListenersStep(base, addresses, services, calls);
         List<NodeStep> sequence = new ArrayList<>(List.of(certificate, http, addresses, threads, data, peers));

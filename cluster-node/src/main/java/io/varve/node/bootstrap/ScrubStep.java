@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.bootstrap;
 
+import io.varve.metadata.image.ClusterConfigCatalog;
+import io.varve.metadata.image.ClusterConfigs;
 import io.varve.metadata.runtime.SteadyTimer;
 import io.varve.node.config.ScrubConfig;
 import io.varve.node.metrics.NodeGauges;
@@ -8,6 +10,7 @@ import io.varve.node.metrics.NodeMetrics;
 import io.varve.node.upkeep.Scrubber;
 import io.varve.replication.BackgroundPace;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 
 /** Reads again what is on the disk, on a thread of its own that nobody waits for. */
 final class ScrubStep implements NodeStep {
@@ -15,16 +18,16 @@ final class ScrubStep implements NodeStep {
     private static final long STOP_SECONDS = 10;
 
     private final ScrubConfig config;
-    private final DataDirectoryStep data;
+    private final CoreSteps base;
     private final NodeMetrics metrics;
     private final BackgroundPace pace;
     private final SteadyTimer timer;
 
-    ScrubStep(ScrubConfig config, DataDirectoryStep data, NodeMetrics metrics, ThreadsStep threads) {
-        this.timer = new SteadyTimer("scrub", threads.tasks());
-        this.pace = threads.pace();
-        this.config = config;
-        this.data = data;
+    ScrubStep(CoreSteps base, NodeMetrics metrics) {
+        this.timer = new SteadyTimer("scrub", base.threads().tasks());
+        this.pace = base.threads().pace();
+        this.config = base.config().storage().scrub();
+        this.base = base;
         this.metrics = metrics;
     }
 
@@ -35,7 +38,9 @@ final class ScrubStep implements NodeStep {
 
     @Override
     public void start() {
-        Scrubber scrubber = new Scrubber(data.directory(), config, pace);
+        LongSupplier rate = () -> ClusterConfigs.of(base.image())
+                .number(base.nodeId(), ClusterConfigCatalog.SCRUB_RATE, config.bytesPerSecond());
+        Scrubber scrubber = new Scrubber(base.data().directory(), config, rate, pace);
         new NodeGauges(metrics.registry()).bindScrub(scrubber);
         scrubber.start(timer);
     }

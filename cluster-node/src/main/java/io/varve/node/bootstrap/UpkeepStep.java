@@ -2,6 +2,8 @@
 package io.varve.node.bootstrap;
 
 import io.varve.memory.StateMemory;
+import io.varve.metadata.image.ClusterConfigCatalog;
+import io.varve.metadata.image.ClusterConfigs;
 import io.varve.metadata.runtime.SteadyTimer;
 import io.varve.node.config.CompactionConfig;
 import io.varve.node.config.NodeConfig;
@@ -20,6 +22,7 @@ import io.varve.storage.file.RealFiles;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** Housekeeping, on a thread of its own because it waits for the disk. */
@@ -88,8 +91,10 @@ final class UpkeepStep implements NodeStep {
 
     private void startCompaction() {
         CompactionConfig compaction = config.timers().compaction();
-        Compactor starting =
-                new Compactor(compaction, partitions.partitions().table(), disk, memory, pace, InstantSource.system());
+        LongSupplier rate = () -> ClusterConfigs.of(partitions.image())
+                .number(config.identity().id(), ClusterConfigCatalog.COMPACTION_RATE, compaction.bytesPerSecond());
+        Compactor starting = new Compactor(
+                compaction, rate, partitions.partitions().table(), disk, memory, pace, InstantSource.system());
         compactor = starting;
         new NodeGauges(metrics.registry()).bindBackgroundWork(starting, pace);
         compactionTimer.paced("compaction", compaction.checkInterval(), compaction.checkInterval(), starting::look);

@@ -26,6 +26,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -49,6 +50,7 @@ public final class Compactor {
     private static final long ANSWER_SECONDS = 30;
 
     private final CompactionConfig config;
+    private final LongSupplier bytesPerSecond;
     private final PartitionTable partitions;
     private final DiskWatch disk;
     private final StateMemory memory;
@@ -58,14 +60,17 @@ public final class Compactor {
     private final LongAdder movedBytes = new LongAdder();
     private final CountDownLatch stopped = new CountDownLatch(1);
 
+    /** @param bytesPerSecond the current limit, which a cluster config may change at any time */
     public Compactor(
             CompactionConfig config,
+            LongSupplier bytesPerSecond,
             PartitionTable partitions,
             DiskWatch disk,
             StateMemory memory,
             BackgroundPace pace,
             InstantSource clock) {
         this.config = config;
+        this.bytesPerSecond = bytesPerSecond;
         this.partitions = partitions;
         this.disk = disk;
         this.memory = memory;
@@ -155,9 +160,9 @@ public final class Compactor {
         if (due.isEmpty()) {
             return;
         }
-        long stepBytes = Math.min(MAX_STEP_BYTES, config.bytesPerSecond() / STEPS_PER_SECOND);
         try (CompactionPass pass = due.get()) {
             while (!pass.isDone()) {
+                long stepBytes = Math.min(MAX_STEP_BYTES, bytesPerSecond.getAsLong() / STEPS_PER_SECOND);
                 long began = System.nanoTime();
                 long bytes = pass.step(stepBytes, clock.millis());
                 movedBytes.add(bytes);
@@ -178,7 +183,7 @@ public final class Compactor {
         if (bytes == 0) {
             return WAIT_NANOS;
         }
-        double shortest = 1e9 * bytes / config.bytesPerSecond() - stepNanos;
+        double shortest = 1e9 * bytes / bytesPerSecond.getAsLong() - stepNanos;
         double longest = 1e9 * bytes / backlog.neededBytesPerSecond() - stepNanos;
         long paced = pace.charge(bytes, Math.min((long) longest, BackgroundPace.MAX_PAUSE_NANOS));
         return Math.max((long) shortest, paced);

@@ -15,6 +15,7 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -28,10 +29,14 @@ public final class Scrubber {
     private static final int STEP_BYTES = 1 << 20;
     private static final Duration FIRST_DELAY = Duration.ofMinutes(1);
     private static final Duration AFTER_FAILURE = Duration.ofSeconds(1);
+    /** How soon a new rate limit is noticed. */
+    private static final Duration RATE_CHECK = Duration.ofSeconds(1);
+
     private static final long NANOS_PER_SECOND = TimeUnit.SECONDS.toNanos(1);
 
     private final DataDirectory directory;
     private final ScrubConfig config;
+    private final LongSupplier bytesPerSecond;
     private final BackgroundPace pace;
     private final LongAdder bytes = new LongAdder();
     private final LongAdder passes = new LongAdder();
@@ -39,13 +44,17 @@ public final class Scrubber {
     private final LongAdder damaged = new LongAdder();
     private final Deque<LogId> left = new ArrayDeque<>();
     private long offset;
+    private long lastStepBytes;
+    private long lastStepEndNanos;
     private boolean underWay;
     private long passBegan;
     private long bytesBefore;
     private long damagedBefore;
     private volatile int leftInPass; // volatile: written by steps, read by metrics
 
-    public Scrubber(DataDirectory directory, ScrubConfig config, BackgroundPace pace) {
+    /** @param bytesPerSecond the current limit, which a cluster config may change at any time; 0 pauses scrubbing */
+    public Scrubber(DataDirectory directory, ScrubConfig config, LongSupplier bytesPerSecond, BackgroundPace pace) {
+        this.bytesPerSecond = bytesPerSecond;
         this.pace = pace;
         this.directory = directory;
         this.config = config;
@@ -53,14 +62,21 @@ public final class Scrubber {
 
     /** Begins; ends with the timer, which is used for nothing else. */
     public void start(SteadyTimer timer) {
-        if (config.bytesPerSecond() > 0) {
-            Duration first = config.interval().compareTo(FIRST_DELAY) < 0 ? config.interval() : FIRST_DELAY;
-            timer.paced("scrubbing", first, AFTER_FAILURE, this::step);
-        }
+        Duration first = config.interval().compareTo(FIRST_DELAY) < 0 ? config.interval() : FIRST_DELAY;
+        timer.paced("scrubbing", first, AFTER_FAILURE, this::step);
     }
 
     /** Does a little; returns how long to pause then. A log that fails is left for the next pass. */
     Duration step() throws LogException {
+        long rate = bytesPerSecond.getAsLong();
+        if (rate == 0) {
+            return RATE_CHECK;
+        }
+        long owedNanos = lastStepBytes * NANOS_PER_SECOND / rate - (System.nanoTime() - lastStepEndNanos);
+        if (lastStepBytes > 0 && owedNanos > 0) {
+            return Duration.ofNanos(Math.min(owedNanos, RATE_CHECK.toNanos()));
+        }
+        lastStepBytes = 0;
         boolean done = false;
         try {
             long nanos = underWay ? next() : begin();
@@ -102,8 +118,9 @@ public final class Scrubber {
             if (done.finished()) {
                 skip();
             }
-            long pauseNanos = pace.charge(done.bytes(), BackgroundPace.MAX_PAUSE_NANOS);
-            return Math.max(done.bytes() * NANOS_PER_SECOND / config.bytesPerSecond(), pauseNanos);
+            lastStepBytes = done.bytes();
+            lastStepEndNanos = System.nanoTime();
+            return pace.charge(done.bytes(), BackgroundPace.MAX_PAUSE_NANOS);
         } catch (LogException e) {
             if (e.kind() == Kind.DAMAGED) {
                 damaged.increment();

@@ -60,6 +60,7 @@ class CompactionOfManyTest {
             DiskWatch disk = new DiskWatch(new DiskConfig(0, 0, Duration.ofSeconds(1)), 1, data, health, why -> {});
             Compactor compactor = new Compactor(
                     new CompactionConfig(Duration.ofMillis(1), 1 << 20, 1 << 20),
+                    () -> 1 << 20,
                     table,
                     disk,
                     StateMemory.unbounded(),

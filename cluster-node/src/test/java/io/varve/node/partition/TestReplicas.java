@@ -61,6 +61,7 @@ public final class TestReplicas {
         var config = new CompactionConfig(Duration.ofSeconds(1), 1 << 30, 1 << 20);
         return new Compactor(
                 config,
+                config::bytesPerSecond,
                 table,
                 disk,
                 StateMemory.unbounded(),

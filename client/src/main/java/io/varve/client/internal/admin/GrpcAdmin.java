@@ -250,9 +250,11 @@ public final class GrpcAdmin implements Admin, AdminMessages {
     private CompletableFuture<List<CreateTopicResult>> create(List<NewTopic> topics, boolean validateOnly) {
         CreateTopicsRequest.Builder request = CreateTopicsRequest.newBuilder().setValidateOnly(validateOnly);
         for (NewTopic topic : topics) {
+            boolean byDefault = topic.partitions() == NewTopic.DEFAULT_PARTITIONS;
             io.varve.proto.v1.NewTopic.Builder item = request.addTopicsBuilder()
                     .setName(topic.name())
-                    .setPartitions(topic.partitions())
+                    .setPartitions(byDefault ? 1 : topic.partitions())
+                    .setPreferClusterPartitions(byDefault)
                     .setReplicationFactor(topic.replicationFactor())
                     .putAllConfigs(topic.configs());
             topic.assignments().forEach(replicas -> item.addAssignmentsBuilder().addAllReplicas(replicas));

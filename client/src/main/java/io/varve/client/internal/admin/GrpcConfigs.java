@@ -9,6 +9,7 @@ import io.varve.client.TopicConfigResult;
 import io.varve.client.TopicConfigs;
 import io.varve.client.internal.ClientContext;
 import io.varve.client.internal.messages.ConfigMessages;
+import io.varve.proto.v1.AlterClusterConfigsRequest;
 import io.varve.proto.v1.AlterTopicConfigsRequest;
 import io.varve.proto.v1.AlterTopicConfigsResponse;
 import io.varve.proto.v1.DescribeNodeConfigsResponse;
@@ -65,6 +66,32 @@ final class GrpcConfigs implements AdminConfigs {
                 .addAllUnset(change.unset()));
         return context.toUser(
                 messages.alterTopics(request.build()), answer -> ConfigAnswers.changes(answer, changes.size()));
+    }
+
+    @Override
+    public CompletableFuture<Map<String, ConfigValue>> describeClusterConfigs() {
+        return context.toUser(messages.describeCluster(), answer -> ConfigAnswers.values(answer.getConfigsList()));
+    }
+
+    @Override
+    public CompletableFuture<Void> alterClusterConfigs(Map<String, String> set, Collection<String> unset) {
+        return alterCluster(0, set, unset);
+    }
+
+    @Override
+    public CompletableFuture<Void> alterNodeConfigs(int nodeId, Map<String, String> set, Collection<String> unset) {
+        if (nodeId < 1) { // The request would take 0 for the whole cluster.
+            throw new IllegalArgumentException("node ids begin at 1, but the id is " + nodeId);
+        }
+        return alterCluster(nodeId, set, unset);
+    }
+
+    private CompletableFuture<Void> alterCluster(int nodeId, Map<String, String> set, Collection<String> unset) {
+        var request = AlterClusterConfigsRequest.newBuilder()
+                .setNodeId(nodeId)
+                .putAllSet(set)
+                .addAllUnset(unset);
+        return context.toUser(messages.alterCluster(request.build()).thenAccept(answer -> {}));
     }
 
     @Override

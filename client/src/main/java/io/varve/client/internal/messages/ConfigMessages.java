@@ -2,9 +2,13 @@
 package io.varve.client.internal.messages;
 
 import io.varve.client.internal.ClientContext;
+import io.varve.proto.v1.AlterClusterConfigsRequest;
+import io.varve.proto.v1.AlterClusterConfigsResponse;
 import io.varve.proto.v1.AlterTopicConfigsRequest;
 import io.varve.proto.v1.AlterTopicConfigsResponse;
 import io.varve.proto.v1.ConfigServiceGrpc;
+import io.varve.proto.v1.DescribeClusterConfigsRequest;
+import io.varve.proto.v1.DescribeClusterConfigsResponse;
 import io.varve.proto.v1.DescribeNodeConfigsRequest;
 import io.varve.proto.v1.DescribeNodeConfigsResponse;
 import io.varve.proto.v1.DescribeTopicConfigsRequest;
@@ -38,6 +42,18 @@ public final class ConfigMessages {
         return calls.question(
                 ConfigServiceGrpc.getDescribeNodeConfigsMethod(),
                 DescribeNodeConfigsRequest.newBuilder().setNodeId(nodeId).build());
+    }
+
+    public CompletableFuture<DescribeClusterConfigsResponse> describeCluster() {
+        return calls.question(
+                ConfigServiceGrpc.getDescribeClusterConfigsMethod(),
+                DescribeClusterConfigsRequest.getDefaultInstance());
+    }
+
+    public CompletableFuture<AlterClusterConfigsResponse> alterCluster(AlterClusterConfigsRequest request) {
+        return request.getValidateOnly()
+                ? calls.question(ConfigServiceGrpc.getAlterClusterConfigsMethod(), request)
+                : calls.change(ConfigServiceGrpc.getAlterClusterConfigsMethod(), request);
     }
 
     public CompletableFuture<ListConfigKeysResponse> keys() {

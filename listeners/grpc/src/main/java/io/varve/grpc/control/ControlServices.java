@@ -93,6 +93,8 @@ public final class ControlServices implements AutoCloseable {
                 .sync(ConfigServiceGrpc.getDescribeTopicConfigsMethod(), configs::describeTopicConfigs)
                 .async(ConfigServiceGrpc.getAlterTopicConfigsMethod(), configs::alterTopicConfigs)
                 .authorized(ConfigServiceGrpc.getDescribeNodeConfigsMethod(), configs::nodeSettings)
+                .sync(ConfigServiceGrpc.getDescribeClusterConfigsMethod(), configs::describeClusterConfigs)
+                .authorized(ConfigServiceGrpc.getAlterClusterConfigsMethod(), configs::clusterConfigChanges)
                 .sync(ConfigServiceGrpc.getListConfigKeysMethod(), configs::listConfigKeys);
     }
 

@@ -1,0 +1,70 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.cli.config;
+
+import io.varve.cli.ProtoJson;
+import io.varve.cli.ReportCommand;
+import io.varve.cli.Table;
+import io.varve.proto.v1.AlterClusterConfigsRequest;
+import io.varve.proto.v1.AlterClusterConfigsResponse;
+import io.varve.proto.v1.ChangedConfig;
+import io.varve.proto.v1.ConfigSource;
+import java.util.List;
+import java.util.Map;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** A command that changes the configs of one topic, of one node or of the cluster. */
+abstract class ConfigChangeCommand extends ReportCommand {
+    @Parameters(
+            index = "0",
+            paramLabel = "topic|broker|cluster",
+            converter = Kind.Converter.class,
+            description = "What to change. With broker, the log level and the throttles are overridden for one node.")
+    private Kind kind = Kind.TOPIC;
+
+    @Option(names = "--dry-run", description = "Validate the change without applying it.")
+    private boolean dryRun;
+
+    /** @param label what the command needs after the name */
+    Target target(String command, List<String> arguments, String label) {
+        Target target = Target.of(command, kind, arguments);
+        if (target.rest().isEmpty()) {
+            throw Target.missing(command, label);
+        }
+        return target;
+    }
+
+    /** Makes the change, prints it, and returns the exit code. */
+    int change(Target target, Map<String, String> set, List<String> unset) {
+        if (kind == Kind.TOPIC) {
+            return new ConfigChangeRequest(List.of(target.name()), set, unset, dryRun)
+                    .make(connect(), output.json(), console());
+        }
+        var request = AlterClusterConfigsRequest.newBuilder()
+                .setNodeId(kind == Kind.BROKER ? Kind.nodeId(target.name()) : 0)
+                .putAllSet(set)
+                .addAllUnset(unset)
+                .setValidateOnly(dryRun)
+                .build();
+        AlterClusterConfigsResponse answer = connect().configs(configs -> configs.alterCluster(request));
+        if (output.json()) {
+            println(ProtoJson.of(answer));
+            return 0;
+        }
+        Table table = new Table("CONFIG", "BEFORE", dryRun ? "WOULD BE" : "NOW", "TAKES EFFECT");
+        for (ChangedConfig config : answer.getConfigsList()) {
+            boolean isInherited = kind == Kind.BROKER && config.getSource() == ConfigSource.CONFIG_SOURCE_CLUSTER;
+            table.row(
+                    config.getName(),
+                    orNotSet(config.getBefore()),
+                    orNotSet(config.getAfter()) + (isInherited ? " (cluster)" : ""),
+                    config.getBefore().equals(config.getAfter()) ? "it was so before" : config.getTakesEffect());
+        }
+        console().print(table.render());
+        return 0;
+    }
+
+    private static String orNotSet(String value) {
+        return value.isEmpty() ? "not set" : value;
+    }
+}

@@ -1,0 +1,56 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.metadata.image;
+
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+
+/**
+ * Reads the cluster configs of an image. The cluster's values are the CLUSTER entity with the empty name, and a node's overrides are the
+ * one whose name is its id. Names and values that {@link ClusterConfigCatalog} does not accept are ignored. <i>Immutable.</i>
+ */
+public record ClusterConfigs(EntityConfigs entities) {
+
+    /** In place of a node id, it means the whole cluster. */
+    public static final int CLUSTER = 0;
+
+    public static ClusterConfigs of(MetadataImage image) {
+        return new ClusterConfigs(image.entityConfigs());
+    }
+
+    /** The name of the entity that has the values of a node, or of the {@link #CLUSTER}. */
+    public static String entityName(int node) {
+        return node == CLUSTER ? "" : Integer.toString(node);
+    }
+
+    /** Returns the value that is set for exactly this node, or for the {@link #CLUSTER}. */
+    public Optional<String> stored(int node, String name) {
+        ClusterConfigKey key = ClusterConfigCatalog.all().get(name);
+        return Optional.ofNullable(
+                        entities.of(EntityType.CLUSTER, entityName(node)).get(name))
+                .filter(value -> key != null && key.definition().problem(value).isEmpty());
+    }
+
+    /** Returns the node's override, or else the cluster's value. If it is empty, the node's own setting applies. */
+    public Optional<String> value(int node, String name) {
+        return stored(node, name).or(() -> stored(CLUSTER, name));
+    }
+
+    /** As {@link #value}, for a config that is a whole number. */
+    public long number(int node, String name, long otherwise) {
+        return value(node, name).map(Long::parseLong).orElse(otherwise);
+    }
+
+    /** Returns the defaults that are set for new topics, by the name of the topic config. */
+    public Map<String, String> topicDefaults() {
+        Map<String, String> defaults = new TreeMap<>();
+        for (String name : entities.cluster().keySet()) {
+            if (name.startsWith(ClusterConfigCatalog.TOPIC_DEFAULT)) {
+                stored(CLUSTER, name)
+                        .ifPresent(value ->
+                                defaults.put(name.substring(ClusterConfigCatalog.TOPIC_DEFAULT.length()), value));
+            }
+        }
+        return defaults;
+    }
+}
