@@ -8,6 +8,8 @@ import io.varve.broker.security.Caller;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.proto.v1.AlterClusterConfigsRequest;
 import io.varve.proto.v1.AlterClusterConfigsResponse;
+import io.varve.proto.v1.AlterReassignmentsRequest;
+import io.varve.proto.v1.AlterReassignmentsResponse;
 import io.varve.proto.v1.AlterTopicConfigsRequest;
 import io.varve.proto.v1.AlterTopicConfigsResponse;
 import io.varve.proto.v1.DescribeClusterConfigsRequest;
@@ -110,6 +112,12 @@ public final class ConfigAdmin {
     public Authorized<AlterClusterConfigsRequest, AlterClusterConfigsResponse> clusterConfigChanges(Caller caller) {
         caller.authorize(AlterClusterConfigsRequest.getDefaultInstance());
         return context.onCallThread(caller, request -> clusterChanges.alter(caller, request));
+    }
+
+    /** Wraps {@link PlacementAdmin#reassignments}, which authorizes the caller, so that Kafka's replication throttles apply. */
+    public Authorized<AlterReassignmentsRequest, AlterReassignmentsResponse> withKafkaThrottles(
+            Caller caller, Authorized<AlterReassignmentsRequest, AlterReassignmentsResponse> alter) {
+        return context.onCallThread(caller, request -> KafkaThrottles.submit(context, caller, request, alter));
     }
 
     /** Needs no permission. */

@@ -46,6 +46,9 @@ class NodeSettingsReferenceTest {
             storage.directories: [/var/lib/varve]
             ```
 
+            A [cluster config](../operations/configuration.md#cluster-configs) of the same name overrides `topic.default.CONFIG`, `log.level`,
+            `compaction.bytes.per.second` and `scrub.bytes.per.second`, and changes without a restart.
+
             See also [Configuration](../operations/configuration.md) and [Topic configs](topic-configs.md).
 
             ## How to write values

@@ -29,7 +29,6 @@ import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.errors.InvalidConfigurationException;
 import org.apache.kafka.common.errors.InvalidPartitionsException;
 import org.apache.kafka.common.errors.InvalidReplicationFactorException;
-import org.apache.kafka.common.errors.InvalidRequestException;
 import org.apache.kafka.common.errors.TopicExistsException;
 import org.apache.kafka.common.errors.UnknownTopicIdException;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
@@ -95,7 +94,7 @@ class AdminRequestsTest {
         assertThat(configs(topic).get("cleanup.policy").isDefault()).isTrue();
 
         ConfigResource node = new ConfigResource(ConfigResource.Type.BROKER, "1");
-        assertThat(configs(node).entries()).isNotEmpty().allMatch(ConfigEntry::isReadOnly);
+        assertThat(configs(node).get("node.id").isReadOnly()).isTrue();
         assertThat(get(admin.listConfigResources().all())).contains(topic, node);
     }
 
@@ -144,7 +143,7 @@ class AdminRequestsTest {
                                 new ConfigResource(ConfigResource.Type.BROKER, "1"),
                                 List.of(new AlterConfigOp(new ConfigEntry("a", "b"), OpType.SET))))
                         .all(),
-                InvalidRequestException.class,
+                InvalidConfigurationException.class,
                 "node.yaml");
     }
 

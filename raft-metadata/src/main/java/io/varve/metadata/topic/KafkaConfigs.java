@@ -16,7 +16,7 @@ import java.util.stream.Stream;
 
 /**
  * Topic configs that Kafka has and Varve's storage does not need. From {@link FeatureRange#KAFKA_TOPICS} on they are validated with
- * Kafka's bounds, stored and shown. Only the two flush configs matter: they require {@code durability=flushed}.
+ * Kafka's bounds, stored and shown. The flush configs require {@code durability=flushed}, and the throttled replicas select a throttle.
  */
 public final class KafkaConfigs {
 
@@ -24,7 +24,6 @@ public final class KafkaConfigs {
     private static final String FLUSH_MS = "flush.ms";
     private static final String FIXED_LEVEL = "the leader recompresses at the codec's default level";
     private static final String NO_TIERS = "there is no tiered storage";
-    private static final String OWN_THROTTLE = "reassignments are throttled by varve reassign apply --throttle";
     private static final SortedMap<String, TopicConfigKey> KEYS = keys();
 
     private KafkaConfigs() {}
@@ -43,8 +42,8 @@ public final class KafkaConfigs {
                                 Long.MAX_VALUE,
                                 60_000,
                                 "segments are deleted without a delay"),
-                        unused("follower.replication.throttled.replicas", new ReplicaList(), "", OWN_THROTTLE),
-                        unused("leader.replication.throttled.replicas", new ReplicaList(), "", OWN_THROTTLE),
+                        throttled("follower"),
+                        throttled("leader"),
                         number("local.retention.bytes", -2, Long.MAX_VALUE, -2, NO_TIERS),
                         number("local.retention.ms", -2, Long.MAX_VALUE, -2, NO_TIERS),
                         flag("message.downconversion.enable", true, "batches are never converted to an older format"),
@@ -70,6 +69,12 @@ public final class KafkaConfigs {
                 + " every batch before it is acknowledged and so satisfies any value.";
         return new TopicConfigKey(
                 name, new WholeNumber(min, Long.MAX_VALUE), Long.toString(Long.MAX_VALUE), false, meaning);
+    }
+
+    private static TopicConfigKey throttled(String side) {
+        String meaning = "The replicas to which the cluster config " + side + ".replication.throttled.rate applies,"
+                + " when a Kafka client submits a reassignment.";
+        return new TopicConfigKey(side + ".replication.throttled.replicas", new ReplicaList(), "", false, meaning);
     }
 
     private static TopicConfigKey number(String name, long min, long max, long defaultValue, String why) {
@@ -112,6 +117,9 @@ public final class KafkaConfigs {
 
     /** Completes the sentence that says when a change counts. */
     static String takesEffect(String name) {
+        if (name.endsWith(".throttled.replicas")) {
+            return "for reassignments that are submitted afterwards";
+        }
         return name.equals(FLUSH_MESSAGES) || name.equals(FLUSH_MS)
                 ? "at once"
                 : "never: it is stored but has no effect";

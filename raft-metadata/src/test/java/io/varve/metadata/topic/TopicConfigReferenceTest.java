@@ -61,7 +61,8 @@ class TopicConfigReferenceTest {
 
             Times are in milliseconds and sizes are in bytes. You can also write them with a unit, such as `7d` or `512MiB`.
             The [node setting](node-settings.md) `topic.default.CONFIG` gives new topics a different value. That value is
-            stored with the topic, so `--unset` returns to the default on this page, not to the node's.
+            stored with the topic, so `--unset` returns to the default on this page, not to the node's. A
+            [cluster config](../operations/configuration.md#cluster-configs) of the same name ranks above the node setting.
 
             ## Configs
 

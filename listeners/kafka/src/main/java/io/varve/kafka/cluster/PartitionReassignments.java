@@ -39,7 +39,9 @@ public record PartitionReassignments(Broker broker) {
     }
 
     private void alter(Call call, AlterPartitionReassignmentsRequestData request) {
-        var alter = broker.admin().placement().reassignments(call.caller());
+        var alter = broker.admin()
+                .configs()
+                .withKafkaThrottles(call.caller(), broker.admin().placement().reassignments(call.caller()));
         AlterReassignmentsRequest.Builder wanted = AlterReassignmentsRequest.newBuilder();
         Map<String, List<ReassignablePartitionResponse>> answers = new LinkedHashMap<>();
         request.topics().forEach(topic -> {

@@ -12,6 +12,7 @@ import io.varve.kafka.wire.Codes;
 import io.varve.metadata.controller.TopicRequests;
 import io.varve.metadata.image.MetadataError;
 import io.varve.metadata.image.TopicImage;
+import io.varve.proto.v1.AlterClusterConfigsRequest;
 import io.varve.proto.v1.Resource;
 import io.varve.proto.v1.TopicConfigChange;
 import java.util.ArrayList;
@@ -21,7 +22,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.errors.ApiException;
 import org.apache.kafka.common.message.AlterConfigsRequestData;
@@ -32,27 +32,22 @@ import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
-/** AlterConfigs and IncrementalAlterConfigs. Only the configs of topics and groups can be changed. */
+/** AlterConfigs and IncrementalAlterConfigs. The configs of topics, groups and brokers can be changed. */
 public record AlterConfigs(Broker broker) {
-    private static final Set<String> MOVE_LIMITS = Set.of(
-            "leader.replication.throttled.rate",
-            "follower.replication.throttled.rate",
-            "replica.alter.log.dirs.io.max.bytes.per.second");
-
     public void serve(Apis apis) {
         apis.serve(ApiKeys.ALTER_CONFIGS, 0, 2, this::replace)
                 .serve(ApiKeys.INCREMENTAL_ALTER_CONFIGS, 0, 1, this::change);
     }
 
     /**
-     * @param clearsThrottle whether it only removes a node's replication throttles, which do not exist here
+     * @param brokerChange decodes the request for a broker
      * @param change decodes the request against the topic's current configs
      * @param groupChange decodes the request for a group
      */
     private record Wanted(
             byte type,
             String name,
-            boolean clearsThrottle,
+            Supplier<AlterClusterConfigsRequest.Builder> brokerChange,
             Function<TopicImage, TopicConfigChange> change,
             Supplier<GroupConfigRequests.Change> groupChange) {
         String key() {
@@ -68,7 +63,8 @@ public record AlterConfigs(Broker broker) {
                 .map(one -> new Wanted(
                         one.resourceType(),
                         one.resourceName(),
-                        false,
+                        () -> BrokerConfigChanges.replace(
+                                broker.image().get(), one.resourceName(), List.copyOf(one.configs())),
                         topic -> ConfigChangeDecoder.replace(dialect(), topic, List.copyOf(one.configs())),
                         () -> GroupConfigRequests.replace(List.copyOf(one.configs()))))
                 .toList();
@@ -88,7 +84,7 @@ public record AlterConfigs(Broker broker) {
                 .map(one -> new Wanted(
                         one.resourceType(),
                         one.resourceName(),
-                        clearsThrottle(one),
+                        () -> BrokerConfigChanges.change(one.resourceName(), List.copyOf(one.configs())),
                         topic -> ConfigChangeDecoder.change(dialect(), topic, List.copyOf(one.configs())),
                         () -> GroupConfigRequests.change(List.copyOf(one.configs()))))
                 .toList();
@@ -107,18 +103,9 @@ public record AlterConfigs(Broker broker) {
         return new ConfigDialect(broker.image().get().featureLevel());
     }
 
-    /** Kafka's reassignment tool sends this when a reassignment has finished. */
-    private static boolean clearsThrottle(IncrementalAlterConfigsRequestData.AlterConfigsResource one) {
-        return one.resourceType() == ConfigResource.Type.BROKER.id()
-                && !one.configs().isEmpty()
-                && one.configs().stream()
-                        .allMatch(config -> MOVE_LIMITS.contains(config.name())
-                                && config.configOperation() == AlterConfigOp.OpType.DELETE.id());
-    }
-
     private CompletableFuture<List<Result>> alter(Call call, List<Wanted> wanted, boolean validateOnly) {
         List<Result> results = new ArrayList<>();
-        List<CompletableFuture<Result>> ofGroups = new ArrayList<>();
+        List<CompletableFuture<Result>> ofOthers = new ArrayList<>();
         ConfigAdmin configs = broker.admin().configs();
         var batch = configs.alterEach(call.caller(), validateOnly);
         Set<String> twice = DuplicateNames.of(wanted.stream().map(Wanted::key));
@@ -135,12 +122,14 @@ public record AlterConfigs(Broker broker) {
                     throw Errors.INVALID_REQUEST.exception("resource " + one.name() + " is named twice");
                 }
                 if (resource == Resource.RESOURCE_GROUP) {
-                    ofGroups.add(alterGroup(call, one, validateOnly));
+                    ofOthers.add(alterGroup(call, one, validateOnly));
                     continue;
                 }
-                TopicConfigChange change = one.clearsThrottle()
-                        ? TopicConfigChange.getDefaultInstance()
-                        : one.change().apply(topic(one));
+                if (one.type() == ConfigResource.Type.BROKER.id()) {
+                    ofOthers.add(alterBroker(call, one, validateOnly));
+                    continue;
+                }
+                TopicConfigChange change = one.change().apply(topic(one));
                 if (change.getSetCount() + change.getUnsetCount() > 0) {
                     changes.accept(change);
                 } else {
@@ -150,8 +139,8 @@ public record AlterConfigs(Broker broker) {
                 results.add(new Result(one.type(), one.name(), Codes.error(e).code(), Codes.sentence(e)));
             }
         }
-        return batch.submit().thenCombine(Futures.all(ofGroups), (done, groups) -> {
-            results.addAll(groups);
+        return batch.submit().thenCombine(Futures.all(ofOthers), (done, others) -> {
+            results.addAll(others);
             done.forEach(result -> results.add(new Result(
                     ConfigResource.Type.TOPIC.id(),
                     result.getTopic(),
@@ -171,6 +160,20 @@ public record AlterConfigs(Broker broker) {
         var altered = change.replaces()
                 ? groups.replace(call.caller(), one.name(), change.set(), validateOnly)
                 : groups.alter(call.caller(), one.name(), change.set(), change.unset(), validateOnly);
+        return resultOf(one, altered);
+    }
+
+    private CompletableFuture<Result> alterBroker(Call call, Wanted one, boolean validateOnly) {
+        var change = one.brokerChange().get().setValidateOnly(validateOnly).build();
+        if (change.getSetCount() + change.getUnsetCount() == 0) {
+            return resultOf(one, CompletableFuture.completedFuture(change));
+        }
+        return resultOf(
+                one,
+                broker.admin().configs().clusterConfigChanges(call.caller()).submit(change));
+    }
+
+    private static CompletableFuture<Result> resultOf(Wanted one, CompletableFuture<?> altered) {
         return altered.handle((done, failure) -> failure == null
                 ? new Result(one.type(), one.name(), Errors.NONE.code(), null)
                 : new Result(one.type(), one.name(), Codes.error(failure).code(), Codes.sentence(failure)));
@@ -179,8 +182,8 @@ public record AlterConfigs(Broker broker) {
     private TopicImage topic(Wanted one) {
         if (one.type() != ConfigResource.Type.TOPIC.id()) {
             throw Errors.INVALID_REQUEST.exception(
-                    "only topic and group configs can be altered; a node reads its settings from node.yaml when it"
-                            + " starts, and reassignments are throttled with varve reassign apply --throttle");
+                    "only the configs of topics, groups and brokers can be altered; the log level is the"
+                            + " broker config log.level");
         }
         if (one.name().isEmpty()) {
             throw Errors.INVALID_REQUEST.exception("there are no default configs for all topics: name a topic");

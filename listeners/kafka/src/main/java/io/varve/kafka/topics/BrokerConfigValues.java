@@ -3,6 +3,8 @@ package io.varve.kafka.topics;
 
 import io.varve.group.GroupCoordinator;
 import io.varve.group.GroupSettings;
+import io.varve.metadata.image.ClusterConfigCatalog;
+import io.varve.metadata.image.ClusterConfigKey;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.TopicImage;
 import io.varve.metadata.topic.TopicConfigCatalog;
@@ -21,30 +23,12 @@ import java.util.function.UnaryOperator;
 import org.apache.kafka.common.message.DescribeConfigsResponseData.DescribeConfigsResourceResult;
 import org.apache.kafka.common.requests.DescribeConfigsResponse.ConfigSource;
 import org.apache.kafka.common.requests.DescribeConfigsResponse.ConfigType;
+import org.jspecify.annotations.Nullable;
 
-/** A node's settings under their own names, and under the names that programs read from a Kafka broker. All are read-only. */
+/** A node's settings under their own names, and under the names that programs read from a Kafka broker. Only cluster configs are writable. */
 final class BrokerConfigValues {
     private static final String TOPIC_DEFAULT = "topic.default.";
     private static final String AUTO_CREATE = "auto.create.topics.enable";
-
-    /** Kafka's name for the broker's default of a topic config, and that config. */
-    private static final Map<String, String> TOPIC_DEFAULTS = Map.ofEntries(
-            Map.entry("compression.type", TopicConfigCatalog.COMPRESSION_TYPE),
-            Map.entry("log.cleaner.delete.retention.ms", TopicConfigCatalog.DELETE_RETENTION_MS),
-            Map.entry("log.cleaner.max.compaction.lag.ms", TopicConfigCatalog.MAX_COMPACTION_LAG_MS),
-            Map.entry("log.cleaner.min.cleanable.ratio", TopicConfigCatalog.MIN_CLEANABLE_DIRTY_RATIO),
-            Map.entry("log.cleaner.min.compaction.lag.ms", TopicConfigCatalog.MIN_COMPACTION_LAG_MS),
-            Map.entry("log.cleanup.policy", TopicConfigCatalog.CLEANUP_POLICY),
-            Map.entry("log.index.interval.bytes", TopicConfigCatalog.INDEX_INTERVAL_BYTES),
-            Map.entry("log.message.timestamp.after.max.ms", TopicConfigCatalog.MESSAGE_TIMESTAMP_AFTER_MAX_MS),
-            Map.entry("log.message.timestamp.before.max.ms", TopicConfigCatalog.MESSAGE_TIMESTAMP_BEFORE_MAX_MS),
-            Map.entry("log.message.timestamp.type", TopicConfigCatalog.MESSAGE_TIMESTAMP_TYPE),
-            Map.entry("log.retention.bytes", TopicConfigCatalog.RETENTION_BYTES),
-            Map.entry("log.retention.ms", TopicConfigCatalog.RETENTION_MS),
-            Map.entry("log.roll.ms", TopicConfigCatalog.SEGMENT_MS),
-            Map.entry("log.segment.bytes", TopicConfigCatalog.SEGMENT_BYTES),
-            Map.entry("message.max.bytes", TopicConfigCatalog.MAX_MESSAGE_BYTES),
-            Map.entry("min.insync.replicas", TopicConfigCatalog.MIN_INSYNC_REPLICAS));
 
     private final Map<String, ConfigValue> settings = new TreeMap<>();
     private final SortedMap<String, DescribeConfigsResourceResult> values = new TreeMap<>();
@@ -63,7 +47,23 @@ final class BrokerConfigValues {
         all.addAliases();
         all.addTopicDefaults();
         all.addConstants(image);
+        for (ClusterConfigKey key : ClusterConfigCatalog.all().values()) {
+            if (all.settings.containsKey(key.name()) && key.topicConfig().isEmpty()) {
+                all.alias(key.kafkaName(), key.name(), TopicConfigValues.type(key.definition()));
+            }
+        }
         return List.copyOf(all.values.values());
+    }
+
+    /** Returns the values that are set for the whole cluster, under Kafka's names. */
+    static List<DescribeConfigsResourceResult> ofCluster(List<ConfigValue> configs, MetadataImage image) {
+        return of(configs, image).stream()
+                .filter(value -> value.configSource() == ConfigSource.DYNAMIC_DEFAULT_BROKER_CONFIG.id())
+                .filter(value -> !value.readOnly() && !value.name().equals(BrokerConfigChanges.UNCLEAN_RECOVERY))
+                .filter(value -> ClusterConfigCatalog.find(value.name())
+                        .map(key -> key.kafkaName().equals(value.name()))
+                        .orElse(true))
+                .toList();
     }
 
     private void addAliases() {
@@ -73,13 +73,17 @@ final class BrokerConfigValues {
         alias("log.dirs", "storage.directories", ConfigType.STRING);
         alias("log.retention.check.interval.ms", "retention.check.interval.ms", ConfigType.LONG);
         alias("transaction.max.timeout.ms", "transaction.max.timeout.ms", ConfigType.INT);
-        add(AUTO_CREATE, "false", ConfigType.BOOLEAN, false); // A node of the previous release lacks the setting.
+        add(AUTO_CREATE, "false", ConfigType.BOOLEAN, null); // A node of the previous release lacks the setting.
         alias(AUTO_CREATE, AUTO_CREATE, ConfigType.BOOLEAN);
     }
 
     private void addTopicDefaults() {
-        TOPIC_DEFAULTS.forEach((name, config) ->
-                topicDefault(name, config, TopicConfigValues.type(key(config)), UnaryOperator.identity()));
+        for (ClusterConfigKey key : ClusterConfigCatalog.all().values()) {
+            key.topicConfig()
+                    .filter(config -> !key.kafkaName().equals(key.name()))
+                    .ifPresent(config -> topicDefault(
+                            key.kafkaName(), config, TopicConfigValues.type(key(config)), UnaryOperator.identity()));
+        }
         topicDefault("log.retention.hours", TopicConfigCatalog.RETENTION_MS, ConfigType.INT, BrokerConfigValues::hours);
         topicDefault("log.roll.hours", TopicConfigCatalog.SEGMENT_MS, ConfigType.INT, BrokerConfigValues::hours);
         topicDefault(
@@ -93,30 +97,29 @@ final class BrokerConfigValues {
         int offsetsReplicas = image.topic(GroupCoordinator.TOPIC)
                 .map(TopicImage::replicationFactor)
                 .orElse(replicationFactor);
-        add("num.partitions", CreateTopics.DEFAULT_PARTITIONS, ConfigType.INT, false);
-        add("default.replication.factor", replicationFactor, ConfigType.INT, false);
-        add("offsets.topic.num.partitions", GroupSettings.PARTITIONS, ConfigType.INT, false);
-        add("offsets.topic.replication.factor", offsetsReplicas, ConfigType.SHORT, false);
+        add("num.partitions", CreateTopics.DEFAULT_PARTITIONS, ConfigType.INT, null);
+        add("default.replication.factor", replicationFactor, ConfigType.INT, null);
+        add("offsets.topic.num.partitions", GroupSettings.PARTITIONS, ConfigType.INT, null);
+        add("offsets.topic.replication.factor", offsetsReplicas, ConfigType.SHORT, null);
         int transactionReplicas = image.topic(TransactionSettings.TOPIC.name())
                 .map(TopicImage::replicationFactor)
                 .orElse(replicationFactor);
-        add("transaction.state.log.num.partitions", TransactionSettings.TOPIC.shards(), ConfigType.INT, false);
-        add("transaction.state.log.replication.factor", transactionReplicas, ConfigType.SHORT, false);
-        add("transaction.partition.verification.enable", true, ConfigType.BOOLEAN, false);
+        add("transaction.state.log.num.partitions", TransactionSettings.TOPIC.shards(), ConfigType.INT, null);
+        add("transaction.state.log.replication.factor", transactionReplicas, ConfigType.SHORT, null);
+        add("transaction.partition.verification.enable", true, ConfigType.BOOLEAN, null);
         add(
                 "transactional.id.expiration.ms",
                 TransactionSettings.DEFAULT.idExpiry().toMillis(),
                 ConfigType.INT,
-                false);
-        add("delete.topic.enable", true, ConfigType.BOOLEAN, false);
-        add("log.cleaner.enable", true, ConfigType.BOOLEAN, false);
+                null);
+        add("delete.topic.enable", true, ConfigType.BOOLEAN, null);
+        add("log.cleaner.enable", true, ConfigType.BOOLEAN, null);
     }
 
     private void alias(String name, String settingName, ConfigType type) {
         ConfigValue setting = settings.get(settingName);
         if (setting != null) {
-            boolean isSet = setting.getSource() != io.varve.proto.v1.ConfigSource.CONFIG_SOURCE_DEFAULT;
-            add(name, setting.getValue(), type, isSet);
+            add(name, setting.getValue(), type, setting);
         }
     }
 
@@ -127,7 +130,7 @@ final class BrokerConfigValues {
         String builtIn = config.equals(TopicConfigCatalog.MIN_INSYNC_REPLICAS)
                 ? Integer.toString(TopicConfigCatalog.defaultMinIsr(replicationFactor))
                 : key(config).defaultValue();
-        add(name, convert.apply(set.orElse(builtIn)), type, set.isPresent());
+        add(name, convert.apply(set.orElse(builtIn)), type, settings.get(TOPIC_DEFAULT + config));
     }
 
     private static TopicConfigKey key(String config) {
@@ -140,14 +143,28 @@ final class BrokerConfigValues {
         return Long.toString(value < 0 ? -1 : Math.min(Integer.MAX_VALUE, TimeUnit.MILLISECONDS.toHours(value)));
     }
 
-    private void add(String name, Object value, ConfigType type, boolean isSet) {
-        ConfigSource source = isSet ? ConfigSource.STATIC_BROKER_CONFIG : ConfigSource.DEFAULT_CONFIG;
+    private static ConfigSource source(@Nullable ConfigValue setting) {
+        if (setting == null) {
+            return ConfigSource.DEFAULT_CONFIG;
+        }
+        return switch (setting.getSource()) {
+            case CONFIG_SOURCE_DEFAULT -> ConfigSource.DEFAULT_CONFIG;
+            case CONFIG_SOURCE_CLUSTER -> ConfigSource.DYNAMIC_DEFAULT_BROKER_CONFIG;
+            case CONFIG_SOURCE_NODE_OVERRIDE -> ConfigSource.DYNAMIC_BROKER_CONFIG;
+            default -> ConfigSource.STATIC_BROKER_CONFIG;
+        };
+    }
+
+    /** @param setting what the value comes from; null for a default */
+    private void add(String name, Object value, ConfigType type, @Nullable ConfigValue setting) {
+        ConfigSource source = source(setting);
         values.put(
                 name,
                 new DescribeConfigsResourceResult()
                         .setName(name)
                         .setValue(value.toString())
-                        .setReadOnly(true)
+                        .setReadOnly(ClusterConfigCatalog.find(name).isEmpty()
+                                && !name.equals(ConfigDialect.UNCLEAN_ELECTION))
                         .setConfigSource(source.id())
                         .setConfigType(type.id()));
     }

@@ -62,7 +62,7 @@ record ConfigDialect(int featureLevel) {
         }
     }
 
-    private static String recovery(String unclean) {
+    static String recovery(String unclean) {
         return switch (unclean.toLowerCase(Locale.ROOT)) {
             case "true" -> TopicConfigCatalog.BALANCED;
             case "false" -> "manual";

@@ -69,6 +69,7 @@ public record CreateTopics(Broker broker) implements Handler<CreateTopicsRequest
                     + ": the replication factor is 0, but must be 1 or more, or -1 for the default");
         }
         return wanted.setPartitions(topic.numPartitions() == DEFAULT ? DEFAULT_PARTITIONS : topic.numPartitions())
+                .setPreferClusterPartitions(topic.numPartitions() == DEFAULT)
                 .setReplicationFactor(topic.replicationFactor() == DEFAULT ? 0 : topic.replicationFactor())
                 .build();
     }

@@ -10,6 +10,8 @@ import io.varve.metadata.controller.TopicRequests;
 import io.varve.metadata.image.MetadataError;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.TopicImage;
+import io.varve.proto.v1.ConfigSource;
+import io.varve.proto.v1.DescribeClusterConfigsRequest;
 import io.varve.proto.v1.DescribeNodeConfigsRequest;
 import io.varve.proto.v1.Resource;
 import java.util.ArrayList;
@@ -120,8 +122,18 @@ public record DescribeConfigs(Broker broker) implements Handler<DescribeConfigsR
 
     private CompletableFuture<DescribeConfigsResult> node(Call call, String id) {
         var settings = broker.admin().configs().nodeSettings(call.caller());
-        if (id.isEmpty()) { // Kafka's cluster-wide dynamic configs, of which there are none here.
-            return CompletableFuture.completedFuture(new DescribeConfigsResult());
+        if (id.isEmpty()) { // Kafka's cluster-wide dynamic configs.
+            var cluster = broker.admin()
+                    .configs()
+                    .describeClusterConfigs(call.caller(), DescribeClusterConfigsRequest.getDefaultInstance());
+            DescribeConfigsResult result = new DescribeConfigsResult();
+            result.configs()
+                    .addAll(BrokerConfigValues.ofCluster(
+                            cluster.getConfigsList().stream()
+                                    .filter(config -> config.getSource() == ConfigSource.CONFIG_SOURCE_CLUSTER)
+                                    .toList(),
+                            broker.image().get()));
+            return CompletableFuture.completedFuture(result);
         }
         int number;
         try {
