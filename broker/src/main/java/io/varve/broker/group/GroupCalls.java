@@ -165,6 +165,7 @@ final class GroupCalls {
         ForwardGroupCallRequest call = wrap.apply(ForwardGroupCallRequest.newBuilder())
                 .setClientId(caller.clientId())
                 .setPrincipal(caller.principal())
+                .addAllPrincipalGroups(caller.who().groups())
                 .setClientAddress(ByteString.copyFrom(caller.origin().address().getAddress()))
                 .build();
 

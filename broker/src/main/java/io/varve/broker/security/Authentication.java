@@ -2,6 +2,8 @@
 package io.varve.broker.security;
 
 import io.varve.broker.error.BrokerException;
+import io.varve.broker.oidc.OidcProvider;
+import io.varve.broker.oidc.VerifiedToken;
 import io.varve.metadata.access.ClientPrincipal;
 import io.varve.metadata.access.ScramMechanism;
 import io.varve.metadata.access.UserImage;
@@ -15,6 +17,7 @@ import java.util.Base64;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import javax.net.ssl.SSLSession;
@@ -37,13 +40,25 @@ public final class Authentication {
     private final OwnerFile owner;
     private final Credential ownerFileCredential = Credential.of(ClientPrincipal.OWNER);
     private final AccessControl control;
+    private final @Nullable SingleSignOn singleSignOn;
+
+    /** Without single sign-on. */
+    public Authentication(
+            Passwords passwords,
+            Function<List<X509Certificate>, String> certificateProblem,
+            OwnerFile owner,
+            AccessControl control) {
+        this(passwords, certificateProblem, owner, control, null);
+    }
 
     /** @param certificateProblem returns why a client's chain is not trusted, or the empty string */
     public Authentication(
             Passwords passwords,
             Function<List<X509Certificate>, String> certificateProblem,
             OwnerFile owner,
-            AccessControl control) {
+            AccessControl control,
+            @Nullable OidcProvider provider) {
+        this.singleSignOn = provider == null ? null : new SingleSignOn(provider, passwords, control);
         this.passwords = passwords;
         this.certificateProblem = certificateProblem;
         this.owner = owner;
@@ -68,6 +83,21 @@ public final class Authentication {
         return principal.isEmpty() ? anonymous(origin) : new Caller(control, Credential.of(principal), origin);
     }
 
+    /** The same with the groups of the client's token, whose expiry the other node enforces. */
+    public Caller forwarded(String principal, List<String> groups, Origin origin) {
+        return groups.isEmpty()
+                ? forwarded(principal, origin)
+                : new Caller(
+                        control,
+                        Credential.of(new VerifiedToken(principal, "", Set.copyOf(groups), Long.MAX_VALUE)),
+                        origin);
+    }
+
+    /** Returns null unless the node has an OpenID provider. */
+    public @Nullable SingleSignOn singleSignOn() {
+        return singleSignOn;
+    }
+
     /** @throws BrokerException if the chain is untrusted, revoked or expired */
     public Caller byCertificate(List<X509Certificate> chain, Origin origin) {
         Credential credential = Credential.of(chain);
@@ -82,9 +112,10 @@ public final class Authentication {
         return new Caller(control, credential, origin);
     }
 
-    /** Whether a password from this origin can be checked now. Otherwise a listener should pause the login, which might be refused. */
+    /** Whether a password or token from this origin can be checked now. Otherwise a listener should pause the login, which might be refused. */
     public boolean takesPassword(Origin origin) {
-        return passwords.hasRoom(origin.host());
+        return passwords.hasRoom(origin.host())
+                && (singleSignOn == null || singleSignOn.provider().hasRoom(origin.host()));
     }
 
     /** Fails with SASL_AUTHENTICATION_FAILED for a wrong name or password, and with THROTTLING_QUOTA_EXCEEDED if the node was too busy to check. */
@@ -113,8 +144,13 @@ public final class Authentication {
         return new ScramExchange(this, passwords, passwords.strongest(user), user, origin);
     }
 
-    /** Returns a token for the Authorization header. The caller must have logged in with a password. */
+    /** Returns a token for the Authorization header. The caller must have logged in with a password, or with a token that the new one does not outlast. */
     public LoginResponse.Builder issueToken(Caller caller) {
+        if (caller.credential().token() != null) {
+            return LoginResponse.newBuilder()
+                    .setToken(tokens.issue(caller.credential()))
+                    .setLifetimeMs(Math.min(Tokens.LIFETIME.toMillis(), SingleSignOn.millisLeft(caller)));
+        }
         return LoginResponse.newBuilder()
                 .setToken(
                         tokens.issue(Objects.requireNonNull(caller.credential().user())))
@@ -147,11 +183,13 @@ public final class Authentication {
                 case "varve" -> CompletableFuture.completedFuture(byToken(value, connection.origin()));
                 case "varve-owner" -> CompletableFuture.completedFuture(byOwnerFile(value, connection));
                 case "basic" -> byBasic(value, connection);
+                case "bearer" -> byBearer(value, connection);
                 default ->
                     throw new BrokerException(
                             ErrorReason.ERROR_REASON_UNSUPPORTED_SASL_MECHANISM,
                             "the scheme of the authorization header is not supported",
-                            "use the scheme Basic, or the scheme Varve with a token from LoginService");
+                            "use the scheme Basic" + (singleSignOn == null ? "" : " or Bearer")
+                                    + ", or the scheme Varve with a token from LoginService");
             };
         } catch (BrokerException refusal) {
             return CompletableFuture.failedFuture(refusal);
@@ -192,6 +230,20 @@ public final class Authentication {
                 why,
                 "read the current owner file on the node's own machine: the node writes a new token at"
                         + " each start, and accepts it only from local clients");
+    }
+
+    private CompletableFuture<Caller> byBearer(String token, HttpConnection connection) {
+        if (singleSignOn == null) {
+            throw new BrokerException(
+                    ErrorReason.ERROR_REASON_UNSUPPORTED_SASL_MECHANISM,
+                    "the scheme of the authorization header is not supported, because this node has no oidc.issuer",
+                    "use the scheme Basic, or the scheme Varve with a token from LoginService");
+        }
+        return singleSignOn.byAccessToken(
+                token,
+                connection.origin(),
+                connection.tls() != null || connection.isLocal(),
+                ErrorReason.ERROR_REASON_LOGIN_EXPIRED);
     }
 
     private CompletableFuture<Caller> byBasic(String value, HttpConnection connection) {

@@ -50,7 +50,8 @@ public final class Caller {
     Caller(@Nullable AccessControl control, Credential credential, Origin origin) {
         this.control = control;
         this.credential = credential;
-        this.who = new ClientPrincipal(credential.principal(), control == null ? "" : origin.host());
+        this.who =
+                new ClientPrincipal(credential.principal(), control == null ? "" : origin.host(), credential.groups());
         this.origin = origin;
         this.call = "";
         this.clientId = "";

@@ -61,7 +61,7 @@ public final class OpenCalls {
         return () -> watched.remove(key);
     }
 
-    /** Call it after users have changed, and periodically for certificates that expire. */
+    /** Call it after users have changed, and periodically for certificates and tokens that expire. */
     public void endWhatIsVoid() {
         watched.forEach(this::endIfVoid);
     }

@@ -3,6 +3,8 @@ package io.varve.node.bootstrap;
 
 import io.varve.broker.listener.CallObserver;
 import io.varve.broker.listener.ListenerPolicy;
+import io.varve.broker.oidc.OidcProvider;
+import io.varve.broker.oidc.OidcSettings;
 import io.varve.broker.security.AccessControl;
 import io.varve.broker.security.AuditLog;
 import io.varve.broker.security.Authentication;
@@ -23,6 +25,7 @@ import io.varve.node.bootstrap.StartFailure.Reason;
 import io.varve.node.config.ListenerConfig;
 import io.varve.node.config.NetworkConfig;
 import io.varve.node.health.NodeHealth;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
@@ -40,6 +43,7 @@ final class AccessStep implements NodeStep {
 
     private static final Logger LOG = LoggerFactory.getLogger(AccessStep.class);
     private static final String COMPONENT = "access";
+    private static final String PROVIDER = "oidc";
     private static final Duration DATES_LOOK = Duration.ofSeconds(1);
     private static final long FOUNDING_PAUSE_MILLIS = 100;
 
@@ -55,6 +59,7 @@ final class AccessStep implements NodeStep {
     private final ChangeBell changes;
     private @Nullable AccessControl control;
     private @Nullable Passwords passwords;
+    private @Nullable OidcProvider provider;
     private @Nullable Authentication authentication;
 
     AccessStep(
@@ -96,17 +101,48 @@ final class AccessStep implements NodeStep {
         control =
                 new AccessControl(source::image, founding.isBornSecure() ? AccessMode.ENFORCE : AccessMode.OFF, audit);
         passwords = new Passwords(this::image, audit, System::nanoTime);
-        authentication = new Authentication(passwords, certificate.ofClients()::problem, owner, control);
+        provider = startProvider();
+        authentication = new Authentication(passwords, certificate.ofClients()::problem, owner, control, provider);
         changes.listen(this::imageChanged);
         imageChanged();
-        if (network.listeners().stream().anyMatch(ListenerConfig::tls)) {
-            timer.every("closing streams with expired certificates", DATES_LOOK, this::endWhatIsVoid);
+        if (provider != null || network.listeners().stream().anyMatch(ListenerConfig::tls)) {
+            timer.every("closing streams with expired certificates or tokens", DATES_LOOK, this::endWhatIsVoid);
         }
         if (founding.isBornSecure()) {
             health.report(
                     COMPONENT, "STARTING", "the new cluster enables ACL enforcement once all voters have registered");
         }
         found(founding);
+    }
+
+    /** The node starts while the provider is down, because passwords and certificates still work. */
+    private @Nullable OidcProvider startProvider() throws StartFailure {
+        OidcSettings settings = network.security().oidc();
+        if (settings == null) {
+            return null;
+        }
+        try {
+            OidcProvider started = new OidcProvider(settings);
+            started.refreshIfDue();
+            timer.every("refreshing the OpenID provider's keys", DATES_LOOK, () -> checkProvider(started));
+            return started;
+        } catch (IOException e) {
+            throw new StartFailure(
+                    Reason.INVALID_CONFIG,
+                    "oidc.ca.file: " + e.getMessage(),
+                    "name a file with the certificate of the provider's CA, or remove the setting to use the JVM's trust store",
+                    e);
+        }
+    }
+
+    private void checkProvider(OidcProvider started) {
+        started.refreshIfDue();
+        String problem = started.problem();
+        if (problem.isEmpty()) {
+            health.clear(PROVIDER);
+        } else {
+            health.warn(PROVIDER, "OIDC_PROVIDER_UNAVAILABLE", problem);
+        }
     }
 
     private SecurityImage image() {
@@ -180,6 +216,9 @@ final class AccessStep implements NodeStep {
     @Override
     public void stop() {
         timer.shutdownNow();
+        if (provider != null) {
+            provider.close();
+        }
         if (passwords != null) {
             passwords.close();
         }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.config;
 
+import io.varve.broker.oidc.OidcSettings;
 import io.varve.transport.PeerTls;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
@@ -18,11 +19,26 @@ public record SecurityConfig(
         boolean isOn,
         Path tlsDirectory,
         PeerTls.Mode peerTls,
-        @Nullable Path adminFile,
+        Logins logins,
         @Nullable Path httpTokenFile,
         int connectionsPerAddress,
         ConsoleClients consoleClients,
         boolean consoleActions) {
+
+    /**
+     * Who can authenticate, besides the users in the metadata.
+     *
+     * @param oidc null without single sign-on
+     */
+    public record Logins(@Nullable Path adminFile, @Nullable OidcSettings oidc) {}
+
+    public @Nullable Path adminFile() {
+        return logins.adminFile();
+    }
+
+    public @Nullable OidcSettings oidc() {
+        return logins.oidc();
+    }
 
     /** From which addresses the console takes requests. */
     public enum ConsoleClients {

@@ -106,6 +106,9 @@ public final class SettingsHelp {
                             of(SettingKeys.ADMIN_FILE),
                             of(SettingKeys.HTTP_TOKEN_FILE))),
             new Section(
+                    "Single sign-on",
+                    OidcKeys.ALL.stream().map(SettingsHelp::of).toList()),
+            new Section(
                     "Topics", List.of(TOPIC_DEFAULTS, of(SettingKeys.AUTO_CREATE_TOPICS), of(MemoryKeys.MAX_BATCH))),
             new Section(
                     "Retention and compaction",

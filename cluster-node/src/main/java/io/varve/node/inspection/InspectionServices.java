@@ -136,7 +136,9 @@ public final class InspectionServices {
         return new ServiceBinder(GroupForwardServiceGrpc.getServiceDescriptor(), calls)
                 .peer(GroupForwardServiceGrpc.getForwardGroupCallMethod(), request -> {
                     Caller client = authentication.forwarded(
-                            request.getPrincipal(), new Origin(PeerListener.ENDPOINT, address(request)));
+                            request.getPrincipal(),
+                            request.getPrincipalGroupsList(),
+                            new Origin(PeerListener.ENDPOINT, address(request)));
                     return groups.call(client.during("", request.getClientId(), Caller.DEFAULT_TIMEOUT), request);
                 });
     }

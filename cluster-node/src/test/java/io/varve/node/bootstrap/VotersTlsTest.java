@@ -54,7 +54,7 @@ class VotersTlsTest {
                         false,
                         old.security().tlsDirectory(),
                         mode,
-                        null,
+                        old.security().logins(),
                         null,
                         0,
                         old.security().consoleClients(),

@@ -9,6 +9,7 @@ import io.varve.broker.listener.ListenerPolicy;
 import io.varve.broker.security.Authentication;
 import io.varve.broker.security.Caller;
 import io.varve.broker.security.Origin;
+import io.varve.broker.security.SingleSignOn;
 import io.varve.memory.StateMemory;
 import io.varve.memory.StateShare;
 import io.varve.metadata.image.MetadataImage;
@@ -170,6 +171,11 @@ public final class Devices {
         Origin origin = new Origin(login.policy().name(), login.address());
         String user = login.user();
         ByteString password = login.password();
+        SingleSignOn tokens = authentication.singleSignOn();
+        if (tokens != null && password != null && SingleSignOn.isToken(password.toStringUtf8())) {
+            return tokens.byAccessToken(
+                    password.toStringUtf8(), origin, login.policy().takesPasswordFrom(login.address()));
+        }
         // Many devices always send a user name. Where anonymous clients are welcome, one that names no user is ignored.
         if (user != null
                 && password != null

@@ -149,10 +149,13 @@ public final class KafkaConnection implements FrameHandler {
     @Override
     public String refusal(int length) {
         String missing = length > UNAUTHENTICATED_BYTES_MAX && calls.isEmpty() ? login.refusal(ApiKeys.PRODUCE) : "";
-        return missing.isEmpty()
-                ? ""
-                : "received a frame of " + length + " bytes, the limit is " + UNAUTHENTICATED_BYTES_MAX
-                        + " until the client authenticates: " + missing;
+        if (missing.isEmpty()) {
+            return "";
+        }
+        String why = "received a frame of " + length + " bytes, the limit is " + UNAUTHENTICATED_BYTES_MAX
+                + " until the client authenticates: " + missing;
+        login.refusedFrame(why);
+        return why;
     }
 
     @Override

@@ -7,8 +7,10 @@ import io.varve.broker.security.Authentication;
 import io.varve.broker.security.Caller;
 import io.varve.broker.security.Origin;
 import io.varve.broker.security.ScramExchange;
+import io.varve.broker.security.SingleSignOn;
 import io.varve.metadata.access.ScramMechanism;
 import io.varve.proto.v1.Error;
+import io.varve.proto.v1.ErrorReason;
 import io.varve.transport.FrameConnection;
 import java.security.cert.X509Certificate;
 import java.util.Arrays;
@@ -29,6 +31,10 @@ final class Login {
     private static final List<String> MECHANISMS = Stream.concat(
                     Stream.of(PLAIN), Arrays.stream(ScramMechanism.values()).map(ScramMechanism::word))
             .toList();
+    private static final String OAUTHBEARER = "OAUTHBEARER";
+    private static final List<String> MECHANISMS_WITH_TOKENS =
+            Stream.concat(MECHANISMS.stream(), Stream.of(OAUTHBEARER)).toList();
+    private static final String NOT_YET = "SASL authentication has not succeeded";
     private static final String IN_THE_CLEAR =
             "the password was sent unencrypted and was not checked: use SCRAM, or a listener with TLS or with passwords.without.tls";
 
@@ -40,6 +46,7 @@ final class Login {
     private @Nullable ScramExchange scram;
     private boolean expectsRawToken;
     private boolean sawCertificate;
+    private String tokenPrincipal = ""; // of the connection's first token
     private String missing; // why nothing but a login may be asked for; empty once anything may
     private Runnable unwatch = () -> {};
     private boolean closed;
@@ -91,23 +98,30 @@ final class Login {
 
     void shakeHands(Call call, SaslHandshakeRequestData request) {
         mechanism = request.mechanism();
-        missing = "SASL authentication has not succeeded"; // a client that fails must not count as anonymous
+        // During a re-authentication the previous token still counts, because KafkaJS keeps sending requests.
+        if (!mechanism.equals(OAUTHBEARER) || SingleSignOn.millisLeft(permissions) == 0) {
+            missing = NOT_YET; // a client that fails must not count as anonymous
+        }
 
-        boolean isKnown = MECHANISMS.contains(mechanism);
+        List<String> offered = authentication.singleSignOn() == null ? MECHANISMS : MECHANISMS_WITH_TOKENS;
+        boolean isKnown = offered.contains(mechanism);
         expectsRawToken = isKnown && call.version() == 0;
         scram = ScramMechanism.of(mechanism)
                 .map(wanted -> authentication.scram(wanted, from))
                 .orElse(null);
         call.answer(new SaslHandshakeResponseData()
                 .setErrorCode((isKnown ? Errors.NONE : Errors.UNSUPPORTED_SASL_MECHANISM).code())
-                .setMechanisms(MECHANISMS));
+                .setMechanisms(offered));
     }
 
     void authenticate(Call call, SaslAuthenticateRequestData request) {
+        SingleSignOn tokens = authentication.singleSignOn();
         if (scram != null) {
             call.answer(reply(scram.next(request.authBytes())));
         } else if (mechanism.equals(PLAIN)) {
             call.answer(plain(request.authBytes()));
+        } else if (tokens != null && mechanism.equals(OAUTHBEARER)) {
+            call.answer(bearer(tokens, request.authBytes()));
         } else {
             call.answer(new SaslAuthenticateResponseData()
                     .setErrorCode(Errors.ILLEGAL_SASL_STATE.code())
@@ -121,6 +135,46 @@ final class Login {
                         .byPlainMessage(message, from)
                         .thenApply(caller -> new ScramExchange.Reply(new byte[0], caller)))
                 : CompletableFuture.completedFuture(refused(IN_THE_CLEAR));
+    }
+
+    /** A refusal is final at once. RFC 7628 sends an error challenge first, which KafkaJS would take for a success. */
+    private CompletableFuture<SaslAuthenticateResponseData> bearer(SingleSignOn tokens, byte[] message) {
+        String before = tokenPrincipal;
+        return tokens.byBearerMessage(message, from, isPrivate)
+                .thenCompose(who -> before.isEmpty() || before.equals(who.principal())
+                        ? CompletableFuture.completedFuture(who)
+                        : tokens.<Caller>failed(
+                                from,
+                                "a connection of " + before + " cannot re-authenticate as " + who.principal()
+                                        + ": open another connection"))
+                .handleAsync(
+                        (who, failure) -> failure == null ? accepted(who) : notAccepted(failure), connection::execute);
+    }
+
+    /** The session's lifetime tells the client when to re-authenticate (KIP-368). */
+    private SaslAuthenticateResponseData accepted(Caller who) {
+        expectsRawToken = false;
+        tokenPrincipal = who.principal();
+        isHere(who);
+        return new SaslAuthenticateResponseData().setSessionLifetimeMs(SingleSignOn.millisLeft(who));
+    }
+
+    private SaslAuthenticateResponseData notAccepted(Throwable failure) {
+        missing = NOT_YET;
+        Error error = BrokerException.errorOf(failure);
+        if (error.getReason() != ErrorReason.ERROR_REASON_SASL_AUTHENTICATION_FAILED) {
+            // The token may be good. Clients give up after any error code, but reconnect after a closed connection.
+            connection.refuse(error.getMessage());
+        }
+        return refused(error.getMessage());
+    }
+
+    /** Audits the refusal of a frame that was too large, if it was due to carry a token. */
+    void refusedFrame(String why) {
+        SingleSignOn tokens = authentication.singleSignOn();
+        if (tokens != null && mechanism.equals(OAUTHBEARER)) {
+            var unused = tokens.failed(from, why);
+        }
     }
 
     private CompletableFuture<SaslAuthenticateResponseData> reply(CompletableFuture<ScramExchange.Reply> step) {

@@ -1,0 +1,135 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.broker.security;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.varve.broker.error.BrokerException;
+import io.varve.broker.fixture.TestImage;
+import io.varve.broker.fixture.TestIssuer;
+import io.varve.broker.fixture.TestSecurity;
+import io.varve.broker.oidc.OidcProvider;
+import io.varve.metadata.access.SecurityImage;
+import io.varve.proto.v1.ErrorReason;
+import io.varve.proto.v1.Operation;
+import io.varve.proto.v1.Resource;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** What a verified token becomes, and where it is accepted. */
+@Timeout(60)
+class SingleSignOnTest {
+    private static final Origin FROM = TestSecurity.ORIGIN;
+
+    @AutoClose
+    private final TestIssuer issuer = new TestIssuer();
+
+    @AutoClose
+    private final OidcProvider provider = new OidcProvider(issuer.settings());
+
+    @AutoClose
+    private final TestSecurity security = new TestSecurity(new TestImage());
+
+    @AutoClose
+    private final Passwords passwords =
+            new Passwords(() -> SecurityImage.EMPTY, security.control.audit(), System::nanoTime);
+
+    private final Authentication logins =
+            new Authentication(passwords, chain -> "", security.ownerFile, security.control, provider);
+
+    SingleSignOnTest() throws IOException {}
+
+    @Test
+    void shouldNotGiveATokenThePermissionsOfTheLocalUserOfItsName() {
+        security.user("alice");
+        security.enforce()
+                .allow("alice", Operation.OPERATION_READ, Resource.RESOURCE_TOPIC, "local")
+                .allow("oidc:alice", Operation.OPERATION_READ, Resource.RESOURCE_TOPIC, "own");
+
+        Caller caller = byHeader("Bearer " + issuer.accessToken("alice"), true).join();
+
+        assertThat(caller.seesTopic("own")).isTrue();
+        assertThat(caller.seesTopic("local")).isFalse();
+        assertThat(byHeader("Bearer " + issuer.accessToken("OWNER"), true)
+                        .join()
+                        .seesTopic("local"))
+                .isFalse();
+    }
+
+    @Test
+    void shouldKeepTheGroupsInARequestInAConsoleSessionAndOnAnotherNode() {
+        Caller caller = logins.singleSignOn()
+                .byIdToken(issuer.idToken("alice", "n", "admins"), "n", FROM)
+                .join();
+        var session = logins.issueToken(caller);
+
+        assertThat(caller.who().groups()).containsExactly("admins");
+        assertThat(List.of(
+                        caller.during("Fetch", "c", Duration.ZERO),
+                        byHeader("Varve " + session.getToken(), true).join(),
+                        security.authentication.forwarded(caller.principal(), List.of("admins"), FROM)))
+                .extracting(Caller::who)
+                .containsOnly(caller.who());
+    }
+
+    @Test
+    void shouldNotCheckATokenThatArrivesUnencryptedFromAnotherMachine() {
+        assertThatThrownBy(byHeader("Bearer " + issuer.accessToken("alice"), false)::join)
+                .hasMessageContaining("unencrypted");
+
+        assertThat(security.audit).singleElement().asString().contains("login-failed", "unencrypted");
+        assertThat(issuer.requests).isEmpty();
+    }
+
+    @Test
+    void shouldLetAClientRetryWhileTheNodeHasNoKeys() {
+        issuer.setDown(true);
+
+        assertThat(byHeader("Bearer " + issuer.accessToken("alice"), true)
+                        .handle((caller, failure) ->
+                                BrokerException.errorOf(failure).getReason())
+                        .join())
+                .isEqualTo(ErrorReason.ERROR_REASON_NETWORK_EXCEPTION);
+    }
+
+    @Test
+    void shouldNameTheMissingSettingWithoutAProvider() {
+        var connection = new Authentication.HttpConnection(FROM, true, null, false);
+
+        assertThatThrownBy(security.authentication.byHeader("Bearer x", connection)::join)
+                .hasMessageContaining("oidc.issuer");
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = ';', textBlock = """
+            n,,|auth=Bearer %s||                          ; User:oidc:alice
+            n,a=alice,|auth=bearer %s|traceId=1||         ; User:oidc:alice
+            n,a=oidc:alice,|host=h|auth=Bearer %s||       ; User:oidc:alice
+            n,a=root,|auth=Bearer %s||                    ; authorization id differs
+            n,,|auth=Basic %s||                           ; RFC 7628
+            %s                                            ; RFC 7628
+            """)
+    void shouldReadTheInitialResponseOfOauthbearer(String form, String result) {
+        byte[] message = form.formatted(issuer.accessToken("alice"))
+                .replace('|', (char) 1)
+                .getBytes(UTF_8);
+
+        assertThat(logins.singleSignOn()
+                        .byBearerMessage(message, FROM, true)
+                        .handle((caller, failure) -> failure == null ? caller.principal() : failure.getMessage())
+                        .join())
+                .contains(result);
+    }
+
+    private CompletableFuture<Caller> byHeader(String header, boolean isLocal) {
+        return logins.byHeader(header, new Authentication.HttpConnection(FROM, isLocal, null, true));
+    }
+}
