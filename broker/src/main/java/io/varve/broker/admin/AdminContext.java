@@ -45,7 +45,7 @@ public record AdminContext(
     /** Wraps an operation so that an event loop can submit it. It fails when the caller's time is up. */
     <Q, A> Authorized<Q, A> onCallThread(Caller caller, Function<Q, CompletableFuture<A>> operation) {
         return request -> Futures.withBrokerErrors(CompletableFuture.completedFuture(request)
-                .thenComposeAsync(operation, calls)
+                .thenComposeAsync(caller.metered(operation), calls)
                 .orTimeout(caller.timeLeft().toNanos(), TimeUnit.NANOSECONDS));
     }
 }

@@ -80,6 +80,10 @@ public final class TopicAdmin {
     }
 
     Authorized<List<NewTopic>, List<CreateTopicResult>> creation(Caller caller, boolean validateOnly) {
+        return new MutationQuota(context, caller, validateOnly).creation(unlimitedCreation(caller, validateOnly));
+    }
+
+    private Authorized<List<NewTopic>, List<CreateTopicResult>> unlimitedCreation(Caller caller, boolean validateOnly) {
         return context.onCallThread(caller, topics -> {
             MetadataImage image = context.image().get();
             List<NewTopicSpec> specs = topics.stream()
@@ -146,6 +150,10 @@ public final class TopicAdmin {
     }
 
     private Authorized<List<String>, List<DeleteTopicResult>> deletion(Caller caller) {
+        return new MutationQuota(context, caller, false).deletion(unlimitedDeletion(caller));
+    }
+
+    private Authorized<List<String>, List<DeleteTopicResult>> unlimitedDeletion(Caller caller) {
         return context.onCallThread(
                 caller,
                 names -> context.controllerFor(caller)
@@ -177,6 +185,11 @@ public final class TopicAdmin {
     }
 
     private Authorized<List<MorePartitions>, List<CreatePartitionsResult>> extension(
+            Caller caller, boolean validateOnly) {
+        return new MutationQuota(context, caller, validateOnly).extension(unlimitedExtension(caller, validateOnly));
+    }
+
+    private Authorized<List<MorePartitions>, List<CreatePartitionsResult>> unlimitedExtension(
             Caller caller, boolean validateOnly) {
         return context.onCallThread(
                 caller,

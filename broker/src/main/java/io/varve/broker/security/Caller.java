@@ -17,6 +17,7 @@ import java.net.InetAddress;
 import java.time.Duration;
 import java.util.Map;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -144,6 +145,21 @@ public final class Caller {
     /** Charges the request quota with the time that a thread has worked for the client, and returns the milliseconds that it must now wait. */
     public int worked(long nanos) {
         return charge(QuotaType.REQUEST, (double) nanos / NANOS_PER_PERCENT);
+    }
+
+    /** Wraps work that a listener cannot measure, because it runs on another thread, so that it is charged to the request quota. */
+    public <Q, A> Function<Q, A> metered(Function<Q, A> work) {
+        if (quota(QuotaType.REQUEST) == null) {
+            return work;
+        }
+        return request -> {
+            long startNanos = System.nanoTime();
+            try {
+                return work.apply(request);
+            } finally {
+                worked(System.nanoTime() - startNanos);
+            }
+        };
     }
 
     /** Charges the mutation quota, or refunds it if the number is negative, and returns the milliseconds that the client must now wait. */

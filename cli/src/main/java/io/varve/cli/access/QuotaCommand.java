@@ -7,6 +7,6 @@ import picocli.CommandLine.Command;
 @Command(
         name = "quota",
         aliases = "quotas",
-        description = "Manage produce and consume quotas.",
+        description = "Manage the quotas of users, client ids and topic prefixes.",
         subcommands = {QuotaSet.class, QuotaList.class, QuotaPrefixCommand.class})
 public final class QuotaCommand extends ParentCommand {}

@@ -7,6 +7,7 @@ import io.varve.cli.Table;
 import io.varve.cli.Units;
 import io.varve.client.internal.messages.AccessMessages;
 import io.varve.proto.v1.ListQuotasResponse;
+import java.math.BigDecimal;
 import picocli.CommandLine.Command;
 
 @Command(
@@ -18,17 +19,31 @@ final class QuotaList extends ReportCommand {
     @Override
     protected int run() {
         ListQuotasResponse all = connect().security(AccessMessages::quotas);
-        Table table = new Table("WHO", ">PRODUCE", ">CONSUME");
+        print(all, table(all)::render);
+        return ExitStatus.OK.code();
+    }
+
+    /** The byte rates keep their columns, and the others follow. */
+    static Table table(ListQuotasResponse all) {
+        Table table = new Table("WHO", ">PRODUCE", ">CONSUME", ">REQUESTS", ">MUTATIONS", "CLIENT ID");
         all.getQuotasList()
                 .forEach(quota -> table.row(
-                        AclSyntax.who(quota.getPrincipal()),
+                        Table.orDash(Table.printable(AclSyntax.who(quota.getPrincipal()))),
                         rate(quota.getProduceBytesPerSecond()),
-                        rate(quota.getConsumeBytesPerSecond())));
-        print(all, table::render);
-        return ExitStatus.OK.code();
+                        rate(quota.getConsumeBytesPerSecond()),
+                        number(quota.getRequestPercentage(), "%"),
+                        number(quota.getControllerMutationRate(), "/s"),
+                        Table.orDash(Table.printable(quota.getClientId()))));
+        return table;
     }
 
     static String rate(long bytesPerSecond) {
         return bytesPerSecond == 0 ? "none" : Units.humanBytes((double) bytesPerSecond) + "/s";
+    }
+
+    static String number(double value, String unit) {
+        return value == 0
+                ? "none"
+                : BigDecimal.valueOf(value).stripTrailingZeros().toPlainString() + unit;
     }
 }

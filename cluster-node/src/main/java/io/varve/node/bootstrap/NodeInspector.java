@@ -4,6 +4,7 @@ package io.varve.node.bootstrap;
 import io.varve.broker.admin.StaleMetadata;
 import io.varve.broker.data.MemoryBudget;
 import io.varve.broker.diagnostics.NodeProblems;
+import io.varve.broker.diagnostics.ThrottlingNotices;
 import io.varve.broker.error.Refusals;
 import io.varve.broker.inspection.LeaderDescriptions;
 import io.varve.broker.inspection.LocalNodeState;
@@ -155,6 +156,8 @@ final class NodeInspector implements LocalNodeState {
                 .addAllLinkFailures(health.linkFailures())
                 .addAllMemoryProblems(memory.problems())
                 .addAllRefusals(metrics.refusals().notices())
+                .addAllRefusals(ThrottlingNotices.of(
+                        nodeId, base.access().control().quotas().throttled()))
                 .setMetadataAgeMs(metadataAge().orElse(Duration.ZERO).toMillis())
                 .setActiveController(base.controller().isActive());
         health.warnings()

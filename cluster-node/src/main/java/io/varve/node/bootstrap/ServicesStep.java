@@ -20,6 +20,7 @@ import io.varve.node.config.NodeConfig;
 import io.varve.node.config.NodeSetting;
 import io.varve.node.health.MemoryWatch;
 import io.varve.node.inspection.InspectionServices;
+import io.varve.node.metrics.QuotaMetrics;
 import io.varve.node.upkeep.DiskWatch;
 import io.varve.proto.Release;
 import io.varve.transport.DirectMemory;
@@ -83,6 +84,7 @@ final class ServicesStep implements NodeStep {
         WriteAdmissions admissions = features.transactions.transactions().admissions();
         DataPlane data = DataPlanes.create(node, lookup, admissions);
         stopMemoryReports = MemoryReports.start(memory, base, data.budgets(), node.metrics());
+        node.metrics().collect(new QuotaMetrics(access.control().quotas().throttled()));
         LocalNodeState local = new NodeInspector(node, partitions.partitions(), disk, settings, data.budgets(), memory);
         AdminContext context = new AdminContext(
                 profile(),

@@ -121,7 +121,9 @@ public final class AccessMessages {
     }
 
     public CompletableFuture<ListQuotasResponse> quotas() {
-        return calls.question(SecurityServiceGrpc.getListQuotasMethod(), ListQuotasRequest.getDefaultInstance());
+        return calls.question(
+                SecurityServiceGrpc.getListQuotasMethod(),
+                ListQuotasRequest.newBuilder().setIncludeClientIds(true).build());
     }
 
     public CompletableFuture<SetQuotaResponse> setQuota(Quota quota) {

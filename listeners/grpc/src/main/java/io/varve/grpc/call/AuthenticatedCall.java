@@ -10,6 +10,7 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.varve.broker.security.Caller;
 import io.varve.proto.ErrorReasons;
+import io.varve.proto.v1.Error;
 import io.varve.proto.v1.ErrorReason;
 import io.varve.proto.v1.Outcome;
 import io.varve.proto.v1.Scope;
@@ -27,6 +28,7 @@ final class AuthenticatedCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
     private final boolean needsPermission;
     private final Caller caller;
     private final LongAdder unchecked;
+    private final RequestThrottle throttle;
     private boolean closed; // guarded by this
     private volatile boolean aborted;
 
@@ -36,6 +38,7 @@ final class AuthenticatedCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
         this.needsPermission = scope == Scope.SCOPE_UNSPECIFIED; // With SCOPE_EACH there may be no item to check.
         this.caller = caller;
         this.unchecked = unchecked;
+        this.throttle = new RequestThrottle(caller, scope == Scope.SCOPE_OPEN);
     }
 
     /** Returns the action that stops watching the login. A unary call may finish, because it may be the one that changes the password. */
@@ -58,6 +61,15 @@ final class AuthenticatedCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
     }
 
     @Override
+    public void request(int messages) {
+        if (throttle.isMetered()) {
+            throttle.whenDue(() -> super.request(messages));
+        } else {
+            super.request(messages);
+        }
+    }
+
+    @Override
     public synchronized void sendHeaders(Metadata headers) {
         if (!closed) {
             super.sendHeaders(headers);
@@ -71,7 +83,9 @@ final class AuthenticatedCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
             abort(Replies.status(new IllegalStateException(
                     getMethodDescriptor().getFullMethodName() + " responds without having checked a permission")));
         }
-        if (!closed) {
+        if (!closed && throttle.isMetered()) {
+            throttle.send(() -> super.sendMessage(message));
+        } else if (!closed) {
             super.sendMessage(message);
         }
     }
@@ -97,8 +111,14 @@ final class AuthenticatedCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
         @Override
         public void onMessage(Q message) {
             observed.received(message);
+            if (getMethodDescriptor().getType().clientSendsOneMessage() && throttle.isMetered()) {
+                Error refusal = throttle.refusal();
+                if (refusal != null) {
+                    abort(ErrorReasons.toStatus(refusal));
+                }
+            }
             if (!aborted) {
-                run(() -> super.onMessage(message));
+                runCharged(() -> super.onMessage(message), Caller.REQUEST_OVERHEAD_NANOS);
             } else if (message instanceof ProduceBatch batch) {
                 batch.release();
             }
@@ -107,14 +127,14 @@ final class AuthenticatedCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
         @Override
         public void onHalfClose() {
             if (!aborted) {
-                run(super::onHalfClose);
+                runCharged(super::onHalfClose, 0);
             }
         }
 
         @Override
         public void onReady() {
             if (!aborted) {
-                run(super::onReady);
+                run(super::onReady); // It is not charged, or a call could cause its own refusal.
             }
         }
 
@@ -131,6 +151,10 @@ final class AuthenticatedCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
             } else {
                 super.onComplete();
             }
+        }
+
+        private void runCharged(Runnable handler, long overheadNanos) {
+            run(throttle.isMetered() ? () -> throttle.handle(handler, overheadNanos) : handler);
         }
 
         private void run(Runnable handler) {

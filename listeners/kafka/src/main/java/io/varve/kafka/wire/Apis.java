@@ -24,7 +24,8 @@ public final class Apis {
 
     @SuppressWarnings("unchecked") // a key's requests are all of one class
     public <Q extends ApiMessage> Apis serve(ApiKeys key, int oldest, int newest, Handler<Q> handler) {
-        byKey.put(key, new Api(key, (short) oldest, (short) newest, (Handler<ApiMessage>) handler));
+        byKey.put(key, new Api(key, (short) oldest, (short) newest, Throttling.around(key, (Handler<ApiMessage>)
+                handler)));
         return this;
     }
 

@@ -28,6 +28,7 @@ public final class Call {
     private final FrameReadable frame;
     private final int correlationId;
     private final Caller permissions;
+    private final boolean isMetered;
     private boolean isRawToken;
     private boolean done; // confined to the event loop, as all below
     private @Nullable ApiMessage answer;
@@ -38,6 +39,7 @@ public final class Call {
         this.frame = frame;
         this.correlationId = correlationId;
         this.permissions = connection.login().permissions().during(request.apiKey().name, clientId, TIMEOUT);
+        this.isMetered = Throttling.isMetered(connection, request.apiKey(), permissions);
     }
 
     /** A SASL token that came without a request header, and is answered without a response header. */
@@ -118,8 +120,33 @@ public final class Call {
         return done;
     }
 
-    /** Returns the bytes of record batches in it. */
+    /** Charges the request quota with the time since the frame arrived. Call it when the handler has returned. */
+    void handled(long arrivalNanos) {
+        if (isMetered) {
+            permissions.worked(System.nanoTime() - arrivalNanos + Caller.REQUEST_OVERHEAD_NANOS);
+        }
+    }
+
+    /** Sends the response, mutes the connection if the client is throttled, and returns the bytes of record batches in the response. */
     int write(FrameConnection to) {
+        int throttleMillis = Math.max(
+                isMetered ? permissions.worked(0) : 0, Throttling.isMutation(key()) ? permissions.mutated(0) : 0);
+        if (throttleMillis > 0) {
+            connection.mute(throttleMillis);
+            if (answer != null) {
+                Throttling.report(answer, key(), version(), throttleMillis);
+            }
+        }
+        if (!isMetered) {
+            return encode(to);
+        }
+        long startNanos = System.nanoTime();
+        int batchBytes = encode(to);
+        permissions.worked(System.nanoTime() - startNanos);
+        return batchBytes;
+    }
+
+    private int encode(FrameConnection to) {
         if (isRawToken && answer instanceof SaslAuthenticateResponseData reply) {
             writeRawToken(to, reply);
             return 0;

@@ -71,7 +71,7 @@ public final class KafkaConnection implements FrameHandler {
     private boolean isReserved; // The frame that is being read is charged to the produce budget.
     private long reservedNanos;
     private boolean isReservationCheckSet;
-    private boolean isThrottled;
+    private int mutes; // The throttle times that are running.
     private boolean isBeginning; // A response may arrive while its request is still being dispatched.
     private boolean isClosed;
 
@@ -165,7 +165,7 @@ public final class KafkaConnection implements FrameHandler {
                 && last.key() == ApiKeys.PRODUCE
                 && apiKey == ApiKeys.PRODUCE.id
                 && calls.size() < IN_FLIGHT_MAX;
-        if ((last != null && !isPipelined) || isThrottled || !connection.isWritable() || !connection.isOpen()) {
+        if ((last != null && !isPipelined) || mutes > 0 || !connection.isWritable() || !connection.isOpen()) {
             return Admission.WAIT;
         }
         String refusal = refusal(length); // A login may have been in flight when the length arrived.
@@ -218,13 +218,18 @@ public final class KafkaConnection implements FrameHandler {
         if (throttleMillis == 0) {
             return Admission.READ;
         }
-        isThrottled = true;
+        mute(throttleMillis);
+        return Admission.WAIT;
+    }
+
+    /** Reads no further request for this time. */
+    void mute(int millis) {
+        mutes++;
         Runnable resume = () -> {
-            isThrottled = false;
+            mutes--;
             connection.resume();
         };
-        connection.schedule(resume, throttleMillis);
-        return Admission.WAIT;
+        connection.schedule(resume, millis);
     }
 
     @Override
@@ -318,6 +323,7 @@ public final class KafkaConnection implements FrameHandler {
             }
             call.fail(e);
         }
+        call.handled(lastNanos);
     }
 
     /** The one question that a client of any age may ask: what it is told is enough to ask again. */
