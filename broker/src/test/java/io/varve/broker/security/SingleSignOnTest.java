@@ -10,13 +10,19 @@ import io.varve.broker.fixture.TestImage;
 import io.varve.broker.fixture.TestIssuer;
 import io.varve.broker.fixture.TestSecurity;
 import io.varve.broker.oidc.OidcProvider;
+import io.varve.metadata.access.AclEntry;
 import io.varve.metadata.access.SecurityImage;
+import io.varve.metadata.image.EntityType;
+import io.varve.metadata.image.MetadataRecord.EntityConfigRecord;
+import io.varve.metadata.image.MetadataRecord.RuleRecord;
 import io.varve.proto.v1.ErrorReason;
 import io.varve.proto.v1.Operation;
 import io.varve.proto.v1.Resource;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
@@ -29,6 +35,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 class SingleSignOnTest {
     private static final Origin FROM = TestSecurity.ORIGIN;
 
+    private final TestImage image = new TestImage();
+
     @AutoClose
     private final TestIssuer issuer = new TestIssuer();
 
@@ -36,7 +44,7 @@ class SingleSignOnTest {
     private final OidcProvider provider = new OidcProvider(issuer.settings());
 
     @AutoClose
-    private final TestSecurity security = new TestSecurity(new TestImage());
+    private final TestSecurity security = new TestSecurity(image);
 
     @AutoClose
     private final Passwords passwords =
@@ -61,6 +69,23 @@ class SingleSignOnTest {
         assertThat(byHeader("Bearer " + issuer.accessToken("OWNER"), true)
                         .join()
                         .seesTopic("local"))
+                .isFalse();
+    }
+
+    @Test
+    void shouldGiveATokenTheRolesOfItsGroups() {
+        security.enforce();
+        image.plus(new EntityConfigRecord(EntityType.ROLE, "ops", new TreeMap<>(Map.of("Group:admins", ""))));
+        image.plus(new RuleRecord(
+                new AclEntry("Role:ops", "*", Resource.RESOURCE_TOPIC, "logs", false, Operation.OPERATION_READ, true)));
+
+        assertThat(byHeader("Bearer " + issuer.accessToken("alice", "admins"), true)
+                        .join()
+                        .seesTopic("logs"))
+                .isTrue();
+        assertThat(byHeader("Bearer " + issuer.accessToken("alice", "staff"), true)
+                        .join()
+                        .seesTopic("logs"))
                 .isFalse();
     }
 
