@@ -108,7 +108,13 @@ public final class OidcProvider implements AutoCloseable {
 
     /** Verifies an ID token of the console's client, which must contain the nonce of the authorization request. */
     public CompletableFuture<VerifiedToken> verifyIdToken(String token, String nonce, String host) {
-        return verify(token, host, parsed -> parsed.asIdToken(nonce, clock.getAsLong()))
+        return verify(token, host, parsed -> parsed.asIdToken(nonce, false, clock.getAsLong()))
+                .thenApply(AcceptedTokens.Entry::token);
+    }
+
+    /** Verifies an ID token from a refresh request, which may omit the nonce. */
+    public CompletableFuture<VerifiedToken> verifyRenewedIdToken(String token, String nonce, String host) {
+        return verify(token, host, parsed -> parsed.asIdToken(nonce, true, clock.getAsLong()))
                 .thenApply(AcceptedTokens.Entry::token);
     }
 

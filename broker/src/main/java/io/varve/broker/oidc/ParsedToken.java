@@ -78,7 +78,7 @@ final class ParsedToken {
         return identity(nowMillis);
     }
 
-    VerifiedToken asIdToken(String nonce, long nowMillis) {
+    VerifiedToken asIdToken(String nonce, boolean isRenewed, long nowMillis) {
         checkHeaderAndIssuer();
         String client = settings.consoleClientId();
         Object declared = claims.getClaim("typ");
@@ -91,6 +91,9 @@ final class ParsedToken {
                 || (party == null ? claims.getAudience().size() > 1 : !client.equals(party))) {
             throw invalid("the ID token's audience is " + audience() + " and its azp is " + quoted(party)
                     + ", but oidc.console.client.id is " + quoted(client));
+        }
+        if (isRenewed && claims.getClaim("nonce") == null) {
+            return identity(nowMillis); // OpenID Connect Core, section 12.2
         }
         if (nonce.isEmpty()
                 || !(claims.getClaim("nonce") instanceof String shown)

@@ -157,6 +157,11 @@ public final class Authentication {
                 .setLifetimeMs(Tokens.LIFETIME.toMillis());
     }
 
+    /** Makes a token from {@link #issueToken} invalid. */
+    public void revokeToken(String token) {
+        tokens.revoke(token);
+    }
+
     /** Returns a token for an owner whom this or another node has authenticated by its owner file. Listeners must not use it. */
     public IssueOwnerTokenResponse issueOwnerToken() {
         return IssueOwnerTokenResponse.newBuilder()

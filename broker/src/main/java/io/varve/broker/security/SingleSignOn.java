@@ -97,6 +97,14 @@ public final class SingleSignOn {
                 ErrorReason.ERROR_REASON_SASL_AUTHENTICATION_FAILED);
     }
 
+    /** The same for an ID token from a refresh request. */
+    public CompletableFuture<Caller> byRenewedIdToken(String token, String nonce, Origin origin) {
+        return admit(
+                provider.verifyRenewedIdToken(token, nonce, origin.host()),
+                origin,
+                ErrorReason.ERROR_REASON_SASL_AUTHENTICATION_FAILED);
+    }
+
     /** Audits a login that failed before a token was checked. The future fails with this message when the throttle allows. */
     public <T> CompletableFuture<T> failed(Origin origin, String why) {
         return failed(UNKNOWN, origin, ErrorReason.ERROR_REASON_SASL_AUTHENTICATION_FAILED, why);

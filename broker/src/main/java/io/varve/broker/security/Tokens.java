@@ -44,6 +44,10 @@ final class Tokens {
                 .map(Issued::proof);
     }
 
+    synchronized void revoke(String token) {
+        issued.remove(hash(token));
+    }
+
     private static String hash(String token) {
         return HexFormat.of().formatHex(Secrets.code(token).bytes());
     }

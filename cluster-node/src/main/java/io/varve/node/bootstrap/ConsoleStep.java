@@ -3,11 +3,13 @@ package io.varve.node.bootstrap;
 
 import io.varve.broker.listener.CallObserver;
 import io.varve.broker.listener.ListenerPolicy;
+import io.varve.broker.security.SingleSignOn;
 import io.varve.node.config.ListenerConfig;
 import io.varve.node.config.NetworkConfig;
 import io.varve.node.console.ConsoleActions;
 import io.varve.node.console.ConsoleCalls;
 import io.varve.node.console.ConsoleHandler;
+import io.varve.node.console.ConsoleSignOn;
 import io.varve.node.console.SameSite;
 import io.varve.transport.ServerCertificate;
 import org.jspecify.annotations.Nullable;
@@ -54,8 +56,16 @@ final class ConsoleStep implements NodeStep {
                         access.authentication(),
                         access.interceptor(policy, services.set(), observer),
                         actions),
-                actions);
+                actions,
+                signOn(name));
         http.serve(console);
+    }
+
+    private @Nullable ConsoleSignOn signOn(String listener) {
+        SingleSignOn tokens = access.authentication().singleSignOn();
+        return tokens == null || tokens.provider().settings().consoleClientId().isEmpty()
+                ? null
+                : new ConsoleSignOn(listener, access.authentication(), tokens, System::nanoTime);
     }
 
     @Override

@@ -128,7 +128,7 @@ public final class ConsoleCalls implements AutoCloseable {
     }
 
     /** Waits for the answer; throws the status that the call has ended with. */
-    Message call(String name, String json, HttpCall from) {
+    Message call(String name, String json, HttpCall from, @Nullable String authorization) {
         if (name.equals("Login")) {
             return login(from);
         }
@@ -138,7 +138,7 @@ public final class ConsoleCalls implements AutoCloseable {
                     .withDescription("the console does not offer this method; use the varve command or the gRPC API")
                     .asRuntimeException();
         }
-        return run(method, json, from);
+        return run(method, json, from, authorization);
     }
 
     /** A token for a password, so that the page need not keep that. */
@@ -156,10 +156,10 @@ public final class ConsoleCalls implements AutoCloseable {
                 .build();
     }
 
-    private <Q, A> Message run(ServerMethodDefinition<Q, A> method, String json, HttpCall from) {
+    private <Q, A> Message run(
+            ServerMethodDefinition<Q, A> method, String json, HttpCall from, @Nullable String authorization) {
         Q request = parse(method.getMethodDescriptor(), json);
         Metadata headers = new Metadata();
-        String authorization = from.header("Authorization");
         if (authorization != null) {
             headers.put(CallInterceptor.AUTHORIZATION, authorization);
         }

@@ -3,6 +3,8 @@ package io.varve.node.console;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
 import com.google.protobuf.Message;
 import com.google.protobuf.util.JsonFormat;
 import io.grpc.Status;
@@ -18,6 +20,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadPoolExecutor;
@@ -40,12 +43,18 @@ public final class ConsoleHandler implements HttpHandler, AutoCloseable {
             "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self';"
                     + " base-uri 'none'; form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'";
 
+    private static final Set<String> SIGN_ON_STEPS = Set.of("StartSignOn", "FinishSignOn", "EndSignOn");
+
+    private final ObjectMapper mapper = new ObjectMapper();
+    private final @Nullable ConsoleSignOn signOn;
     private final SameSite site;
     private final ConsoleCalls calls;
     private final ConsoleActions actions;
     private final ThreadPoolExecutor threads;
 
-    public ConsoleHandler(SameSite site, ConsoleCalls calls, ConsoleActions actions) {
+    /** @param signOn null without single sign-on */
+    public ConsoleHandler(SameSite site, ConsoleCalls calls, ConsoleActions actions, @Nullable ConsoleSignOn signOn) {
+        this.signOn = signOn;
         this.site = site;
         this.calls = calls;
         this.actions = actions;
@@ -63,30 +72,75 @@ public final class ConsoleHandler implements HttpHandler, AutoCloseable {
 
     @Override
     public CompletableFuture<HttpReply> handle(HttpCall request, byte @Nullable [] body) {
+        boolean isCall = request.path().startsWith(CALLS) && request.method().equals("POST");
+        if (signOn == null || body == null || !isCall || !siteRefusal(request).isEmpty()) {
+            return answerLater(request, body, request.header("Authorization"));
+        }
+        try {
+            return CompletableFuture.completedFuture(signOn)
+                    .thenComposeAsync(known -> withSignOn(known, request, body), threads)
+                    .exceptionally(ConsoleHandler::failure);
+        } catch (RejectedExecutionException e) {
+            return CompletableFuture.completedFuture(overloaded());
+        }
+    }
+
+    /** No thread waits for the provider. */
+    private CompletableFuture<HttpReply> withSignOn(ConsoleSignOn known, HttpCall request, byte[] body) {
+        String method = request.path().substring(CALLS.length());
+        ConsoleVisitor visitor = known.visitor(request);
+        if (!SIGN_ON_STEPS.contains(method)) {
+            return known.authorization(visitor).thenCompose(authorization -> answerLater(request, body, authorization));
+        }
+        JsonNode fields;
+        try {
+            fields = mapper.readTree(body);
+        } catch (IOException e) {
+            return CompletableFuture.completedFuture(reply(400, TEXT, "the request is not valid JSON"));
+        }
+        CompletableFuture<ConsoleSignOn.Step> step = switch (method) {
+            case "StartSignOn" -> known.start(visitor, fields.path("prompt").asBoolean());
+            case "FinishSignOn" ->
+                known.finish(
+                        visitor,
+                        fields.path("state").asText(),
+                        fields.path("code").asText());
+            default -> CompletableFuture.completedFuture(known.end(visitor));
+        };
+        return step.thenApply(done ->
+                reply(200, JSON, mapper.valueToTree(done.json()).toString()).with("Set-Cookie", done.setCookie()));
+    }
+
+    private CompletableFuture<HttpReply> answerLater(
+            HttpCall request, byte @Nullable [] body, @Nullable String authorization) {
         try {
             return CompletableFuture.supplyAsync(
                     () -> {
                         try {
-                            return answer(request, body);
+                            return answer(request, body, authorization);
                         } catch (IOException e) {
                             throw new UncheckedIOException(e);
                         }
                     },
                     threads);
         } catch (RejectedExecutionException e) {
-            return CompletableFuture.completedFuture(
-                    reply(
-                            503,
-                            TEXT,
-                            "this node's console is overloaded or shutting down; try again, or use the console of another node"));
+            return CompletableFuture.completedFuture(overloaded());
         }
+    }
+
+    private static HttpReply overloaded() {
+        return reply(
+                503,
+                TEXT,
+                "this node's console is overloaded or shutting down; try again, or use the console of another node");
     }
 
     private String siteRefusal(HttpCall request) {
         return site.refusal(request.remote().getAddress(), request.header("Host"), request.header("Origin"));
     }
 
-    private HttpReply answer(HttpCall request, byte @Nullable [] body) throws IOException {
+    private HttpReply answer(HttpCall request, byte @Nullable [] body, @Nullable String authorization)
+            throws IOException {
         String refusal = siteRefusal(request);
         if (!refusal.isEmpty()) {
             return reply(403, TEXT, refusal);
@@ -97,17 +151,22 @@ public final class ConsoleHandler implements HttpHandler, AutoCloseable {
             return reply(405, TEXT, String.join(" or ", methods) + " only").with("Allow", String.join(", ", methods));
         }
         if (path.startsWith(CALLS)) {
-            return call(request, path.substring(CALLS.length()), body);
+            return call(request, path.substring(CALLS.length()), body, authorization);
         }
         if (path.equals("/console/settings.js")) {
-            return reply(200, "text/javascript", "export const HAS_ACTIONS = " + actions.isEnabled() + ";");
+            return reply(
+                    200,
+                    "text/javascript",
+                    "export const HAS_ACTIONS = " + actions.isEnabled() + ";\nexport const HAS_SIGN_ON = "
+                            + (signOn != null) + ";");
         }
         Optional<ConsoleFiles.Content> file = ConsoleFiles.find(path);
         ConsoleFiles.Content content = file.orElse(new ConsoleFiles.Content(TEXT, "not found"));
         return reply(file.isPresent() ? 200 : 404, content.type(), content.text());
     }
 
-    private HttpReply call(HttpCall request, String method, byte @Nullable [] body) throws IOException {
+    private HttpReply call(HttpCall request, String method, byte @Nullable [] body, @Nullable String authorization)
+            throws IOException {
         String refusal = ConsoleActions.METHODS.contains(method) ? actions.refusal(request.header("Content-Type")) : "";
         if (!refusal.isEmpty()) {
             return reply(403, TEXT, refusal);
@@ -119,14 +178,25 @@ public final class ConsoleHandler implements HttpHandler, AutoCloseable {
                     "the request is larger than the limit of " + maxBodyBytes(request) + " bytes; send a smaller one");
         }
         try {
-            return reply(200, JSON, json(calls.call(method, new String(body, UTF_8), request)));
+            return reply(200, JSON, json(calls.call(method, new String(body, UTF_8), request, authorization)));
         } catch (RuntimeException e) {
-            StatusRuntimeException failure = Replies.status(e);
+            return failure(e);
+        }
+    }
+
+    private static HttpReply failure(Throwable cause) {
+        if (cause.getCause() instanceof RejectedExecutionException) {
+            return overloaded();
+        }
+        try {
+            StatusRuntimeException failure = Replies.status(cause);
             Error error = ErrorReasons.fromThrowable(failure)
                     .orElseGet(() -> Error.newBuilder()
                             .setMessage(String.valueOf(failure.getMessage()))
                             .build());
             return reply(httpStatus(failure.getStatus().getCode()), JSON, json(error));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 

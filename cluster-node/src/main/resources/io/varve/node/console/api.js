@@ -3,6 +3,7 @@
 import { toBase64 } from "./format.js";
 
 const TOKEN = "varve.token";
+export const SESSION = "varve.session";
 const TIMEOUT_MILLIS = 12_000;
 
 async function post(method, request, authorization, signal, timeoutMillis = TIMEOUT_MILLIS) {
@@ -28,7 +29,9 @@ async function post(method, request, authorization, signal, timeoutMillis = TIME
 
 /** Aborting the optional `signal` fails the call. */
 export function call(method, request = {}, signal = null, timeoutMillis = TIMEOUT_MILLIS) {
-  return post(method, request, isLoggedIn() && `Varve ${sessionStorage.getItem(TOKEN)}`, signal, timeoutMillis);
+  const token = sessionStorage.getItem(TOKEN);
+  const authorization = token ? `Varve ${token}` : isLoggedIn() && `Session ${localStorage.getItem(SESSION)}`;
+  return post(method, request, authorization, signal, timeoutMillis);
 }
 
 /** Reads pages of `ListPartitions` until there are `limit` partitions. A topic that cannot be listed is an error. */
@@ -65,5 +68,9 @@ export async function logIn(name, password) {
   sessionStorage.setItem(TOKEN, token);
 }
 
-export const logOut = () => sessionStorage.removeItem(TOKEN);
-export const isLoggedIn = () => sessionStorage.getItem(TOKEN) !== null;
+export function logOut() {
+  sessionStorage.removeItem(TOKEN);
+  localStorage.removeItem(SESSION);
+}
+
+export const isLoggedIn = () => sessionStorage.getItem(TOKEN) !== null || localStorage.getItem(SESSION) !== null;

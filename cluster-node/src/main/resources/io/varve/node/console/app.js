@@ -14,6 +14,7 @@ import { queuePage, queuesPage } from "./queues.js";
 import { reassignmentsPage } from "./reassignments.js";
 import { recordPage } from "./record.js";
 import { replicationPage } from "./replication.js";
+import { endSignOn, signOnButton, signOnFailure } from "./signon.js";
 import { topicPage } from "./topic.js";
 import { partitionPage, topicsPage } from "./topics.js";
 import { transactionPage, transactionsPage } from "./transactions.js";
@@ -116,7 +117,8 @@ function header() {
     dispatchEvent(new CustomEvent("pauseupdates", { detail: isPaused }));
     draw();
   };
-  const leave = () => {
+  const leave = async () => {
+    await endSignOn();
     logOut();
     location.reload();
   };
@@ -179,6 +181,7 @@ function draw() {
         !isLogin &&
           nodes?.staleMetadata &&
           h("p", { class: "warn" }, `Stale metadata: ${nodes.staleMetadata.message}.`),
+        isLogin && signOnButton(askForLogin),
         isLogin && loginForm(),
         !isLogin && h("div", null, content ?? (!error && quiet("Loading…"))),
       ),
@@ -204,4 +207,5 @@ addEventListener("hashchange", arrive);
 setInterval(() => {
   if (!isPaused && !document.hidden && !visit.isLoading && !visit.isLogin) refresh(visit);
 }, REFRESH_MILLIS);
-open();
+if (signOnFailure) askForLogin(signOnFailure);
+else open();
