@@ -192,6 +192,11 @@ final class BodyCodec {
         return TopicBodyCodec.encode(body);
     }
 
+    private static FenceBrokers fenceBrokers(ByteString payload) throws InvalidProtocolBufferException {
+        var in = io.varve.proto.metadata.v1.FenceBrokers.parseFrom(payload);
+        return new FenceBrokers(in.getBrokersList().stream().map(BodyCodec::ref).toList(), in.getReason());
+    }
+
     static CommandBody decode(CommandType type, ByteString payload) throws InvalidProtocolBufferException {
         return switch (type) {
             case COMMAND_TYPE_ACTIVATE_CONTROLLER -> {
@@ -199,11 +204,7 @@ final class BodyCodec {
                 yield new ActivateController(in.getNodeId(), Uuids.fromBytes(in.getIncarnation()));
             }
             case COMMAND_TYPE_REGISTER_BROKER -> RegistrationCodec.decode(payload);
-            case COMMAND_TYPE_FENCE_BROKERS -> {
-                var in = io.varve.proto.metadata.v1.FenceBrokers.parseFrom(payload);
-                yield new FenceBrokers(
-                        in.getBrokersList().stream().map(BodyCodec::ref).toList(), in.getReason());
-            }
+            case COMMAND_TYPE_FENCE_BROKERS -> fenceBrokers(payload);
             case COMMAND_TYPE_UNFENCE_BROKER ->
                 new UnfenceBroker(ref(io.varve.proto.metadata.v1.UnfenceBroker.parseFrom(payload)
                         .getBroker()));

@@ -16,7 +16,7 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * Checks P59 to P63 and L14 against the committed metadata. Every change of a partition's replicas that the scenario's operator did not ask for
+ * Checks P59 to P63 and L16 against the committed metadata. Every change of a partition's replicas that the scenario's operator did not ask for
  * counts as a decision of healing.
  */
 public final class HealingCheck {
@@ -152,9 +152,9 @@ public final class HealingCheck {
         return image.topics().all().stream().flatMap(topic -> topic.partitions().stream());
     }
 
-    /** L14: returns what the cluster still lacks, or empty when it has healed. */
+    /** L16: returns what the cluster still lacks, or empty when it has healed. */
     public Optional<Violation> missing() {
-        return problem().map(text -> new Violation("L14", null, text));
+        return problem().map(text -> new Violation("L16", null, text));
     }
 
     private Optional<String> problem() {
