@@ -6,9 +6,11 @@ import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import io.varve.metadata.topic.TopicConfigCatalog;
+import io.varve.proto.v1.AlterClusterConfigsRequest;
 import io.varve.proto.v1.AlterTopicConfigsRequest;
 import io.varve.proto.v1.ConfigSource;
 import io.varve.proto.v1.ConfigValue;
+import io.varve.proto.v1.DescribeClusterConfigsRequest;
 import io.varve.proto.v1.DescribeNodeConfigsRequest;
 import io.varve.proto.v1.DescribeTopicConfigsRequest;
 import io.varve.proto.v1.ErrorReason;
@@ -33,6 +35,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.slf4j.LoggerFactory;
 
 /**
  * Every config that can be changed counts on every node, without a restart: three nodes, and topics of three partitions of
@@ -253,6 +256,39 @@ class LiveConfigsTest {
                         .getError()
                         .getReason())
                 .isEqualTo(ErrorReason.ERROR_REASON_UNKNOWN_TOPIC_OR_PARTITION);
+    }
+
+    @Test
+    void shouldApplyClusterConfigsOnEveryNode() {
+        var set = Map.of("log.level", "error", "num.partitions", "2");
+        NODES.get(0)
+                .configs()
+                .alterClusterConfigs(
+                        AlterClusterConfigsRequest.newBuilder().putAllSet(set).build());
+        try {
+            await().atMost(LIMIT)
+                    .until(() -> !LoggerFactory.getLogger("io.varve").isWarnEnabled());
+            for (int i = 0; i < NODES.size(); i++) {
+                TestNode node = NODES.get(i);
+                await().atMost(LIMIT)
+                        .until(() -> node
+                                .configs()
+                                .describeClusterConfigs(DescribeClusterConfigsRequest.getDefaultInstance())
+                                .getConfigsList()
+                                .stream()
+                                .anyMatch(config -> config.getSource() == ConfigSource.CONFIG_SOURCE_CLUSTER));
+                node.create(TestNode.topic("by-default-" + i, 1, 1).setPreferClusterPartitions(true));
+                assertThat(node.describe("by-default-" + i).getPartitionsCount())
+                        .isEqualTo(2);
+            }
+        } finally {
+            NODES.get(0)
+                    .configs()
+                    .alterClusterConfigs(AlterClusterConfigsRequest.newBuilder()
+                            .addAllUnset(set.keySet())
+                            .build());
+        }
+        await().atMost(LIMIT).until(() -> LoggerFactory.getLogger("io.varve").isInfoEnabled());
     }
 
     @Test
