@@ -55,7 +55,7 @@ function listing(page, query, all, searched, columns) {
   const { rows, pager } = paged(found, page, query);
   return [
     filterForm(page, query),
-    rows.length === 0 ? nothing("Nothing matches the filter.") : table(PAGES[page], rows, columns),
+    rows.length === 0 ? nothing("Nothing matches the filter.") : table(PAGES[page], rows, columns, "stacked"),
     pager,
   ];
 }
@@ -80,7 +80,10 @@ export async function rolesPage(query) {
   const answer = await unlessDenied("ListRoles");
   return framed("roles", answer, () =>
     answer.roles.length === 0
-      ? nothing("There are no roles. A role gives the same ACLs to several users or groups:", "varve role --help")
+      ? nothing(
+          "There are no roles. A role gives the same ACLs to several users or groups:",
+          "varve role add analysts User:ann Group:finance",
+        )
       : listing("roles", query, answer.roles, (role) => [role.name, ...role.members], {
           Role: (role) => verbatim(role.name),
           Members: ({ members }) => [
@@ -104,14 +107,19 @@ function denials({ refusals = [] }, { principal }) {
     rows.length > 0 &&
     section(
       "Recent denials",
-      table("Recent denials", rows, {
-        Principal: (one) => verbatim(one.principal),
-        Operation: (one) => cliWord(one.operation),
-        Resource: resource,
-        "#Count": (one) => count(one.count),
-        Last: (one) => time(one.lastMs).replace(/\.\d+/, ""),
-        From: (one) => one.host,
-      }),
+      table(
+        "Recent denials",
+        rows,
+        {
+          Principal: (one) => verbatim(one.principal),
+          Operation: (one) => cliWord(one.operation),
+          Resource: resource,
+          "#Count": (one) => count(one.count),
+          Last: (one) => time(one.lastMs).replace(/\.\d+/, ""),
+          From: (one) => one.host,
+        },
+        "stacked",
+      ),
     )
   );
 }
@@ -152,9 +160,9 @@ export async function aclsPage(query) {
 const limit = (value, unit) => (value > 0 ? unit(value) : quiet("none"));
 
 /** A quota names a principal, a client id or both, and `wildcard` is the default for each one without its own. */
-function entity(name, wildcard) {
-  if (!name) return quiet("any");
-  return name === wildcard ? "default for each" : verbatim(name);
+function entity(name, wildcard, kind) {
+  if (!name) return quiet(`any ${kind}`);
+  return name === wildcard ? `each ${kind} (default)` : verbatim(name);
 }
 
 export async function quotasPage(query) {
@@ -164,8 +172,8 @@ export async function quotasPage(query) {
       ? nothing("There are no quotas. Set one:", "varve quota set billing --produce 10MB/s")
       : [
           listing("quotas", query, answer.quotas, (quota) => [quota.principal, quota.clientId], {
-            User: (quota) => entity(quota.principal, "User:*"),
-            "Client id": (quota) => entity(quota.clientId, "*"),
+            User: (quota) => entity(quota.principal, "User:*", "user"),
+            "Client id": (quota) => entity(quota.clientId, "*", "client id"),
             "#Produce": (quota) => limit(quota.produceBytesPerSecond, rate),
             "#Consume": (quota) => limit(quota.consumeBytesPerSecond, rate),
             "#Request time": (quota) => limit(quota.requestPercentage, (percent) => `${percent}% of a thread`),

@@ -84,21 +84,31 @@ export function form(attributes, take, ...content) {
   return h("form", { ...attributes, onSubmit }, ...content);
 }
 
-/** `columns` has a function of the row for each heading; one that begins with # is of numbers. The first names the row. */
-export function table(label, rows, columns) {
+/**
+ * `columns` has a function of the row for each heading; one that begins with # is of numbers. The first names the row.
+ * On a phone the table scrolls sideways, unless `layout` is "stacked" (a labelled line for each cell) or
+ * "stacked brief" (the first cell on one line, and the others without labels on the next).
+ */
+export function table(label, rows, columns, layout = null) {
   const all = Object.entries(columns);
   const kind = (heading) => (heading.startsWith("#") ? "number" : null);
   const head = all.map(([heading]) => h("th", { scope: "col", class: kind(heading) }, heading.replace("#", "")));
   const cells = (row) =>
     all.map(([heading, cell], i) =>
-      i === 0 ? h("th", { scope: "row" }, cell(row)) : h("td", { class: kind(heading) }, cell(row)),
+      i === 0
+        ? h("th", { scope: "row" }, cell(row))
+        : h(
+            "td",
+            { class: kind(heading), "data-label": heading.replace("#", "") },
+            layout ? h("div", null, cell(row)) : cell(row),
+          ),
     );
   return h(
     "section",
     { class: "card scrolls", "aria-label": label, tabindex: 0 },
     h(
       "table",
-      null,
+      { class: layout },
       h("thead", null, h("tr", null, head)),
       h(
         "tbody",

@@ -42,13 +42,18 @@ function content({ error, reassignments }, query) {
       "Left to copy": bytes(sum(targets.map(leftBytes))),
       "Copy rate": rate(sum(targets.filter((one) => !one.inSync).map((one) => one.bytesPerSecond))),
     }),
-    table("Reassignments", rows, {
-      Partition: partitionLink,
-      Progress: (one) => (one.targets.length > 0 ? one.targets.map(progress) : quiet("nothing to copy")),
-      Replicas: (one) => `${one.from.join(", ")} → ${one.to.join(", ")}`,
-      "#Throttle": (one) => (one.bytesPerSecond > 0 ? rate(one.bytesPerSecond) : "none"),
-      Status: (one) => h("span", { class: "sentence" }, one.waitsFor),
-    }),
+    table(
+      "Reassignments",
+      rows,
+      {
+        Partition: partitionLink,
+        Progress: (one) => (one.targets.length > 0 ? one.targets.map(progress) : quiet("nothing to copy")),
+        Replicas: (one) => `${one.from.join(", ")} → ${one.to.join(", ")}`,
+        "#Throttle": (one) => (one.bytesPerSecond > 0 ? rate(one.bytesPerSecond) : "none"),
+        "Waiting for": (one) => h("span", { class: "sentence" }, one.waitsFor),
+      },
+      "stacked",
+    ),
     pager,
   ];
 }

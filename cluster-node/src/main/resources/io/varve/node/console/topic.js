@@ -117,13 +117,18 @@ async function groupsTab(query) {
       ),
     groups.length === 0
       ? nothing("No consumer group that you may see reads this topic. Start one:", `varve consume ${topic} -g my-group`)
-      : table("Groups", groups, {
-          Group: ({ group }) => verbatim(link(group, "group", { group })),
-          "#Lag in this topic": lag,
-          State: groupState,
-          "#Max time lag": longestWait,
-          "#Members": (one) => count(one.members.length),
-        }),
+      : table(
+          "Groups",
+          groups,
+          {
+            Group: ({ group }) => verbatim(link(group, "group", { group })),
+            "#Lag in this topic": lag,
+            State: groupState,
+            "#Max time lag": longestWait,
+            "#Members": (one) => count(one.members.length),
+          },
+          "stacked",
+        ),
     pager,
     queues.length > 0 &&
       section(
@@ -147,6 +152,7 @@ async function configsTab({ topic }) {
         verbatim([value || quiet("(empty)"), withUnit(name, value) !== value && quiet(` (${withUnit(name, value)})`)]),
       Source: ({ isDefault }) => (isDefault ? quiet("default") : h("strong", null, "this topic")),
     },
+    "stacked brief",
   );
 }
 

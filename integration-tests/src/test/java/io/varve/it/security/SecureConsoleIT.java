@@ -8,11 +8,15 @@ import io.varve.client.ProducerRecord;
 import io.varve.client.Serde;
 import io.varve.it.console.Browser;
 import io.varve.it.process.Commands;
+import io.varve.proto.v1.ChangeRoleMembersRequest;
+import io.varve.proto.v1.Quota;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -81,7 +85,41 @@ class SecureConsoleIT {
             assertThat(browser.script("return document.querySelectorAll('main b').length"))
                     .isEqualTo("0");
             browser.looksRight("acls");
+            showsRolesAndQuotasAsText(browser, node);
         }
+    }
+
+    private static void showsRolesAndQuotasAsText(Browser browser, SecureNode node) throws IOException {
+        Map.of("analysts", List.of("User:ann", "Group:<b>ü</b>"), "operators", List.of("Group:platform-team"))
+                .forEach((role, members) -> node.security
+                        .roles()
+                        .changeMembers(ChangeRoleMembersRequest.newBuilder()
+                                .setName(role)
+                                .addAllAdded(members)
+                                .build())
+                        .join());
+        Stream.of(
+                        Quota.newBuilder().setPrincipal("User:*").setConsumeBytesPerSecond(50 << 20),
+                        Quota.newBuilder()
+                                .setPrincipal("User:ann")
+                                .setProduceBytesPerSecond(10 << 20)
+                                .setControllerMutationRate(5),
+                        Quota.newBuilder().setClientId("<b>ü</b>").setRequestPercentage(25))
+                .forEach(quota -> node.security.setQuota(quota.build()).join());
+
+        browser.click("Roles").sees("analysts Group:<b>ü</b> User:ann", "operators Group:platform-team");
+        assertThat(browser.script("return document.querySelectorAll('main b').length"))
+                .isEqualTo("0");
+        browser.looksRight("roles");
+        browser.click("Quotas")
+                .sees(
+                        "each user (default) any client id none 50 MiB/s",
+                        "User:ann any client id 10 MiB/s",
+                        "any user <b>ü</b> none none 25% of a thread");
+        assertThat(browser.script("return document.querySelectorAll('main b').length"))
+                .isEqualTo("0");
+        browser.looksRight("quotas");
+        browser.click("Users").sees("ann analysts Show ACLs");
     }
 
     @Test
