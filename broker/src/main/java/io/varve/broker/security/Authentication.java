@@ -37,6 +37,7 @@ public final class Authentication {
     private final Passwords passwords;
     private final Tokens tokens = new Tokens(System::nanoTime);
     private final Function<List<X509Certificate>, String> certificateProblem;
+    private final CertificatePrincipals certificatePrincipals;
     private final OwnerFile owner;
     private final Credential ownerFileCredential = Credential.of(ClientPrincipal.OWNER);
     private final AccessControl control;
@@ -58,6 +59,17 @@ public final class Authentication {
             OwnerFile owner,
             AccessControl control,
             @Nullable OidcProvider provider) {
+        this(passwords, certificateProblem, owner, control, provider, CertificatePrincipals.SUBJECTS);
+    }
+
+    public Authentication(
+            Passwords passwords,
+            Function<List<X509Certificate>, String> certificateProblem,
+            OwnerFile owner,
+            AccessControl control,
+            @Nullable OidcProvider provider,
+            CertificatePrincipals certificatePrincipals) {
+        this.certificatePrincipals = certificatePrincipals;
         this.singleSignOn = provider == null ? null : new SingleSignOn(provider, passwords, control);
         this.passwords = passwords;
         this.certificateProblem = certificateProblem;
@@ -109,7 +121,16 @@ public final class Authentication {
             control.audit().loginFailed(credential.principal(), origin, why);
             throw refused(why, "create a new certificate with varve cert client NAME");
         }
-        return new Caller(control, credential, origin);
+        String principal = certificatePrincipals
+                .principal(chain.get(0).getSubjectX500Principal().getName())
+                .orElse(null);
+        if (principal == null) {
+            why = "ssl.principal.mapping.rules gives the certificate of " + credential.principal()
+                    + " no name, or a reserved one";
+            control.audit().loginFailed(credential.principal(), origin, why);
+            throw refused(why, "use another certificate, or change the rules on the nodes");
+        }
+        return new Caller(control, new Credential(principal, null, chain), origin);
     }
 
     /** Whether a password or token from this origin can be checked now. Otherwise a listener should pause the login, which might be refused. */

@@ -22,6 +22,7 @@ import io.varve.metadata.runtime.SteadyTimer;
 import io.varve.metadata.runtime.TaskWatch;
 import io.varve.node.bootstrap.PartitionsStep.ChangeBell;
 import io.varve.node.bootstrap.StartFailure.Reason;
+import io.varve.node.config.CertificateKeys;
 import io.varve.node.config.ListenerConfig;
 import io.varve.node.config.NetworkConfig;
 import io.varve.node.health.NodeHealth;
@@ -102,7 +103,13 @@ final class AccessStep implements NodeStep {
                 new AccessControl(source::image, founding.isBornSecure() ? AccessMode.ENFORCE : AccessMode.OFF, audit);
         passwords = new Passwords(this::image, audit, System::nanoTime);
         provider = startProvider();
-        authentication = new Authentication(passwords, certificate.ofClients()::problem, owner, control, provider);
+        authentication = new Authentication(
+                passwords,
+                certificate.ofClients()::problem,
+                owner,
+                control,
+                provider,
+                CertificateKeys.names(network.security()));
         changes.listen(this::imageChanged);
         imageChanged();
         if (provider != null || network.listeners().stream().anyMatch(ListenerConfig::tls)) {

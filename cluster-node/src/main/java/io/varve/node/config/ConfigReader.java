@@ -144,7 +144,9 @@ public final class ConfigReader {
                 within(storage.directory(), "tls", values, SettingKeys.TLS_DIRECTORY),
                 values.take(SettingKeys.PEER_TLS.orElse(isOn ? PeerTls.Mode.STRICT : PeerTls.Mode.PLAIN)),
                 new SecurityConfig.Logins(
-                        file(values, SettingKeys.ADMIN_FILE), OidcKeys.take(values, key -> file(values, key))),
+                        file(values, SettingKeys.ADMIN_FILE),
+                        OidcKeys.take(values, key -> file(values, key)),
+                        values.take(CertificateKeys.MAPPING_RULES)),
                 file(values, SettingKeys.HTTP_TOKEN_FILE),
                 values.take(SettingKeys.CONNECTIONS_PER_ADDRESS.orElse(isOn ? 1_000 : 0)),
                 values.take(SettingKeys.CONSOLE_CLIENTS.orElse(isOn ? ConsoleClients.ANY : ConsoleClients.LOOPBACK)),
@@ -283,6 +285,7 @@ public final class ConfigReader {
         MemoryKeys.ALL.forEach(key -> names.add(key.name()));
         MqttKeys.ALL.forEach(key -> names.add(key.name()));
         names.add(MqttKeys.ORIGINS);
+        names.add(CertificateKeys.MAPPING_RULES.name());
         OidcKeys.ALL.forEach(key -> names.add(key.name()));
         names.add(DIRECTORIES);
         names.add("listeners");

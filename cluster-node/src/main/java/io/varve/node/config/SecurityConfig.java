@@ -30,7 +30,11 @@ public record SecurityConfig(
      *
      * @param oidc null without single sign-on
      */
-    public record Logins(@Nullable Path adminFile, @Nullable OidcSettings oidc) {}
+    public record Logins(@Nullable Path adminFile, @Nullable OidcSettings oidc, String mappingRules) {
+        public Logins(@Nullable Path adminFile, @Nullable OidcSettings oidc) {
+            this(adminFile, oidc, CertificateKeys.MAPPING_RULES.fallback());
+        }
+    }
 
     public @Nullable Path adminFile() {
         return logins.adminFile();

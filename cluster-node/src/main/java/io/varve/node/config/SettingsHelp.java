@@ -103,6 +103,7 @@ public final class SettingsHelp {
                             of(SettingKeys.SECURITY),
                             of(SettingKeys.TLS_DIRECTORY),
                             of(SettingKeys.PEER_TLS),
+                            of(CertificateKeys.MAPPING_RULES),
                             of(SettingKeys.ADMIN_FILE),
                             of(SettingKeys.HTTP_TOKEN_FILE))),
             new Section(

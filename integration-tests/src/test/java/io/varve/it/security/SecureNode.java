@@ -54,6 +54,7 @@ final class SecureNode implements AutoCloseable {
                 .with("log.level", "debug")
                 .with("console.actions", "true")
                 .with("connections.per.address", 50)
+                .with("ssl.principal.mapping.rules", "RULE:^CN=mapped-(.*)$/$1/,DEFAULT")
                 .with("peer.bind", "127.0.0.1:" + peerPort)
                 .with(
                         "tls.directory",

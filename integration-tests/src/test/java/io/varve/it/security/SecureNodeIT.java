@@ -209,6 +209,15 @@ class SecureNodeIT {
     }
 
     @Test
+    void shouldMapTheNameOfACertificateButNeverToTheOwner() throws Exception {
+        try (VarveClient mapped = node.showing(node.certificates.issue(Certificates.client("mapped-shop")));
+                VarveClient owner = node.showing(node.certificates.issue(Certificates.client("mapped-OWNER")))) {
+            assertThat(whoIs(mapped)).isEqualTo("User:shop");
+            assertThatThrownBy(() -> whoIs(owner)).hasMessageContaining("ssl.principal.mapping.rules");
+        }
+    }
+
+    @Test
     void shouldSayWhatIsWrongWithAClientsCertificate(@TempDir Path directory) throws Exception {
         // An authority of the same name, with another key.
         try (VarveClient forged =

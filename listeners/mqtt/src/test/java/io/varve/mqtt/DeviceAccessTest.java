@@ -11,8 +11,10 @@ import io.varve.broker.error.BrokerException;
 import io.varve.broker.fixture.TestSecurity;
 import io.varve.broker.listener.ListenerPolicy;
 import io.varve.broker.mqtt.device.DeviceObserver;
+import io.varve.metadata.access.AclEntry;
 import io.varve.metadata.access.ClientPrincipal;
 import io.varve.metadata.access.UserImage;
+import io.varve.metadata.image.EntityType;
 import io.varve.metadata.image.MetadataRecord;
 import io.varve.mqttcoordinator.device.FromDevice;
 import io.varve.proto.v1.ErrorReason;
@@ -20,6 +22,8 @@ import io.varve.proto.v1.Operation;
 import io.varve.proto.v1.Resource;
 import java.net.InetAddress;
 import java.nio.file.Path;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
@@ -112,6 +116,21 @@ class DeviceAccessTest {
                 node.connect(ANN).send("32['bob' 0001 []] 32['ann' 0002 []]").expect("40[0001 87] 40[0002]");
         security.deny("ann", Operation.OPERATION_WRITE, Resource.RESOURCE_MQTT_TOPIC, "#");
         client.send("32['ann' 0003 []]").expect("40[0003 87]");
+    }
+
+    @Test
+    void shouldApplyAChangeOfARolesMembersToAConnectedClient() {
+        security.enforce();
+        var acl = new AclEntry(
+                "Role:devices", "*", Resource.RESOURCE_MQTT_TOPIC, "%u/#", false, Operation.OPERATION_WRITE, true);
+        node.data.image.plus(new MetadataRecord.RuleRecord(acl));
+        node.data.image.plus(new MetadataRecord.EntityConfigRecord(
+                EntityType.ROLE, "devices", new TreeMap<>(Map.of("User:ann", ""))));
+        TestClient client = node.connect(ANN).send("32['ann' 0001 []]").expect("40[0001]");
+
+        node.data.image.plus(new MetadataRecord.EntityConfigRecord(EntityType.ROLE, "devices", new TreeMap<>()));
+
+        client.send("32['ann' 0002 []]").expect("40[0002 87]");
     }
 
     @Test
