@@ -4,9 +4,11 @@ import io.varve.client.NewTopic;
 import io.varve.client.ProducerRecord;
 import io.varve.client.Secret;
 import io.varve.client.Serde;
+import io.varve.client.Start;
 import io.varve.client.VarveClient;
 import java.net.URI;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import org.apache.kafka.clients.producer.KafkaProducer;
@@ -23,6 +25,18 @@ final class JavaClients {
         client.admin().createTopic(NewTopic.of("sso", 1, 1)).join();
         var producer = client.producer(Serde.string(), Serde.string()).build();
         repeat("native", () -> producer.sendSync(ProducerRecord.of("sso", "k", "v")));
+        var consumer = client.consumer(Serde.string(), Serde.string()).group("sso").startFrom(Start.EARLIEST).build();
+        consumer.subscribe(List.of("sso"));
+        long[] reconnects = {0};
+        repeat("native-consumer", () -> {
+            while (consumer.poll(Duration.ofSeconds(1)).isEmpty()) {}
+            long before = reconnects[0];
+            reconnects[0] = consumer.metrics().reconnects();
+            if (reconnects[0] > before) {
+                throw new IllegalStateException("the stream was not extended with the next token");
+            }
+            return null;
+        });
 
         System.setProperty("org.apache.kafka.sasl.oauthbearer.allowed.urls", args[2]);
         String oauth = "org.apache.kafka.common.security.oauthbearer.";

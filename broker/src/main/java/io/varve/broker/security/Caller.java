@@ -211,6 +211,18 @@ public final class Caller {
         return control == null ? () -> {} : control.calls().watch(credential, onRevoked);
     }
 
+    /** As {@link #watch}, for one of several streams on a connection, which {@link #renewStreams} can extend. */
+    public Runnable watchStream(@Nullable Object connection, Consumer<String> onRevoked) {
+        return control == null ? () -> {} : control.calls().watch(credential, connection, onRevoked);
+    }
+
+    /** If this caller has a token, the streams that the same user has opened on this connection last until it expires. */
+    public void renewStreams(@Nullable Object connection) {
+        if (control != null && connection != null) {
+            control.calls().renew(credential, connection);
+        }
+    }
+
     /**
      * Counts one open call of the principal, and returns the action to run when it ends.
      *

@@ -10,6 +10,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /** Limits the open calls of each principal, and ends streams whose credential is no longer valid. <i>Thread-safe.</i> */
 public final class OpenCalls {
@@ -21,7 +22,7 @@ public final class OpenCalls {
     private final Map<String, Integer> counts = new ConcurrentHashMap<>();
     private final Map<Object, Watched> watched = new ConcurrentHashMap<>();
 
-    private record Watched(Credential proof, Consumer<String> end) {}
+    private record Watched(Credential proof, @Nullable Object connection, Consumer<String> end) {}
 
     /** @param clock milliseconds since 1970 */
     OpenCalls(Supplier<SecurityImage> image, LongSupplier clock) {
@@ -51,14 +52,37 @@ public final class OpenCalls {
     }
 
     Runnable watch(Credential proof, Consumer<String> end) {
+        return watch(proof, null, end);
+    }
+
+    /** @param connection identifies the stream's connection for {@link #renew}; null if the stream cannot be renewed */
+    Runnable watch(Credential proof, @Nullable Object connection, Consumer<String> end) {
         if (proof.isForGood()) {
             return () -> {};
         }
         Object key = new Object();
-        Watched one = new Watched(proof, end);
+        Watched one = new Watched(proof, connection, end);
         watched.put(key, one);
         endIfVoid(key, one); // a change may have come since the login
         return () -> watched.remove(key);
+    }
+
+    /** Lets a connection's streams last until a later token expires. A stream keeps its groups, so those must be the same. */
+    void renew(Credential next, Object connection) {
+        var token = next.token();
+        if (token == null) {
+            return;
+        }
+        watched.forEach((key, one) -> {
+            var old = one.proof().token();
+            if (connection.equals(one.connection())
+                    && old != null
+                    && old.expiresMillis() < token.expiresMillis()
+                    && old.principal().equals(token.principal())
+                    && old.groups().equals(token.groups())) {
+                watched.replace(key, one, new Watched(next, connection, one.end()));
+            }
+        });
     }
 
     /** Call it after users have changed, and periodically for certificates and tokens that expire. */
@@ -72,7 +96,7 @@ public final class OpenCalls {
 
     private void endIfVoid(Object key, Watched one) {
         String why = whyVoid(one.proof());
-        if (!why.isEmpty() && watched.remove(key) != null) {
+        if (!why.isEmpty() && watched.remove(key, one)) {
             one.end().accept(why);
         }
     }

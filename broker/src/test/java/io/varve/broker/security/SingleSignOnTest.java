@@ -10,6 +10,7 @@ import io.varve.broker.fixture.TestImage;
 import io.varve.broker.fixture.TestIssuer;
 import io.varve.broker.fixture.TestSecurity;
 import io.varve.broker.oidc.OidcProvider;
+import io.varve.broker.oidc.VerifiedToken;
 import io.varve.metadata.access.AclEntry;
 import io.varve.metadata.access.SecurityImage;
 import io.varve.metadata.image.EntityType;
@@ -20,8 +21,10 @@ import io.varve.proto.v1.Operation;
 import io.varve.proto.v1.Resource;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AutoClose;
@@ -70,6 +73,30 @@ class SingleSignOnTest {
                         .join()
                         .seesTopic("local"))
                 .isFalse();
+    }
+
+    @Test
+    void shouldExtendOnlyTheStreamsOfTheSameConnectionUserAndGroups() {
+        long[] now = {0};
+        OpenCalls calls = new OpenCalls(() -> SecurityImage.EMPTY, () -> now[0]);
+        List<String> ended = new ArrayList<>();
+        calls.watch(token("ann", 10), "a", why -> ended.add("renewed"));
+        calls.watch(token("ann", 10), "b", why -> ended.add("connection"));
+        calls.watch(token("bob", 10), "a", why -> ended.add("user"));
+        calls.watch(token("ann", 10, "admins"), "a", why -> ended.add("groups"));
+
+        calls.renew(token("ann", 20), "a");
+        now[0] = 19;
+        calls.endWhatIsVoid();
+        assertThat(ended).containsExactlyInAnyOrder("connection", "user", "groups");
+
+        now[0] = 20;
+        calls.endWhatIsVoid();
+        assertThat(ended).endsWith("renewed");
+    }
+
+    private static Credential token(String name, long expiresMillis, String... groups) {
+        return Credential.of(new VerifiedToken("User:oidc:" + name, name, Set.of(groups), expiresMillis));
     }
 
     @Test

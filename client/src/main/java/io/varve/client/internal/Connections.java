@@ -10,6 +10,8 @@ import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.netty.util.concurrent.EventExecutor;
+import io.varve.proto.v1.SecurityServiceGrpc;
+import io.varve.proto.v1.WhoAmIRequest;
 import io.varve.transport.ChannelFactory;
 import io.varve.transport.ChannelSettings;
 import io.varve.transport.ClientTrust;
@@ -50,6 +52,7 @@ public final class Connections implements AutoCloseable {
     /** Of the 64 calls that a node takes; the others are for calls that end. */
     private static final int STREAMS_PER_CONNECTION = 48;
 
+    private static final long RENEWAL_SECONDS = 30;
     private static final Duration FILES_LOOK = Duration.ofSeconds(10);
     private static final Logger LOG = LoggerFactory.getLogger(Connections.class);
 
@@ -93,7 +96,28 @@ public final class Connections implements AutoCloseable {
                 () -> endpoint.request(login.user(), login.secret().get()),
                 tokenRequests::after,
                 System::nanoTime,
-                () -> {});
+                this::renewStreams);
+    }
+
+    /** A node ends a stream when its token expires, unless the connection has called WhoAmI with a later one. */
+    private void renewStreams() {
+        List<Connection> all;
+        synchronized (channels) {
+            all = channels.values().stream().flatMap(List::stream).toList();
+        }
+        for (Connection connection : all) {
+            if (connection.login != null && connection.streams.get() > 0) {
+                CallOptions options = CallOptions.DEFAULT
+                        .withCallCredentials(connection.login.get())
+                        .withDeadlineAfter(RENEWAL_SECONDS, TimeUnit.SECONDS);
+                var call = connection.channel.newCall(SecurityServiceGrpc.getWhoAmIMethod(), options);
+                // If it fails, the streams end at their old time and are reopened.
+                call.start(new ClientCall.Listener<>() {}, new Metadata());
+                call.request(1);
+                call.sendMessage(WhoAmIRequest.getDefaultInstance());
+                call.halfClose();
+            }
+        }
     }
 
     private static ChannelFactory factory(EventLoops loops, @Nullable ClientTrust trust) {

@@ -3,6 +3,7 @@ package io.varve.grpc.call;
 
 import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
 import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
+import io.grpc.Grpc;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall.Listener;
@@ -43,14 +44,20 @@ final class AuthenticatedCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
 
     /** Returns the action that stops watching the login. A unary call may finish, because it may be the one that changes the password. */
     Runnable watch() {
+        Object connection = getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR);
+        if ("WhoAmI".equals(getMethodDescriptor().getBareMethodName())) {
+            caller.renewStreams(connection); // This is how a connection logs in again.
+        }
         return getMethodDescriptor().getType() == MethodDescriptor.MethodType.UNARY
                 ? () -> {}
-                : caller.watch(why -> abort(ErrorReasons.toStatus(ErrorReasons.error(
-                        ErrorReason.ERROR_REASON_LOGIN_EXPIRED,
-                        why,
-                        "log in again",
-                        Outcome.OUTCOME_INDETERMINATE,
-                        Map.of()))));
+                : caller.watchStream(
+                        connection,
+                        why -> abort(ErrorReasons.toStatus(ErrorReasons.error(
+                                ErrorReason.ERROR_REASON_LOGIN_EXPIRED,
+                                why,
+                                "log in again",
+                                Outcome.OUTCOME_INDETERMINATE,
+                                Map.of()))));
     }
 
     private synchronized void abort(StatusRuntimeException why) {
