@@ -42,8 +42,8 @@ class GrpcApiReferenceTest {
             - **Errors.** A call that fails as a whole has a gRPC status, and an [`Error`](#error) in the trailer `varve-error-bin`.
               A call for several items returns OK, with an `Error` in the result of each item that failed.
               [Error reasons](errors.md) lists the reasons.
-            - **Authentication.** A client uses a TLS certificate, or sends the header `authorization` with `Basic` credentials or
-              with a token from [`LoginService`](#loginservice). See [Security](../security.md).
+            - **Authentication.** A client uses a TLS certificate, or sends the header `authorization` with `Basic` credentials, with a
+              `Bearer` token of the [OpenID provider](../operations/single-sign-on.md), or with a token from [`LoginService`](#loginservice). See [Security](../security.md).
             - **Permissions.** The permission of an RPC applies when ACLs are enforced. One denied resource fails the whole call,
               unless the permission is checked per item. In that case, the other items succeed, and lists omit what the caller may
               not see.
