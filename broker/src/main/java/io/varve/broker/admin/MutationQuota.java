@@ -31,7 +31,7 @@ record MutationQuota(AdminContext context, Caller caller, boolean validateOnly) 
                 operation,
                 (image, topic) -> image.topic(topic.getName()).isPresent()
                         ? 0
-                        : Math.max(1, Math.max(topic.getPartitions(), topic.getAssignmentsCount())),
+                        : Math.max(1, Math.max(TopicDefaults.partitions(image, topic), topic.getAssignmentsCount())),
                 (result, expected) -> result.hasError() ? 0 : result.getPartitions(),
                 (topic, error) -> CreateTopicResult.newBuilder()
                         .setName(topic.getName())

@@ -35,14 +35,20 @@ final class TopicDefaults {
             return NewTopicSpec.of(topic.getName(), topic.getPartitions(), topic.getReplicationFactor(), configs)
                     .assigned(assignments);
         }
-        int partitions = topic.getPreferClusterPartitions()
-                ? (int) cluster.number(CLUSTER, ClusterConfigCatalog.NUM_PARTITIONS, topic.getPartitions())
-                : topic.getPartitions();
+        int partitions = partitions(image, topic);
         int factor = topic.getReplicationFactor() == 0 ? replicationFactor(image, 0) : topic.getReplicationFactor();
         int replicas = factor == 0
                 ? TopicLimits.defaultReplicationFactor(image.brokers().size())
                 : factor;
         return NewTopicSpec.of(topic.getName(), partitions, factor, configs(cluster, nodeDefaults, topic, replicas));
+    }
+
+    /** Returns how many partitions a topic without assignments gets. */
+    static int partitions(MetadataImage image, NewTopic topic) {
+        return topic.getPreferClusterPartitions()
+                ? (int) ClusterConfigs.of(image)
+                        .number(CLUSTER, ClusterConfigCatalog.NUM_PARTITIONS, topic.getPartitions())
+                : topic.getPartitions();
     }
 
     /** Returns {@code default.replication.factor}, if it is set. */
@@ -53,10 +59,12 @@ final class TopicDefaults {
     private static Map<String, String> configs(
             ClusterConfigs cluster, Map<String, String> nodeDefaults, NewTopic topic, int replicas) {
         Map<String, String> clusterDefaults = cluster.topicDefaults();
-        // As in Kafka, a cluster-wide minimum does not rule out a topic with fewer replicas.
+        // As in Kafka, a cluster-wide minimum does not rule out a topic with fewer replicas. A lowered value is not
+        // stored,
+        // because it would remain when the topic gets more replicas.
         clusterDefaults.computeIfPresent(
                 TopicConfigCatalog.MIN_INSYNC_REPLICAS,
-                (name, minimum) -> Integer.toString(Math.min(Integer.parseInt(minimum), Math.max(1, replicas))));
+                (name, minimum) -> Integer.parseInt(minimum) > replicas ? null : minimum);
         Map<String, String> configs = new TreeMap<>(nodeDefaults);
         configs.putAll(clusterDefaults);
         configs.putAll(topic.getConfigsMap());

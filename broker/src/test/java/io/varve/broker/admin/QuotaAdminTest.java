@@ -8,17 +8,23 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.varve.broker.fixture.TestBroker;
 import io.varve.broker.fixture.TestImage;
 import io.varve.broker.security.Caller;
+import io.varve.metadata.image.EntityType;
 import io.varve.metadata.image.FeatureRange;
+import io.varve.metadata.image.MetadataRecord.EntityConfigRecord;
 import io.varve.metadata.image.MetadataRecord.FeatureRecord;
 import io.varve.proto.v1.CreatePartitionsRequest;
+import io.varve.proto.v1.CreateTopicsRequest;
 import io.varve.proto.v1.DeleteTopicsRequest;
 import io.varve.proto.v1.DeleteUserRequest;
 import io.varve.proto.v1.ErrorReason;
 import io.varve.proto.v1.ListQuotasRequest;
 import io.varve.proto.v1.MorePartitions;
+import io.varve.proto.v1.NewTopic;
 import io.varve.proto.v1.Quota;
 import io.varve.proto.v1.SetQuotaRequest;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
@@ -91,6 +97,21 @@ class QuotaAdminTest {
                         DeleteUserRequest.newBuilder().setName("ann").build())
                 .join();
         assertThat(list(true)).map(Quota::getPrincipal).containsExactly("");
+    }
+
+    @Test
+    void shouldChargeTheDefaultNumberOfPartitionsBeforeItAdmitsTheNextTopic() {
+        node.image.plus(new EntityConfigRecord(EntityType.CLUSTER, "", new TreeMap<>(Map.of("num.partitions", "20"))));
+        set(ofAnn().setControllerMutationRate(1));
+        var request = CreateTopicsRequest.newBuilder();
+        for (String name : List.of("a", "b")) {
+            request.addTopics(
+                    NewTopic.newBuilder().setName(name).setPartitions(1).setPreferClusterPartitions(true));
+        }
+
+        assertThat(admin.topics().createTopics(ann, request.build()).join().getResultsList())
+                .map(result -> result.getError().getReason())
+                .containsExactly(ErrorReason.ERROR_REASON_UNSPECIFIED, ERROR_REASON_THROTTLING_QUOTA_EXCEEDED);
     }
 
     @Test

@@ -50,7 +50,7 @@ class BrokerConfigRequestsTest {
         create("new");
 
         assertThat(topic("old").configs()).isEqualTo(Map.of("retention.ms", "5"));
-        assertThat(topic("new").configs()).isEqualTo(Map.of("retention.ms", "3600000", "min.insync.replicas", "1"));
+        assertThat(topic("new").configs()).isEqualTo(Map.of("retention.ms", "3600000"));
         assertThat(topic("new").partitions()).hasSize(3);
         assertThat(described(CLUSTER).entries())
                 .extracting(entry -> entry.name() + "=" + entry.value())
