@@ -116,6 +116,7 @@ public final class SecurityAdmin {
     /** Users may change their own password without any permission. */
     public CompletableFuture<SetUserResponse> setUser(Caller caller, SetUserRequest request) {
         boolean isOwnPassword = caller.principal().equals(ClientPrincipal.USER + request.getName())
+                && !caller.hasExternalName()
                 && !request.hasSuperUser()
                 && request.getVerifiersCount() > 0;
         if (!isOwnPassword) {

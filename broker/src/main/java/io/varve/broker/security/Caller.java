@@ -211,6 +211,19 @@ public final class Caller {
         return control == null ? () -> {} : control.calls().watch(credential, onRevoked);
     }
 
+    /** Whether the client logged in with a token that has expired since. */
+    public boolean hasExpiredToken() {
+        var token = credential.token();
+        return token != null && System.currentTimeMillis() >= token.expiresMillis();
+    }
+
+    /** Whether the name comes from a token or a mapped certificate, and so does not prove that the client is the local user of that name. */
+    public boolean hasExternalName() {
+        return credential.token() != null
+                || (!credential.chain().isEmpty()
+                        && !Credential.of(credential.chain()).principal().equals(principal()));
+    }
+
     /** As {@link #watch}, for one of several streams on a connection, which {@link #renewStreams} can extend. */
     public Runnable watchStream(@Nullable Object connection, Consumer<String> onRevoked) {
         return control == null ? () -> {} : control.calls().watch(credential, connection, onRevoked);

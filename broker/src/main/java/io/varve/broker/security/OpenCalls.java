@@ -6,6 +6,7 @@ import io.varve.metadata.access.ClientPrincipal;
 import io.varve.metadata.access.SecurityImage;
 import io.varve.proto.v1.ErrorReason;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
@@ -21,8 +22,10 @@ public final class OpenCalls {
     private final LongSupplier clock;
     private final Map<String, Integer> counts = new ConcurrentHashMap<>();
     private final Map<Object, Watched> watched = new ConcurrentHashMap<>();
+    // The keys of each connection's streams with tokens, so that a renewal does not scan every login of the node.
+    private final Map<Object, Set<Object>> renewable = new ConcurrentHashMap<>();
 
-    private record Watched(Credential proof, @Nullable Object connection, Consumer<String> end) {}
+    private record Watched(Credential proof, Consumer<String> end) {}
 
     /** @param clock milliseconds since 1970 */
     OpenCalls(Supplier<SecurityImage> image, LongSupplier clock) {
@@ -61,10 +64,21 @@ public final class OpenCalls {
             return () -> {};
         }
         Object key = new Object();
-        Watched one = new Watched(proof, connection, end);
+        Watched one = new Watched(proof, end);
         watched.put(key, one);
         endIfVoid(key, one); // a change may have come since the login
-        return () -> watched.remove(key);
+        if (connection == null || proof.token() == null) {
+            return () -> watched.remove(key);
+        }
+        renewable.compute(connection, (same, keys) -> {
+            Set<Object> all = keys == null ? ConcurrentHashMap.newKeySet() : keys;
+            all.add(key);
+            return all;
+        });
+        return () -> {
+            watched.remove(key);
+            renewable.computeIfPresent(connection, (same, keys) -> keys.remove(key) && keys.isEmpty() ? null : keys);
+        };
     }
 
     /** Lets a connection's streams last until a later token expires. A stream keeps its groups, so those must be the same. */
@@ -73,14 +87,17 @@ public final class OpenCalls {
         if (token == null) {
             return;
         }
-        watched.forEach((key, one) -> {
+        renewable.getOrDefault(connection, Set.of()).forEach(key -> {
+            Watched one = watched.get(key);
+            if (one == null) {
+                return;
+            }
             var old = one.proof().token();
-            if (connection.equals(one.connection())
-                    && old != null
+            if (old != null
                     && old.expiresMillis() < token.expiresMillis()
                     && old.principal().equals(token.principal())
                     && old.groups().equals(token.groups())) {
-                watched.replace(key, one, new Watched(next, connection, one.end()));
+                watched.replace(key, one, new Watched(next, one.end()));
             }
         });
     }

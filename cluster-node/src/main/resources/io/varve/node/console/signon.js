@@ -7,6 +7,9 @@ import { HAS_SIGN_ON } from "./settings.js";
 const PENDING = "varve.pending";
 const LOGGED_OUT = "varve.loggedOut";
 
+// A node whose single sign-on was turned off would refuse every call that has the key of an old session.
+if (!HAS_SIGN_ON) localStorage.removeItem(SESSION);
+
 /** The node may wait for the provider's keys, and then for its tokens. */
 const TIMEOUT_MILLIS = 25_000;
 

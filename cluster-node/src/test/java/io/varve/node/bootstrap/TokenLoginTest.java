@@ -11,9 +11,12 @@ import ch.qos.logback.core.AppenderBase;
 import com.google.common.primitives.Bytes;
 import com.google.common.primitives.Shorts;
 import com.google.protobuf.CodedInputStream;
+import io.grpc.CallOptions;
 import io.grpc.Channel;
+import io.grpc.ClientCall;
 import io.grpc.ClientInterceptors;
 import io.grpc.Metadata;
+import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.MetadataUtils;
 import io.varve.broker.fixture.BadToken;
@@ -34,6 +37,7 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Stream;
 import org.apache.kafka.common.message.MetadataRequestData;
@@ -180,6 +184,18 @@ class TokenLoginTest {
             var stream = MetadataServiceGrpc.newBlockingStub(channel(token))
                     .watchMetadata(WatchMetadataRequest.getDefaultInstance());
             stream.next();
+            var late = channel(token).newCall(SecurityServiceGrpc.getWhoAmIMethod(), CallOptions.DEFAULT);
+            var lateStatus = new CompletableFuture<Status>();
+            late.start(
+                    new ClientCall.Listener<>() {
+                        @Override
+                        public void onClose(Status status, Metadata trailers) {
+                            lateStatus.complete(status);
+                        }
+                    },
+                    new Metadata());
+            late.request(1);
+            whoAmI(token); // This flushes the headers of the late call.
             handshake(renewed);
             askMetadata(renewed); // KafkaJS sends requests during a re-authentication.
             assertThat(authenticate(renewed, issuer.accessToken("alice")).sessionLifetimeMs())
@@ -191,6 +207,9 @@ class TokenLoginTest {
                     .isInstanceOf(StatusRuntimeException.class)
                     .hasMessageContaining("the token of User:oidc:alice expired");
             assertThat(TestNode.outcome(() -> whoAmI(token))).isEqualTo("LOGIN_EXPIRED");
+            late.sendMessage(WhoAmIRequest.getDefaultInstance());
+            late.halfClose();
+            assertThat(lateStatus.join().getDescription()).contains("before the request was complete");
             askMetadata(renewed);
         }
     }

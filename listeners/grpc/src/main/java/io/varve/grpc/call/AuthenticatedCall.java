@@ -133,6 +133,15 @@ final class AuthenticatedCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
 
         @Override
         public void onHalfClose() {
+            // A unary call is not watched, and its request can arrive long after the headers that authenticated it.
+            if (getMethodDescriptor().getType() == MethodDescriptor.MethodType.UNARY && caller.hasExpiredToken()) {
+                abort(ErrorReasons.toStatus(ErrorReasons.error(
+                        ErrorReason.ERROR_REASON_LOGIN_EXPIRED,
+                        "the token expired before the request was complete",
+                        "log in again",
+                        Outcome.OUTCOME_NOT_APPLIED,
+                        Map.of())));
+            }
             if (!aborted) {
                 runCharged(super::onHalfClose, 0);
             }
