@@ -27,7 +27,7 @@ async function finish() {
   const { state, page = "" } = JSON.parse(sessionStorage.getItem(PENDING)) ?? {};
   sessionStorage.removeItem(PENDING);
   history.replaceState(null, "", location.pathname + page);
-  // A link from elsewhere must neither log somebody in or out nor put its own text on this page.
+  // A link from elsewhere must neither log a user in or out nor put its own text on this page.
   if (answer.get("state") !== state) return;
   if (answer.has("error")) {
     throw new Error(`The provider has refused the login: ${answer.get("error_description") ?? answer.get("error")}`);
