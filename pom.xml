@@ -34,6 +34,7 @@
     <module>listeners/grpc</module>
     <module>listeners/kafka</module>
     <module>listeners/mqtt</module>
+    <module>mirror</module>
     <module>client</module>
     <module>cluster-node</module>
     <module>dev/simulation</module>
@@ -192,6 +193,11 @@
       <dependency>
         <groupId>io.varve</groupId>
         <artifactId>varve-mqtt-listener</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.varve</groupId>
+        <artifactId>varve-mirror</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

@@ -85,6 +85,10 @@
     </dependency>
     <dependency>
       <groupId>io.varve</groupId>
+      <artifactId>varve-mirror</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.varve</groupId>
       <artifactId>varve-kafka-listener</artifactId>
     </dependency>
     <dependency>
