@@ -14,6 +14,7 @@ import io.varve.proto.v1.LoginRequest;
 import io.varve.proto.v1.LoginResponse;
 import io.varve.proto.v1.LoginServiceGrpc;
 import io.varve.transport.CallFailure;
+import io.varve.transport.ScramClient;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;

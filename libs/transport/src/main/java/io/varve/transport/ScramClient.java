@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.varve.client.internal;
+package io.varve.transport;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.varve.transport.PasswordKeys;
 import java.security.MessageDigest;
 import java.util.Base64;
 import java.util.regex.Matcher;
@@ -14,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * The client's side of one SCRAM conversation (RFC 5802). As with Kafka's clients a password is taken as it stands, without SASLprep, so
  * that one verifier fits both. <i>Not thread-safe.</i>
  */
-final class ScramClient {
+public final class ScramClient {
 
     private static final Pattern CHALLENGE = Pattern.compile("r=([^,]+),s=([^,]+),i=(\\d{1,9})(,.*)?");
     private static final int LEAST_ITERATIONS = 4_096;
@@ -23,17 +22,17 @@ final class ScramClient {
     private final String first;
     private byte @Nullable [] expected;
 
-    ScramClient(String user, String nonce) {
+    public ScramClient(String user, String nonce) {
         this.nonce = nonce;
         this.first = "n=" + user.replace("=", "=3D").replace(",", "=2C") + ",r=" + nonce;
     }
 
-    String firstMessage() {
+    public String firstMessage() {
         return "n,," + first;
     }
 
     /** @throws IllegalArgumentException if no node would ask this */
-    String finalMessage(String mechanism, String challenge, String password) {
+    public String finalMessage(String mechanism, String challenge, String password) {
         Matcher parts = CHALLENGE.matcher(challenge);
         if (!mechanism.matches("SCRAM-SHA-(256|512)")
                 || !parts.matches()
@@ -63,7 +62,7 @@ final class ScramClient {
     }
 
     /** Whether the node has proven that it knows the verifier. */
-    boolean isProof(byte[] message) {
+    public boolean isProof(byte[] message) {
         return expected != null && MessageDigest.isEqual(expected, message);
     }
 }

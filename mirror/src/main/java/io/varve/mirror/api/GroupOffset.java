@@ -1,0 +1,10 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.mirror.api;
+
+/**
+ * A committed offset of a consumer group, or a start offset of a share group. It has no leader epoch (X6).
+ *
+ * @param offset never negative
+ * @param metadata empty if there is none
+ */
+public record GroupOffset(String topic, int partition, long offset, String metadata) {}

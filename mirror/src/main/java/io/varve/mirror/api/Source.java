@@ -1,0 +1,97 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.mirror.api;
+
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads from the source cluster of a link. It has no method that changes the source (X1). <i>Confined to the link's thread.</i>
+ *
+ * <p>No method blocks. Every future completes on the link's thread, and never exceptionally: a failure is an {@link Answer}. A call with nothing to
+ * ask may return a completed future. A returned map has an entry for every key that was asked for, in the order of the request.
+ *
+ * <p>The source connects, authenticates, checks the cluster id, finds group coordinators, splits large requests, obeys the source's quotas and
+ * applies timeouts. The caller finds partition leaders with {@link #metadata}, and repeats failed calls after a delay of its own choice.
+ */
+public interface Source {
+    /** The number of fetch connections to each broker (X24). */
+    int LANES = 4;
+
+    /** The offset of a partition that {@link #listOffsets} returns. */
+    enum OffsetKind {
+        LOG_START,
+        HIGH_WATERMARK,
+        LAST_STABLE
+    }
+
+    /** What has configs. The name of a broker is its id in decimal. */
+    enum ConfigKind {
+        TOPIC,
+        BROKER,
+        GROUP
+    }
+
+    /**
+     * Returns the brokers and topics. It never creates a topic.
+     *
+     * @param topics null for all topics that the link's principal may describe
+     */
+    CompletableFuture<Answer<SourceMetadata>> metadata(@Nullable Collection<String> topics);
+
+    /**
+     * Fetches from one broker, without a fetch session. The caller keeps at most one fetch in flight for each broker and lane, and must
+     * {@linkplain Fetched#release release} a successful answer. A response that exceeds the node's pool fails as {@code OVERSIZED} (X25).
+     */
+    CompletableFuture<Answer<Fetched>> fetch(Fetch fetch);
+
+    /** Asks the leader that each partition names, in the epoch that it names. */
+    CompletableFuture<Map<SourcePartition, Answer<Long>>> listOffsets(
+            Collection<SourcePartition> partitions, OffsetKind kind);
+
+    /** Returns the open transactions of each partition, from the leader that it names. It needs the permission to read the topic. */
+    CompletableFuture<Map<SourcePartition, Answer<List<OpenTransaction>>>> openTransactions(
+            Collection<SourcePartition> partitions);
+
+    /** Returns the effective configs of each resource. */
+    CompletableFuture<Map<String, Answer<SourceConfigs>>> configs(ConfigKind kind, Collection<String> names);
+
+    /**
+     * Lists the groups of all brokers that the link's principal may describe, sorted by name. It fails if any broker fails. A group whose
+     * coordinator is moving can be missing, so absence from the list proves nothing.
+     */
+    CompletableFuture<Answer<List<SourceGroup>>> groups();
+
+    /** Returns the sorted names of the groups that have configs (X18). It is empty for a source that cannot list them, such as Kafka before 4.1. */
+    CompletableFuture<Answer<List<String>>> configuredGroups();
+
+    /** Returns the number of members of each group, of any type, from its coordinator. A group that does not exist has none. */
+    CompletableFuture<Map<String, Answer<Integer>>> members(Collection<String> groups);
+
+    /**
+     * Returns all committed offsets of each consumer group, for the topics that the link's principal may describe. A group that does not exist has
+     * none.
+     *
+     * @param requireStable whether a group with offsets in an open transaction fails as {@code UNSTABLE_OFFSETS}
+     */
+    CompletableFuture<Map<String, Answer<List<GroupOffset>>>> committedOffsets(
+            Collection<String> groups, boolean requireStable);
+
+    /** Returns the start offsets of each share group (X18), with empty metadata. A group that does not exist has none. */
+    CompletableFuture<Map<String, Answer<List<GroupOffset>>>> shareStartOffsets(Collection<String> groups);
+
+    /** Returns all ACLs. It fails as {@code ACLS_DISABLED} if the source has no authorizer. */
+    CompletableFuture<Answer<List<SourceAcl>>> acls();
+
+    /** Returns the sorted names of the users that have SCRAM credentials. */
+    CompletableFuture<Answer<List<String>>> scramUsers();
+
+    /** Returns what the link's principal may do with each topic, as Kafka's names of operations, such as READ and DESCRIBE_CONFIGS. */
+    CompletableFuture<Map<String, Answer<Set<String>>>> authorizedOperations(Collection<String> topics);
+
+    /** Makes one round trip to a broker at its advertised address, and returns the broker's cluster id. */
+    CompletableFuture<Answer<String>> probe(int broker);
+}
