@@ -177,3 +177,32 @@ groups:
         for: 5m
         labels: {severity: ticket}
         annotations: {summary: "{{ $labels.instance }} is at {{ $value | humanizePercentage }} of its limit of MQTT sessions"}
+      - alert: VarveMirrorTopicsPaused
+        expr: max by (job, cluster, namespace, link) (varve_mirror_paused_topics) > 0
+        for: 5m
+        labels: {severity: ticket}
+        annotations: {summary: "link {{ $labels.link }} has {{ $value }} paused topics"}
+      - alert: VarveMirrorSourceUnavailable
+        # The window is shorter than "for", so that the errors of one leader change do not fire it.
+        expr: sum by (job, cluster, namespace, link) (rate(varve_mirror_source_errors_total[2m])) > 0
+        for: 5m
+        labels: {severity: ticket}
+        annotations: {summary: "link {{ $labels.link }} keeps failing to read its source"}
+      - alert: VarveMirrorBehind
+        expr: max by (job, cluster, namespace, link) (varve_mirror_lag_seconds) > 60
+        for: 10m
+        labels: {severity: ticket}
+        annotations: {summary: "a partition of link {{ $labels.link }} has been behind its source for {{ $value }} s"}
+      - alert: VarveMirrorCheckpointOld
+        expr: max by (job, cluster, namespace, link) (varve_mirror_checkpoint_age_seconds) >= 300
+        labels: {severity: ticket}
+        annotations:
+          summary: "link {{ $labels.link }} last copied committed offsets {{ $value }} s ago; varve mirror status names the cause"
+      - alert: VarveMirrorOffsetsSkipped
+        expr: sum by (job, cluster, namespace, link) (increase(varve_mirror_skipped_offsets_total[1h])) > 0
+        labels: {severity: ticket}
+        annotations: {summary: "the source of link {{ $labels.link }} deleted records before they were copied"}
+      - alert: VarveMirrorSourceWritten
+        expr: max by (job, cluster, namespace, link) (varve_mirror_source_writes_after_promotion) > 0
+        labels: {severity: ticket}
+        annotations: {summary: "the source of link {{ $labels.link }} has gained {{ $value }} offsets in promoted topics"}

@@ -144,3 +144,28 @@ tests:
       - expr: count by (instance) (ALERTS{alertname="VarveCompactionFallsBehind"})
         eval_time: 90m
         exp_samples: [{labels: '{instance="growing"}', value: 1}]
+  - name: a link in trouble fires its alerts, and one of the same name with passing faults fires none
+    interval: 1m
+    input_series:
+      - {series: 'varve_mirror_paused_topics{LABEL="a", link="old"}', values: 2x20}
+      - {series: 'varve_mirror_paused_topics{LABEL="b", link="old"}', values: 0x20}
+      - {series: 'varve_mirror_source_errors_total{LABEL="a", link="old"}', values: 0+3x20}
+      - {series: 'varve_mirror_source_errors_total{LABEL="b", link="old"}', values: 0x14 9x5}
+      - {series: 'varve_mirror_lag_seconds{LABEL="a", link="old"}', values: 100+60x20}
+      - {series: 'varve_mirror_lag_seconds{LABEL="b", link="old"}', values: 0x15 90x4}
+      - {series: 'varve_mirror_checkpoint_age_seconds{LABEL="a", link="old"}', values: 0+60x20}
+      - {series: 'varve_mirror_checkpoint_age_seconds{LABEL="b", link="old"}', values: 299x20}
+      - {series: 'varve_mirror_skipped_offsets_total{LABEL="a", link="old"}', values: 0x10 7x9}
+      - {series: 'varve_mirror_skipped_offsets_total{LABEL="b", link="old"}', values: 7x20}
+      - {series: 'varve_mirror_source_writes_after_promotion{LABEL="a", link="old"}', values: 0x19 1}
+      - {series: 'varve_mirror_source_writes_after_promotion{LABEL="b", link="old"}', values: 0x20}
+    promql_expr_test:
+      - expr: count by (alertname, LABEL, link) (ALERTS{alertname=~"VarveMirror.*", alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - {labels: '{alertname="VarveMirrorTopicsPaused", LABEL="a", link="old"}', value: 1}
+          - {labels: '{alertname="VarveMirrorSourceUnavailable", LABEL="a", link="old"}', value: 1}
+          - {labels: '{alertname="VarveMirrorBehind", LABEL="a", link="old"}', value: 1}
+          - {labels: '{alertname="VarveMirrorCheckpointOld", LABEL="a", link="old"}', value: 1}
+          - {labels: '{alertname="VarveMirrorOffsetsSkipped", LABEL="a", link="old"}', value: 1}
+          - {labels: '{alertname="VarveMirrorSourceWritten", LABEL="a", link="old"}', value: 1}

@@ -12,6 +12,7 @@ import io.varve.broker.data.RecordDeletions;
 import io.varve.broker.diagnostics.Diagnostics;
 import io.varve.broker.group.GroupOperations;
 import io.varve.broker.group.LocalGroups;
+import io.varve.broker.mirror.MirrorAdmin;
 import io.varve.broker.mqtt.admin.MqttAdmin;
 import io.varve.broker.queue.NodeQueues;
 import io.varve.broker.queue.QueueOperations;
@@ -41,7 +42,11 @@ public record Broker(
         Diagnostics diagnostics) {
     /** The operations that coordinators serve. */
     public record Coordinators(
-            GroupOperations groups, TransactionOperations transactions, QueueOperations queues, MqttAdmin mqtt) {}
+            GroupOperations groups,
+            TransactionOperations transactions,
+            QueueOperations queues,
+            MqttAdmin mqtt,
+            MirrorAdmin mirrors) {}
 
     public GroupOperations groups() {
         return coordinators.groups();
@@ -57,6 +62,10 @@ public record Broker(
 
     public MqttAdmin mqtt() {
         return coordinators.mqtt();
+    }
+
+    public MirrorAdmin mirrors() {
+        return coordinators.mirrors();
     }
 
     /** Assembles the control side around the data plane. Closing {@link #watchers} stops the one thread that this starts. */
@@ -83,6 +92,7 @@ public record Broker(
                 groups::requireNoConsumerGroup);
         var queueAdmin = new QueueAdmin(context, queues.states(), queues.cores(), admin, groups, data);
         var watchers = new MetadataWatchers(context.image(), admin.metadata(), tasks);
+        var mirrors = new MirrorAdmin(access);
         return new Broker(
                 context.node(),
                 context.image(),
@@ -90,7 +100,7 @@ public record Broker(
                 data,
                 admin,
                 watchers,
-                new Coordinators(groups, transactions, new QueueOperations(queues, queueAdmin), mqtt),
+                new Coordinators(groups, transactions, new QueueOperations(queues, queueAdmin), mqtt, mirrors),
                 new Diagnostics(context, groups, transactions, queueAdmin, mqtt, access, data.queries()));
     }
 

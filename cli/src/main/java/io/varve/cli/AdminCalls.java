@@ -8,6 +8,7 @@ import io.varve.client.internal.messages.AdminMessages;
 import io.varve.client.internal.messages.ClusterMessages;
 import io.varve.client.internal.messages.ConfigMessages;
 import io.varve.client.internal.messages.GroupMessages;
+import io.varve.client.internal.messages.MirrorMessages;
 import io.varve.client.internal.messages.MqttMessages;
 import io.varve.client.internal.messages.PlacementMessages;
 import io.varve.client.internal.messages.QueueMessages;
@@ -50,6 +51,10 @@ public record AdminCalls(Console console, ConnectionOptions connection, VarveCli
 
     public <T> T groups(Function<GroupMessages, CompletableFuture<T>> call) {
         return ask(messages().groupMessages(), call);
+    }
+
+    public <T> T mirrors(Function<MirrorMessages, CompletableFuture<T>> call) {
+        return ask(messages().mirrorMessages(), call);
     }
 
     public <T> T mqtt(Function<MqttMessages, CompletableFuture<T>> call) {

@@ -107,7 +107,8 @@ public final class Failures {
     }
 
     private static String oneLine(String text) {
-        return text.strip().replaceAll("\\s*\\R\\s*", " ");
+        // A message may quote a name from another cluster.
+        return Table.printable(text.strip().replaceAll("\\s*\\R\\s*", " "));
     }
 
     private static String asJson(CommandFailure failure) {

@@ -16,6 +16,7 @@ import io.varve.cli.demo.DemoCommand;
 import io.varve.cli.group.GroupCommand;
 import io.varve.cli.kubernetes.KubernetesCommand;
 import io.varve.cli.local.LocalCommand;
+import io.varve.cli.mirror.MirrorCommand;
 import io.varve.cli.mqtt.MqttCommand;
 import io.varve.cli.partition.PartitionCommand;
 import io.varve.cli.profile.ProfileCommand;
@@ -76,6 +77,7 @@ public final class VarveCommand implements Runnable {
             QuorumCommand.class,
             BrokerCommand.class,
             ReassignCommand.class,
+            MirrorCommand.class,
             WhyCommand.class,
             CertCommand.class,
             UserCommand.class,

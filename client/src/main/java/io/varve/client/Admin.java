@@ -111,6 +111,12 @@ public interface Admin {
                 "queues is not supported by this implementation of Admin: use VarveClient.admin()");
     }
 
+    /** Returns the operations for links, which copy topics and committed offsets from another cluster. */
+    default AdminMirrors mirrors() {
+        throw new UnsupportedOperationException(
+                "mirrors is not supported by this implementation of Admin: use VarveClient.admin()");
+    }
+
     /** Returns the version, features and limits of the node that answers the request. */
     CompletableFuture<ServerInfo> serverInfo();
 

@@ -57,6 +57,7 @@ class MonitoringIT {
                 .matcher(Files.readString(PROMETHEUS.resolve("alarms.yaml")))
                 .results()
                 .filter(name -> !name.group().equals("varve_state_memory_holder_bytes")) // Healthy nodes lack it.
+                .filter(name -> !name.group().startsWith("varve_mirror_")) // They exist only for a link.
                 .forEach(name -> queries.add(name.group()));
 
         try (Shop shop = new Shop(nodes.client());

@@ -13,7 +13,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /** Rules as people type and read them: {@code allow billing read topic:orders-*}. */
-final class AclSyntax {
+public final class AclSyntax {
     private static final String USER = AclWords.USER;
     private static final String ANY = AclWords.ANY;
 
@@ -95,7 +95,7 @@ final class AclSyntax {
     }
 
     /** As the commands take it. */
-    static String of(AccessRule rule) {
+    public static String of(AccessRule rule) {
         return String.join(" ", AclWords.of(rule));
     }
 }

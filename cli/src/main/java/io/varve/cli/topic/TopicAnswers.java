@@ -6,35 +6,18 @@ import io.varve.client.CreateTopicResult;
 import io.varve.client.DeleteRecordsResult;
 import io.varve.client.DeleteTopicResult;
 import io.varve.client.Outcome;
-import io.varve.client.PartitionDescription;
-import io.varve.client.TopicDescription;
-import io.varve.client.TopicListing;
 import io.varve.client.VarveException;
-import io.varve.proto.v1.ConfigEntry;
 import io.varve.proto.v1.CreateTopicsResponse;
 import io.varve.proto.v1.DeleteRecordsResponse;
 import io.varve.proto.v1.DeleteTopicsResponse;
-import io.varve.proto.v1.DescribeTopicsResponse;
 import io.varve.proto.v1.Error;
 import io.varve.proto.v1.ErrorReason;
-import io.varve.proto.v1.ListTopicsResponse;
 import java.util.Base64;
 import java.util.List;
 
 /** The client's values as the answers of the API that they came from, for JSON output. Stateless. */
 final class TopicAnswers {
     private TopicAnswers() {}
-
-    static ListTopicsResponse list(List<TopicListing> topics) {
-        ListTopicsResponse.Builder answer = ListTopicsResponse.newBuilder();
-        topics.forEach(topic -> answer.addTopicsBuilder()
-                .setName(topic.name())
-                .setTopicId(topic.topicId())
-                .setPartitions(topic.partitions())
-                .setReplicationFactor(topic.replicationFactor())
-                .setDurability(topic.durability()));
-        return answer.build();
-    }
 
     static CreateTopicsResponse create(List<CreateTopicResult> results) {
         CreateTopicsResponse.Builder answer = CreateTopicsResponse.newBuilder();
@@ -69,47 +52,6 @@ final class TopicAnswers {
             result.error().ifPresent(failure -> item.setError(error(failure)));
         }
         return answer.build();
-    }
-
-    static DescribeTopicsResponse describe(List<TopicDescription> topics) {
-        DescribeTopicsResponse.Builder answer = DescribeTopicsResponse.newBuilder();
-        for (TopicDescription topic : topics) {
-            io.varve.proto.v1.TopicDescription.Builder item =
-                    answer.addTopicsBuilder().setName(topic.name());
-            if (topic.error().isPresent()) {
-                item.setError(error(topic.error().get()));
-                continue;
-            }
-            item.setTopicId(topic.topicId())
-                    .setReplicationFactor(topic.replicationFactor())
-                    .setMinInsyncReplicas(topic.minInsyncReplicas())
-                    .setDurability(topic.durability());
-            topic.configs()
-                    .forEach(config -> item.addConfigs(ConfigEntry.newBuilder()
-                            .setName(config.name())
-                            .setValue(config.value())
-                            .setIsDefault(config.isDefault())));
-            topic.partitions().forEach(partition -> item.addPartitions(partition(partition)));
-        }
-        return answer.build();
-    }
-
-    private static io.varve.proto.v1.PartitionDescription partition(PartitionDescription partition) {
-        return io.varve.proto.v1.PartitionDescription.newBuilder()
-                .setPartition(partition.partition())
-                .setLeader(partition.leader())
-                .setLeaderEpoch(partition.leaderEpoch())
-                .setPartitionEpoch(partition.partitionEpoch())
-                .addAllReplicas(partition.replicaSets().replicas())
-                .addAllIsr(partition.replicaSets().isr())
-                .addAllElr(partition.replicaSets().elr())
-                .setLogStartOffset(partition.offsets().logStartOffset())
-                .setHighWatermark(partition.offsets().highWatermark())
-                .setLogEndOffset(partition.offsets().logEndOffset())
-                .setFlushedEndOffset(partition.offsets().flushedEndOffset())
-                .setSizeBytes(partition.sizeBytes())
-                .setStatus(partition.status())
-                .build();
     }
 
     private static Error error(VarveException failure) {

@@ -6,8 +6,9 @@ import io.varve.cli.NodeIds;
 import io.varve.cli.ReportCommand;
 import io.varve.cli.Table;
 import io.varve.cli.Units;
-import io.varve.client.PartitionDescription;
-import io.varve.client.TopicDescription;
+import io.varve.proto.v1.DescribeTopicsResponse;
+import io.varve.proto.v1.PartitionDescription;
+import io.varve.proto.v1.TopicDescription;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -29,15 +30,15 @@ final class TopicDescribe extends ReportCommand {
 
     @Override
     protected int run() {
-        List<TopicDescription> topics = connect().admin(admin -> admin.describeTopics(names));
+        DescribeTopicsResponse response = connect().topics(admin -> admin.describe(names));
         ItemFailures failures = new ItemFailures();
         List<String> reports = new ArrayList<>();
-        for (TopicDescription topic : topics) {
-            if (failures.note(topic.error())) {
+        for (TopicDescription topic : response.getTopicsList()) {
+            if (failures.note(topic.hasError(), topic.getError())) {
                 reports.add(render(topic));
             }
         }
-        return finish(failures, TopicAnswers.describe(topics), String.join("\n", reports));
+        return finish(failures, response, String.join("\n", reports));
     }
 
     private String render(TopicDescription topic) {
@@ -55,45 +56,48 @@ final class TopicDescribe extends ReportCommand {
                 ">FLUSHED",
                 ">SIZE",
                 "STATUS");
-        for (PartitionDescription partition : topic.partitions()) {
-            records += partition.offsets().highWatermark() - partition.offsets().logStartOffset();
-            bytes += partition.sizeBytes();
+        for (PartitionDescription partition : topic.getPartitionsList()) {
+            records += partition.getHighWatermark() - partition.getLogStartOffset();
+            bytes += partition.getSizeBytes();
             table.row(
-                    partition.partition(),
-                    partition.leader() == 0 ? "none" : partition.leader(),
-                    partition.leaderEpoch(),
-                    NodeIds.text(partition.replicaSets().replicas()),
-                    NodeIds.text(partition.replicaSets().isr()),
-                    partition.offsets().logStartOffset(),
-                    partition.offsets().highWatermark(),
-                    partition.offsets().logEndOffset(),
-                    partition.offsets().flushedEndOffset(),
-                    Units.humanBytes(partition.sizeBytes()),
+                    partition.getPartition(),
+                    partition.getLeader() == 0 ? "none" : partition.getLeader(),
+                    partition.getLeaderEpoch(),
+                    NodeIds.text(partition.getReplicasList()),
+                    NodeIds.text(partition.getIsrList()),
+                    partition.getLogStartOffset(),
+                    partition.getHighWatermark(),
+                    partition.getLogEndOffset(),
+                    partition.getFlushedEndOffset(),
+                    Units.humanBytes(partition.getSizeBytes()),
                     status(partition));
         }
         String head = "TOPIC %s   ID %s   PARTITIONS %d   RF %d   MIN-ISR %d   DURABILITY %s%n"
                 .formatted(
-                        topic.name(),
-                        topic.topicId(),
-                        topic.partitions().size(),
-                        topic.replicationFactor(),
-                        topic.minInsyncReplicas(),
-                        topic.durability());
+                        topic.getName(),
+                        topic.getTopicId(),
+                        topic.getPartitionsCount(),
+                        topic.getReplicationFactor(),
+                        topic.getMinInsyncReplicas(),
+                        topic.getDurability());
         String totals = "RECORDS %s   SIZE %s%n".formatted(Units.grouped(records), Units.humanBytes(bytes));
-        String configs = topic.configs().stream()
-                .filter(config -> allConfigs || !config.isDefault())
+        String configs = topic.getConfigsList().stream()
+                .filter(config -> allConfigs || !config.getIsDefault())
                 .map(config -> "CONFIG %s=%s%s%n"
-                        .formatted(config.name(), config.value(), config.isDefault() ? "   (default)" : ""))
+                        .formatted(config.getName(), config.getValue(), config.getIsDefault() ? "   (default)" : ""))
                 .collect(Collectors.joining());
-        return head + totals + configs + table.render();
+        String mode = TopicList.mode(topic.getMode(), topic.getLink())
+                .map(text -> "MODE " + text + "\n")
+                .orElse("");
+        return head + mode + totals + configs + table.render();
     }
 
     /** What the leader says of itself, unless that is well and a follower is not. */
     private static String status(PartitionDescription partition) {
-        List<Integer> missing = new ArrayList<>(partition.replicaSets().replicas());
-        missing.removeAll(partition.replicaSets().isr());
-        return partition.status().equals("ok") && !missing.isEmpty()
+        List<Integer> missing = new ArrayList<>(partition.getReplicasList());
+        missing.removeAll(partition.getIsrList());
+        return partition.getStatus().equals("ok") && !missing.isEmpty()
                 ? "under-replicated (" + NodeIds.text(missing) + ")"
-                : partition.status();
+                : partition.getStatus();
     }
 }

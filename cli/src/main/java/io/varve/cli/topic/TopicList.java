@@ -5,8 +5,11 @@ import io.varve.cli.CommandFailure;
 import io.varve.cli.ExitStatus;
 import io.varve.cli.ReportCommand;
 import io.varve.cli.Table;
-import io.varve.client.TopicListing;
+import io.varve.proto.v1.ListTopicsResponse;
+import io.varve.proto.v1.TopicListing;
+import io.varve.proto.v1.TopicMode;
 import java.util.List;
+import java.util.Optional;
 import java.util.regex.Pattern;
 import java.util.regex.PatternSyntaxException;
 import picocli.CommandLine.Command;
@@ -31,15 +34,36 @@ final class TopicList extends ReportCommand {
     @Override
     protected int run() {
         Pattern pattern = pattern();
-        List<TopicListing> topics = connect().admin(admin -> admin.listTopics(internal));
+        List<TopicListing> topics =
+                connect().topics(admin -> admin.list(internal)).getTopicsList();
         List<TopicListing> chosen = topics.stream()
-                .filter(topic -> pattern.matcher(topic.name()).find())
+                .filter(topic -> pattern.matcher(topic.getName()).find())
                 .toList();
-        Table table = new Table("TOPIC", ">PARTITIONS", ">REPLICAS", "DURABILITY");
-        chosen.forEach(
-                topic -> table.row(topic.name(), topic.partitions(), topic.replicationFactor(), topic.durability()));
-        print(TopicAnswers.list(chosen), table::render);
+        print(ListTopicsResponse.newBuilder().addAllTopics(chosen), () -> render(chosen));
         return ExitStatus.OK.code();
+    }
+
+    /** The last column is empty, including its heading, while all topics are writable. */
+    static String render(List<TopicListing> topics) {
+        boolean hasModes = topics.stream()
+                .anyMatch(topic -> mode(topic.getMode(), topic.getLink()).isPresent());
+        Table table = new Table("TOPIC", ">PARTITIONS", ">REPLICAS", "DURABILITY", hasModes ? "MODE" : "");
+        topics.forEach(topic -> table.row(
+                topic.getName(),
+                topic.getPartitions(),
+                topic.getReplicationFactor(),
+                topic.getDurability(),
+                mode(topic.getMode(), topic.getLink()).orElse(hasModes ? "writable" : "")));
+        return table.render();
+    }
+
+    /** Returns empty for a writable topic. */
+    static Optional<String> mode(TopicMode mode, String link) {
+        return switch (mode) {
+            case TOPIC_MODE_READ_ONLY -> Optional.of("read-only");
+            case TOPIC_MODE_MIRROR -> Optional.of("mirror of link " + link);
+            default -> Optional.empty();
+        };
     }
 
     private Pattern pattern() {

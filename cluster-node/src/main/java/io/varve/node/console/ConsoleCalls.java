@@ -76,6 +76,7 @@ public final class ConsoleCalls implements AutoCloseable {
             "DescribeMqttSession",
             "ListMqttRetained",
             "ListReassignments",
+            "DescribeMirrors",
             "ListUsers",
             "ListRoles",
             "ListRules",

@@ -7,6 +7,7 @@ import { clusterPage, nodePage } from "./cluster.js";
 import { ActionDialog, actionFailure } from "./dialog.js";
 import { time } from "./format.js";
 import { groupPage, groupsPage } from "./groups.js";
+import { mirrorPage, mirrorsPage } from "./mirrors.js";
 import { mqttPage, retainedPage, sessionPage, sessionsPage } from "./mqtt.js";
 import { address, failure, field, form, quiet, state } from "./parts.js";
 import { h, render } from "./preact.js";
@@ -28,6 +29,7 @@ const TABS = {
   queues: "Queues",
   transactions: "Transactions",
   mqtt: "MQTT",
+  mirrors: "Mirroring",
   users: "Access",
 };
 const PAGES = {
@@ -50,6 +52,8 @@ const PAGES = {
   sessions: { tab: "mqtt", load: sessionsPage, title: () => "MQTT sessions" },
   session: { tab: "mqtt", load: sessionPage, title: ({ id = "" }) => `MQTT session ${id}` },
   retained: { tab: "mqtt", load: retainedPage, title: () => "Retained MQTT messages" },
+  mirrors: { tab: "mirrors", load: mirrorsPage, title: () => "Mirroring" },
+  mirror: { tab: "mirrors", load: mirrorPage, title: ({ name = "" }) => `Link ${name}` },
   users: { tab: "users", load: usersPage, title: () => "Users" },
   roles: { tab: "users", load: rolesPage, title: () => "Roles" },
   acls: { tab: "users", load: aclsPage, title: () => "ACLs" },

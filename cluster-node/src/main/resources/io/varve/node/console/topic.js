@@ -59,6 +59,7 @@ async function detailsTab(query) {
       Replicas: found.replicationFactor,
       "Minimum ISR": found.minInsyncReplicas,
       Durability: found.durability,
+      ...(found.link && { "Mirror of link": link(found.link, "mirror", { name: found.link }) }),
     }),
     why(explained),
     topicPlot(history, topic),

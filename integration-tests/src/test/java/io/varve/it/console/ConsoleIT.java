@@ -54,6 +54,7 @@ class ConsoleIT {
             browser.click("Replication").click("Reassignments").sees("No reassignment is in progress");
             browser.press("Transactions").sees("There are no open transactions");
             browser.press("Queues").sees("There are no queues");
+            MirrorPages.check(browser);
             try (Shop shop = new Shop(nodes.client())) {
                 browser.press("Groups").sees("billing", "stable", "audit");
                 browser.looksRight("groups");

@@ -6,6 +6,7 @@ import io.varve.client.Admin;
 import io.varve.client.AdminCluster;
 import io.varve.client.AdminConfigs;
 import io.varve.client.AdminGroups;
+import io.varve.client.AdminMirrors;
 import io.varve.client.AdminMqtt;
 import io.varve.client.AdminPlacement;
 import io.varve.client.AdminQueues;
@@ -29,6 +30,7 @@ import io.varve.client.internal.messages.AdminMessages;
 import io.varve.client.internal.messages.ClusterMessages;
 import io.varve.client.internal.messages.ConfigMessages;
 import io.varve.client.internal.messages.GroupMessages;
+import io.varve.client.internal.messages.MirrorMessages;
 import io.varve.client.internal.messages.MqttMessages;
 import io.varve.client.internal.messages.PlacementMessages;
 import io.varve.client.internal.messages.QueueMessages;
@@ -90,6 +92,16 @@ public final class GrpcAdmin implements Admin, AdminMessages {
     @Override
     public MqttMessages mqttMessages() {
         return new MqttMessages(context);
+    }
+
+    @Override
+    public AdminMirrors mirrors() {
+        return new GrpcMirrors(context);
+    }
+
+    @Override
+    public MirrorMessages mirrorMessages() {
+        return new MirrorMessages(context);
     }
 
     @Override

@@ -18,6 +18,8 @@ public interface AdminMessages {
 
     GroupMessages groupMessages();
 
+    MirrorMessages mirrorMessages();
+
     MqttMessages mqttMessages();
 
     PlacementMessages placementMessages();

@@ -73,7 +73,8 @@ public final class ControlServices implements AutoCloseable {
                 metadataService(),
                 groupService(),
                 transactionService(),
-                mqttService());
+                mqttService(),
+                MirrorServices.of(broker.mirrors(), replies));
     }
 
     private BindableService topicService() {

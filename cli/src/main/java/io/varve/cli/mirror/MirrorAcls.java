@@ -1,0 +1,52 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.cli.mirror;
+
+import io.varve.cli.Units;
+import io.varve.cli.access.AclSyntax;
+import io.varve.proto.ShellWord;
+import io.varve.proto.v1.CopyMirrorAclsRequest;
+import io.varve.proto.v1.CopyMirrorAclsResponse;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+@Command(
+        name = "acls",
+        description = {
+            "List the source's ACLs that this cluster lacks, or add them.",
+            "Passwords cannot be copied, so the command also lists the users to create. If Varve cannot express one of the source's"
+                    + " DENY ACLs, nothing is added, and the exit code is 10."
+        },
+        footer = {"  varve mirror acls old", "  varve mirror acls old --apply"})
+final class MirrorAcls extends LinkCommand {
+    @Option(names = "--apply", description = "Add the missing ACLs. No ACL is removed.")
+    private boolean apply;
+
+    @Override
+    protected int run() {
+        var request = CopyMirrorAclsRequest.newBuilder().setName(link).setApply(apply);
+        CopyMirrorAclsResponse response = connect().mirrors(mirrors -> mirrors.copyAcls(request.build()));
+        print(response, () -> render(response));
+        return exitCode(response.getProblemsCount() == 0);
+    }
+
+    private String render(CopyMirrorAclsResponse response) {
+        StringBuilder text = new StringBuilder();
+        response.getMissingList().forEach(acl -> text.append(MirrorReport.line("+ " + AclSyntax.of(acl))));
+        text.append(MirrorReport.findings("skipped", response.getSkippedList()));
+        text.append(MirrorReport.findings("problem", response.getProblemsList()));
+        response.getMissingUsersList()
+                .forEach(user ->
+                        text.append(MirrorReport.line("missing user: varve user create " + ShellWord.of(user))));
+        String missing = Units.counted(response.getMissingCount(), "ACL");
+        String present = Units.grouped(response.getPresent()) + " present already";
+        if (response.getProblemsCount() > 0) {
+            return text + "no ACL can be added, because that would allow what the source denies\n";
+        }
+        if (response.getApplied()) {
+            return text + "added " + missing + ", " + present + "\n";
+        }
+        return text + missing + " missing, " + present
+                + (response.getMissingCount() == 0 ? "" : "; add them with varve mirror acls " + link + " --apply")
+                + "\n";
+    }
+}

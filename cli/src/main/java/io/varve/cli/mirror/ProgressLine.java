@@ -1,0 +1,45 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.cli.mirror;
+
+import io.varve.cli.Console;
+import io.varve.cli.Table;
+import java.time.Duration;
+
+/**
+ * A line of progress on standard error. On a screen it overwrites itself. Elsewhere it is printed every ten seconds, unless a program reads
+ * the output. <i>Thread-safe.</i>
+ */
+final class ProgressLine implements AutoCloseable {
+    private static final long LOG_INTERVAL_NANOS = Duration.ofSeconds(10).toNanos();
+    private static final String ERASE = "\r\u001b[K";
+
+    /** A line that wraps could not be erased, so wrapping is off while it is written. */
+    private static final String UNWRAPPED = "\u001b[?7l%s\u001b[?7h";
+
+    private final Console console;
+    private final boolean forPrograms;
+    private long nextLogNanos = System.nanoTime();
+
+    ProgressLine(Console console, boolean forPrograms) {
+        this.console = console;
+        this.forPrograms = forPrograms;
+    }
+
+    synchronized void show(String text) {
+        if (console.showsProgress()) {
+            console.err().print(ERASE + UNWRAPPED.formatted(Table.printable(text)));
+            console.err().flush();
+        } else if (!forPrograms && System.nanoTime() - nextLogNanos >= 0) {
+            nextLogNanos = System.nanoTime() + LOG_INTERVAL_NANOS;
+            console.err().println(Table.printable(text));
+        }
+    }
+
+    @Override
+    public synchronized void close() {
+        if (console.showsProgress()) {
+            console.err().print(ERASE);
+            console.err().flush();
+        }
+    }
+}
