@@ -68,9 +68,9 @@ final class LogUpkeep {
     }
 
     /** Trims the log. The caller has checked that this replica is the leader. */
-    void trim(long offset, CompletableFuture<OffsetAnswer> answer) {
+    void trim(long offset, int linkEpoch, CompletableFuture<OffsetAnswer> answer) {
         int epoch = replica.leaderEpoch();
-        replica.trim(offset, new StartMoved() {
+        replica.trim(offset, linkEpoch, new StartMoved() {
             @Override
             public void moved(long logStartOffset) {
                 answer.complete(new OffsetAnswer.Found(logStartOffset, OffsetAnswer.NO_TIMESTAMP, epoch));

@@ -120,6 +120,11 @@ public final class Partition {
         }
     }
 
+    /** Appends the batches that a link has copied (X5), and takes ownership of their chunks. Calls of one thread keep their order. */
+    public void appendCopy(CopyAppend copy) {
+        event(() -> replica.appendCopy(copy, loop.nowNanos(), loop.nowMillis()));
+    }
+
     /** Appends an abort marker for an operator (T14). It is rejected with INVALID_TXN_STATE or INVALID_PRODUCER_EPOCH unless that transaction is open. */
     public void abortOpenTransaction(
             long producerId, short producerEpoch, long deadlineNanos, AppendCompletion completion) {
@@ -152,10 +157,7 @@ public final class Partition {
             int leaderEpoch,
             long deadlineNanos,
             AppendCompletion completion) {
-        ByteBuffer batch = marker.encode(loop.nowMillis());
-        Chunk chunk = Chunk.of(runtime.allocator()
-                .directBuffer(batch.remaining(), batch.remaining())
-                .writeBytes(batch));
+        Chunk chunk = Chunk.copyOf(marker.encode(loop.nowMillis()), runtime.allocator());
         replica.appendMarker(
                 new Append(chunk, AckLevel.ALL, leaderEpoch, deadlineNanos, completion),
                 position,
@@ -267,9 +269,28 @@ public final class Partition {
      * the leader can trim. The result is the new log start offset, once every electable replica has it on disk (P45).
      */
     public CompletableFuture<OffsetAnswer> trim(long offset) {
+        return trimCopy(offset, Append.ANY_EPOCH);
+    }
+
+    /** As {@link #trim}, for a link. It is refused unless the partition is a mirror in this leader epoch (X12), on which {@link #trim} is refused. */
+    public CompletableFuture<OffsetAnswer> trimCopy(long offset, int leaderEpoch) {
         CompletableFuture<OffsetAnswer> answer = new CompletableFuture<>();
-        loop.post(() -> shell.trim(offset, answer));
+        loop.post(() -> shell.trim(offset, leaderEpoch, answer));
         return answer;
+    }
+
+    /** Returns the state of the log, or empty unless this replica is the leader. */
+    public CompletableFuture<Optional<LeaderState>> leaderState() {
+        return ask(() -> Optional.ofNullable(replica.leader()).map(leader -> leader.state(replica.lastStableOffset())));
+    }
+
+    /**
+     * Returns a heap copy of the last batch below the high watermark that has a record or a marker (X11), or empty if the log has none. The batch
+     * may begin below the log start offset. The future fails with a {@link LogException} if the log cannot be read.
+     */
+    public CompletableFuture<Optional<ByteBuffer>> lastNonEmptyBatch() {
+        return ask(replica::highWatermark)
+                .thenApplyAsync(end -> LastBatch.below(log, end, runtime.allocator()), runtime.coldReads());
     }
 
     /**

@@ -228,12 +228,12 @@ final class ReplicaShell extends LoopMember {
         return upkeep;
     }
 
-    void trim(long offset, CompletableFuture<OffsetAnswer> answer) {
+    void trim(long offset, int linkEpoch, CompletableFuture<OffsetAnswer> answer) {
         OffsetAnswer.Refused refused = readers.whyEndUnknown();
         if (refused != null) {
             answer.complete(refused);
         } else {
-            upkeep.trim(offset, answer);
+            upkeep.trim(offset, linkEpoch, answer);
         }
     }
 

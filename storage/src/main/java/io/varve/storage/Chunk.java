@@ -2,6 +2,7 @@
 package io.varve.storage;
 
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.UnpooledByteBufAllocator;
 import io.varve.record.BatchFilter;
 import io.varve.record.BatchHeader;
@@ -41,6 +42,7 @@ public final class Chunk {
     private long baseOffset;
     private int leaderEpoch;
     private long maxTimestamp;
+    private long tombstoneHorizonMax = Long.MAX_VALUE;
     private boolean readOnly;
     private volatile int references = 1; // volatile: updated by any thread through REFERENCES
 
@@ -83,6 +85,12 @@ public final class Chunk {
         return new Chunk(owned, bytes);
     }
 
+    /** As {@link #of}, with a copy of the buffer's remaining bytes. The buffer's position does not move. */
+    public static Chunk copyOf(ByteBuffer batch, ByteBufAllocator allocator) {
+        int size = batch.remaining();
+        return of(allocator.directBuffer(size, size).writeBytes(batch.duplicate()));
+    }
+
     /**
      * Splits a buffer of whole batches, as {@link PartitionLog#read} returns it, into one read-only chunk per batch. It takes over the
      * caller's reference to the buffer.
@@ -114,9 +122,7 @@ public final class Chunk {
             throw new IllegalArgumentException(empty + " cannot be cut to an empty batch from offset " + fromOffset);
         }
         ByteBuffer rest = BatchFilter.empty(fromOffset, empty.endOffset(), empty.leaderEpoch, empty.maxTimestamp);
-        Chunk chunk = of(UnpooledByteBufAllocator.DEFAULT
-                .directBuffer(rest.remaining(), rest.remaining())
-                .writeBytes(rest));
+        Chunk chunk = copyOf(rest, UnpooledByteBufAllocator.DEFAULT);
         chunk.makeReadOnly();
         return chunk;
     }
@@ -175,9 +181,19 @@ public final class Chunk {
         return recordCount;
     }
 
-    /** Returns whether compaction has removed records from the batch, so that it has fewer records than offsets. */
-    public boolean isThinned() {
+    /** Returns whether the batch has fewer records than offsets, as a compacted batch or a filler has. */
+    public boolean isSparse() {
         return recordCount <= lastOffsetDelta;
+    }
+
+    /** Returns the offset to which this batch raises a log's tombstone horizon, or 0. A sparse batch may have lost tombstones on another replica. */
+    public long tombstoneHorizon() {
+        return isSparse() ? Math.min(endOffset(), tombstoneHorizonMax) : 0;
+    }
+
+    /** States that no replica of this partition has removed a tombstone of the batch at or above {@code offset} (X10). Call it before staging. */
+    public void limitTombstoneHorizon(long offset) {
+        tombstoneHorizonMax = offset;
     }
 
     public int sizeBytes() {

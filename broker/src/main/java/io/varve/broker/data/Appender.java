@@ -11,6 +11,7 @@ import io.varve.proto.v1.Acks;
 import io.varve.proto.v1.Error;
 import io.varve.proto.v1.ErrorReason;
 import io.varve.proto.v1.Operation;
+import io.varve.record.BatchCopy;
 import io.varve.record.BatchHeader;
 import io.varve.record.InvalidBatchException;
 import io.varve.record.ProducedHeader;
@@ -237,7 +238,8 @@ public final class Appender implements AutoCloseable {
         ByteBuffer bytes = batch.batch().nioBuffer();
         plane.writer().check(partition, bytes, pending);
         long producerId = BatchHeader.producerId(bytes, 0);
-        if (path != null && InternalProducers.contains(producerId)) { // P57: it could never be evicted.
+        // P57: an internal id could never be evicted. X7: a copied one is not checked for duplicates.
+        if ((path != null && InternalProducers.contains(producerId)) || BatchCopy.isCopiedProducer(producerId)) {
             throw refused(
                     ErrorReason.ERROR_REASON_INVALID_RECORD,
                     partition,

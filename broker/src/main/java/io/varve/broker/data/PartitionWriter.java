@@ -10,6 +10,7 @@ import io.varve.proto.v1.Error;
 import io.varve.proto.v1.ErrorReason;
 import io.varve.record.BatchCheck;
 import io.varve.record.BatchCodec;
+import io.varve.record.BatchCopy;
 import io.varve.record.BatchHeader;
 import io.varve.record.CodecMissingException;
 import io.varve.record.InvalidBatchException;
@@ -17,10 +18,12 @@ import io.varve.record.Recompression;
 import io.varve.replication.Append;
 import io.varve.replication.AppendCompletion;
 import io.varve.replication.AppendResult;
+import io.varve.replication.CopyAppend;
 import io.varve.replication.Partition;
 import io.varve.replication.RejectReason;
 import io.varve.storage.Chunk;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.Executor;
@@ -126,8 +129,7 @@ public final class PartitionWriter {
 
     /** Copies a batch from the heap into a chunk. */
     public Chunk chunkOf(ByteBuffer batch) {
-        int size = batch.remaining();
-        return Chunk.of(allocator.directBuffer(size, size).writeBytes(batch));
+        return Chunk.copyOf(batch, allocator);
     }
 
     /** Returns the deadline of an append that begins now. */
@@ -163,6 +165,43 @@ public final class PartitionWriter {
         } else {
             partition.appendAll(appends);
         }
+    }
+
+    /**
+     * Appends the batches of a {@link BatchCopy} to a mirror, all or none; see {@link CopyAppend}. The topic's codec, size limit and timestamp policy do
+     * not apply, because the source has accepted these records (X5). The bytes are copied before this method returns.
+     *
+     * @param completion is called once, possibly before this method returns
+     */
+    public void appendCopy(
+            Partition partition,
+            List<ByteBuffer> batches,
+            int leaderEpoch,
+            long timeoutMillis,
+            AppendCompletion completion) {
+        String diskFull = disk.refusal();
+        if (diskFull != null) {
+            completion.onResult(new AppendResult.Rejected(RejectReason.DISK_FULL, diskFull));
+            return;
+        }
+        List<Chunk> chunks = new ArrayList<>(batches.size());
+        try {
+            batches.forEach(batch -> chunks.add(chunkOf(batch)));
+        } catch (OutOfMemoryError e) {
+            chunks.forEach(Chunk::release);
+            completion.onResult(new AppendResult.Rejected(
+                    RejectReason.THROTTLING_QUOTA_EXCEEDED,
+                    "partition " + partition.name() + ": no memory is free for the copied batches (" + e.getMessage()
+                            + ")"));
+            return;
+        }
+        int sizeBytes = chunks.stream().mapToInt(Chunk::sizeBytes).sum();
+        partition.appendCopy(new CopyAppend(chunks, leaderEpoch, deadlineNanos(timeoutMillis), result -> {
+            if (result instanceof AppendResult.Appended) {
+                topicBytes.produced(partition.id().topicId(), sizeBytes);
+            }
+            completion.onResult(result);
+        }));
     }
 
     /** @param codecs runs the conversions */

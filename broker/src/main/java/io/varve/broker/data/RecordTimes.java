@@ -18,22 +18,23 @@ import java.util.concurrent.CompletableFuture;
 final class RecordTimes {
     private static final int ONE_BATCH = 1; // the first one comes whole, whatever its size
 
-    /** The most transaction markers that one query skips. */
-    private static final int MARKERS_MAX = 64;
+    /** The most transaction markers and empty batches that one query skips. */
+    private static final int SKIPPED_MAX = 64;
 
-    private record Batch(OffsetAnswer answer, boolean isMarker) {}
+    /** @param skipTo the offset after the batch if it has no record for applications, or else -1 */
+    private record Batch(OffsetAnswer answer, long skipTo) {}
 
     private RecordTimes() {}
 
-    /** Returns the first record from this offset on, or the offset after the last marker, without a timestamp, if there is none yet. */
+    /** Returns the first record from this offset on, or the offset after the last marker or empty batch, without a timestamp, if there is none yet. */
     static CompletableFuture<OffsetAnswer> of(Partition partition, long offset) {
-        return of(partition, offset, MARKERS_MAX);
+        return of(partition, offset, SKIPPED_MAX);
     }
 
-    private static CompletableFuture<OffsetAnswer> of(Partition partition, long offset, int markersLeft) {
+    private static CompletableFuture<OffsetAnswer> of(Partition partition, long offset, int skipsLeft) {
         return read(partition, offset)
-                .thenCompose(batch -> batch.isMarker() && markersLeft > 0
-                        ? of(partition, ((OffsetAnswer.Found) batch.answer()).offset() + 1, markersLeft - 1)
+                .thenCompose(batch -> batch.skipTo() >= 0 && skipsLeft > 0
+                        ? of(partition, batch.skipTo(), skipsLeft - 1)
                         : CompletableFuture.completedFuture(batch.answer()));
     }
 
@@ -53,7 +54,7 @@ final class RecordTimes {
 
                     @Override
                     public void onEnd(RejectReason reason, String message) {
-                        answer.complete(new Batch(new OffsetAnswer.Refused(reason, message), false));
+                        answer.complete(new Batch(new OffsetAnswer.Refused(reason, message), -1));
                     }
                 }));
         return answer.whenComplete((done, failure) -> {
@@ -64,16 +65,17 @@ final class RecordTimes {
     private static Batch found(long offset, Delivery delivery) {
         ByteBuffer batch = delivery.batches().nioBuffer();
         if (!batch.hasRemaining()) {
-            return new Batch(new OffsetAnswer.Found(offset, OffsetAnswer.NO_TIMESTAMP, delivery.leaderEpoch()), false);
+            return new Batch(new OffsetAnswer.Found(offset, OffsetAnswer.NO_TIMESTAMP, delivery.leaderEpoch()), -1);
         }
-        boolean isMarker = BatchHeader.isControl(batch, 0);
-        // The base timestamp of a marker may be its delete horizon (T20).
-        long time = BatchHeader.timestampType(batch, 0) == TimestampType.LOG_APPEND_TIME || isMarker
+        boolean isSkipped = BatchHeader.isControl(batch, 0) || BatchHeader.recordCount(batch, 0) == 0; // X9
+        // The base timestamp of a marker (T20), or of a batch that Kafka has compacted, may be its delete horizon.
+        long time = BatchHeader.timestampType(batch, 0) == TimestampType.LOG_APPEND_TIME
+                        || BatchHeader.hasDeleteHorizon(batch, 0)
                 ? BatchHeader.maxTimestamp(batch, 0)
                 : BatchHeader.baseTimestamp(batch, 0);
         return new Batch(
                 new OffsetAnswer.Found(
                         Math.max(offset, BatchHeader.baseOffset(batch, 0)), time, delivery.leaderEpoch()),
-                isMarker);
+                isSkipped ? BatchHeader.nextOffset(batch, 0) : -1);
     }
 }

@@ -143,7 +143,8 @@ public final class PartitionLogs implements DataLogs {
         } else if (result instanceof AppendResult.Indeterminate unknown) {
             appending.onFailed(unknown.message());
         } else if (result instanceof AppendResult.Rejected rejected) {
-            if (rejected.reason() == RejectReason.INVALID_TIMESTAMP) {
+            if (rejected.reason() == RejectReason.INVALID_TIMESTAMP
+                    || rejected.reason() == RejectReason.POLICY_VIOLATION) {
                 appending.onRefused(rejected.message());
             } else {
                 appending.onFailed(rejected.message());

@@ -106,8 +106,11 @@ final class RequestFrames {
             batches.add(chunk.buffer());
         }
         LeaderPosition leader = append.leader();
-        return io.varve.proto.internal.v1.Append.newBuilder()
-                .setBaseOffset(append.baseOffset())
+        var to = io.varve.proto.internal.v1.Append.newBuilder();
+        if (leader.tombstoneHorizon() != LeaderPosition.HORIZON_NOT_SENT) {
+            to.setTombstoneHorizon(leader.tombstoneHorizon());
+        }
+        return to.setBaseOffset(append.baseOffset())
                 .setPrevEpoch(append.prevEpoch())
                 .setBatchCount(append.chunks().size())
                 .setHeadersCrc32C(checksum.value())
@@ -239,7 +242,11 @@ final class RequestFrames {
                 from.getBaseOffset(),
                 from.getPrevEpoch(),
                 chunks,
-                new LeaderPosition(from.getHighWatermark(), from.getLogStartOffset(), from.getLogEndOffset()));
+                new LeaderPosition(
+                        from.getHighWatermark(),
+                        from.getLogStartOffset(),
+                        from.getLogEndOffset(),
+                        from.hasTombstoneHorizon() ? from.getTombstoneHorizon() : LeaderPosition.HORIZON_NOT_SENT));
     }
 
     /** The batches of a frame that is decoded, and the chunks that were made of them. <i>Confined to one frame.</i> */

@@ -11,6 +11,7 @@ import io.varve.replication.PartitionEvents;
 import io.varve.replication.PartitionRuntime;
 import io.varve.replication.PeerDeliveries;
 import io.varve.replication.PeerPort;
+import io.varve.replication.WriteMode;
 import io.varve.replication.protocol.NodeRegistry;
 import io.varve.replication.protocol.PartitionState;
 import io.varve.replication.protocol.ReplicaMessage;
@@ -53,6 +54,7 @@ final class ReplicaSet implements AutoCloseable {
     private int leaderEpoch;
     private int partitionEpoch;
     private List<Integer> isr = List.of();
+    private WriteMode mode = WriteMode.WRITABLE;
 
     /** Starts nodes 1 to {@code count}, and elects node 1. */
     ReplicaSet(int count, LogSettings settings, int tailCacheBytes, Path watchedDirectory) throws Exception {
@@ -88,6 +90,12 @@ final class ReplicaSet implements AutoCloseable {
         isr = connected().stream().map(one -> one.id).toList();
         publish();
         awaitReplication();
+    }
+
+    /** As {@link #elect(Node)}, for an epoch in another mode. */
+    void elect(Node node, WriteMode next) throws Exception {
+        mode = next;
+        elect(node);
     }
 
     /** Waits until every connected node has committed the leader's whole log. */
@@ -146,7 +154,8 @@ final class ReplicaSet implements AutoCloseable {
 
     private void publish() throws Exception {
         PartitionState state = new PartitionState(
-                leader, leaderEpoch, ++partitionEpoch, List.copyOf(nodes.keySet()), isr, List.of(), 1, 0);
+                        leader, leaderEpoch, ++partitionEpoch, List.copyOf(nodes.keySet()), isr, List.of(), 1, 0)
+                .withMode(mode);
         Registry registry = new Registry(
                 nodes.values().stream().map(node -> node.epoch).toList(),
                 connected().stream().map(node -> node.id).toList());
@@ -189,6 +198,11 @@ final class ReplicaSet implements AutoCloseable {
         @Override
         public boolean isEligible(int nodeId) {
             return eligible.contains(nodeId);
+        }
+
+        @Override
+        public boolean allowsHorizonInAppends() {
+            return true;
         }
     }
 

@@ -59,6 +59,7 @@ class RequestFramesTest {
                 new Truncate(OTHER, 7, 8, 9, true, 1),
                 new Truncate(OTHER, 7, 8, 0, false),
                 new Commit(ONE, 1, Long.MAX_VALUE, 11, 12),
+                new Append(ONE, 5, 6, 7, 8, List.of(), new LeaderPosition(1, 2, 3, 0)),
                 new Append(ONE, 5, 6, 7, 8, List.of(), new LeaderPosition(1, 2, 3))));
 
         assertThat(overTheWire(frame)).isEqualTo(frame);

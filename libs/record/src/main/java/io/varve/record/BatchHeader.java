@@ -154,6 +154,11 @@ public final class BatchHeader {
         return (attributes(b, at) & CONTROL_BIT) != 0;
     }
 
+    /** Whether compaction has replaced the base timestamp with the time from which it may remove the batch's tombstones or marker. */
+    public static boolean hasDeleteHorizon(ByteBuffer b, int at) {
+        return (attributes(b, at) & DELETE_HORIZON_BIT) != 0;
+    }
+
     /** Gives the batch its place in the log. Outside the CRC's range, so that the CRC stays right. */
     public static void assign(ByteBuffer b, int at, long baseOffset, int leaderEpoch) {
         b.putLong(at + BASE_OFFSET_AT, baseOffset);

@@ -32,7 +32,8 @@ public final class BatchTimes {
      */
     public static long newestOfStored(ByteBuffer b, int at) {
         long stated = BatchHeader.maxTimestamp(b, at);
-        if (hasPlausibleMax(b, at)) {
+        // In a batch that Kafka has compacted, the base timestamp may be the delete horizon (X6).
+        if (hasPlausibleMax(b, at) || BatchHeader.hasDeleteHorizon(b, at)) {
             return stated;
         }
         long newest = Math.max(stated, BatchHeader.baseTimestamp(b, at));

@@ -79,6 +79,16 @@ final class Lz4Frame {
         new Lz4Frame(source, at, length).read(target);
     }
 
+    /** Corrects the header checksum of a frame in message format 0, where Kafka computed it over the magic number too. */
+    static void repairHeaderChecksum(byte[] frame) {
+        int descriptorAt = Integer.BYTES;
+        boolean hasSize = frame.length > descriptorAt && (frame[descriptorAt] & FLG_CONTENT_SIZE) != 0;
+        int length = 2 + (hasSize ? Long.BYTES : 0);
+        if (frame.length > descriptorAt + length) {
+            frame[descriptorAt + length] = (byte) (HASH.hash(frame, descriptorAt, length, 0) >>> 8);
+        }
+    }
+
     private void read(ByteSink target) throws IOException {
         if (readInt() != MAGIC) {
             throw new IOException("the data is not an LZ4 frame");

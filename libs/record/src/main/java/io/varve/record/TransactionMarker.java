@@ -77,6 +77,20 @@ public record TransactionMarker(long producerId, short producerEpoch, boolean co
         throw notAMarker(b, at);
     }
 
+    /** Returns the outcome that the key of a control record of any version states, or null if the record is not a marker (X8). */
+    static @Nullable Boolean isCommit(@Nullable ByteBuffer key) {
+        if (key == null || key.remaining() < KEY_BYTES) {
+            return null;
+        }
+        short type = key.getShort(key.position() + Short.BYTES);
+        return type == ABORT || type == COMMIT ? Boolean.valueOf(type == COMMIT) : null;
+    }
+
+    /** Returns the coordinator epoch in the value of a marker of any version, or -1 if the value has none. */
+    static int coordinatorEpochOf(@Nullable ByteBuffer value) {
+        return value == null || value.remaining() < VALUE_BYTES ? -1 : value.getInt(value.position() + Short.BYTES);
+    }
+
     /** Returns the time from which compaction may remove the marker at index {@code at}, or {@link #NO_DELETE_HORIZON}. Reads only the header. */
     public static long deleteHorizonMillis(ByteBuffer b, int at) {
         int both = BatchHeader.CONTROL_BIT | BatchHeader.DELETE_HORIZON_BIT;

@@ -287,6 +287,7 @@ public final class Follower {
             while (next < chunks.size()) {
                 Chunk chunk = chunks.get(next);
                 int epoch = chunk.leaderEpoch();
+                chunk.limitTombstoneHorizon(append.leader().tombstoneHorizon()); // X10
                 producers.copied(chunk, nowMillis);
                 next++;
                 if (!log.stage(chunk)) {

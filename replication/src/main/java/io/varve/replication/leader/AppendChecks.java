@@ -60,12 +60,16 @@ final class AppendChecks {
                     RejectReason.NOT_LEADER_OR_FOLLOWER, "this node has lost contact with the controller");
         }
         if (append.acks() == AckLevel.ALL && !epoch.acks.hasEnoughReplicas()) { // P26
-            return epoch.rejection(
-                    RejectReason.NOT_ENOUGH_REPLICAS,
-                    "the number of in-sync replicas is " + epoch.acks.isrSize() + ", but min.insync.replicas requires "
-                            + epoch.acks.minIsr());
+            return notEnoughReplicas(epoch);
         }
         return null;
+    }
+
+    static AppendResult.Rejected notEnoughReplicas(LedEpoch epoch) {
+        return epoch.rejection(
+                RejectReason.NOT_ENOUGH_REPLICAS,
+                "the number of in-sync replicas is " + epoch.acks.isrSize() + ", but min.insync.replicas requires "
+                        + epoch.acks.minIsr());
     }
 
     /** Returns why the disk or the followers cannot take more now, or null. */

@@ -3,10 +3,14 @@ package io.varve.replication.leader;
 
 import io.varve.record.CoordinatorPosition;
 import io.varve.replication.Append;
+import io.varve.replication.AppendResult;
+import io.varve.replication.CopyAppend;
 import io.varve.replication.InvariantException;
+import io.varve.replication.LeaderState;
 import io.varve.replication.RejectReason;
 import io.varve.replication.ReplicaSettings;
 import io.varve.replication.StartMoved;
+import io.varve.replication.WriteMode;
 import io.varve.replication.port.ReplicaLog;
 import io.varve.replication.producer.ProducerStates;
 import io.varve.replication.protocol.InSyncAnswer;
@@ -34,6 +38,7 @@ public final class Leader {
     private final InFlight uncommitted = new InFlight(); // the appends of all acks levels
     private final PendingAppends pendingAppends;
     private final LeaderAppends appender;
+    private final ProducerStates producers;
     private long highWatermark;
 
     /**
@@ -65,6 +70,11 @@ public final class Leader {
         epoch.isolated = parts.peers().links().isIsolated();
         this.appender = new LeaderAppends(epoch, settings, producers, uncommitted, pendingAppends);
         epoch.maxBatchBytes = settings.maxBatchBytes();
+        epoch.mode = now.mode();
+        this.producers = producers;
+        if (now.mode() != WriteMode.MIRROR) { // X22: before any other append of this epoch
+            copies().abortOpenTransactions();
+        }
     }
 
     /** Applies changed topic settings. The durability and the node id never change. */
@@ -77,6 +87,10 @@ public final class Leader {
 
     /** Applies a partition state that has this leader epoch and is newer than the previous one (P3). */
     public void onMetadata(PartitionState now, NodeRegistry members, long nowNanos) {
+        if (now.mode() != epoch.mode) { // X4
+            throw new InvariantException(epoch.withPartition("the mode changed from " + epoch.mode + " to " + now.mode()
+                    + " within leader epoch " + epoch.leaderEpoch));
+        }
         followers.membersChanged(members, nowNanos);
         epoch.isOnlyReplica = now.assignment().replicas().size() == 1;
         followers.assign(now, nowNanos);
@@ -153,7 +167,36 @@ public final class Leader {
      * @param decision the position of the coordinator's decision (T12), or null if an operator aborts an open transaction (T14)
      */
     public void appendMarker(Append append, @Nullable CoordinatorPosition decision, long nowNanos, long nowMillis) {
-        appender.appendMarker(append, decision, nowNanos, nowMillis);
+        appender.appendMarker(append, decision, this::isCommitted, nowNanos, nowMillis);
+    }
+
+    /** Takes the batches that a link has copied, and with them their references (X5). */
+    public void appendCopy(CopyAppend copy, long nowNanos, long nowMillis) {
+        copies().append(copy, nowNanos, nowMillis);
+    }
+
+    /** It is not kept, because most of a node's thousands of partitions are no mirrors. */
+    private CopyAppends copies() {
+        return new CopyAppends(epoch, producers, uncommitted, pendingAppends);
+    }
+
+    /**
+     * Returns whether a trim may begin, and otherwise tells {@code answer} why not.
+     *
+     * @param linkEpoch the leader epoch for which a link trims, or {@link Append#ANY_EPOCH} for a client
+     */
+    public boolean mayTrim(long offset, int linkEpoch, StartMoved answer) {
+        AppendResult.Rejected refusal = linkEpoch == Append.ANY_EPOCH
+                ? ModeChecks.ofOperator(epoch, "delete the records") // X4
+                : ModeChecks.ofLink(epoch, linkEpoch); // X12
+        if (refusal == null && !knowsLatestOffset() && (offset < 0 || offset > highWatermark)) { // P17
+            refusal = epoch.rejection(
+                    RejectReason.LEADER_NOT_AVAILABLE, "the new leader has not established its high watermark yet");
+        }
+        if (refusal != null) {
+            answer.refused(refusal.reason(), refusal.message());
+        }
+        return refusal == null;
     }
 
     // ---- log events, timeouts and shutdown
@@ -251,6 +294,31 @@ public final class Leader {
 
     public int leaderEpoch() {
         return epoch.leaderEpoch;
+    }
+
+    public WriteMode mode() {
+        return epoch.mode;
+    }
+
+    /** See {@link LeaderState#isCommitted}. A follower drops the further records of earlier epochs in its handshake (P9). */
+    boolean isCommitted() {
+        List<Integer> members = isrChanges.maximalIsr();
+        return highWatermark == log.stagedEndOffset()
+                && acks.hasEnoughReplicas()
+                && !epoch.mayBeDeposed()
+                && followers.all().stream().allMatch(one -> one.isStreaming() || !members.contains(one.node));
+    }
+
+    public LeaderState state(long lastStableOffset) {
+        return new LeaderState(
+                epoch.leaderEpoch,
+                epoch.mode,
+                log.logStartOffset(),
+                log.stagedEndOffset(),
+                highWatermark,
+                lastStableOffset,
+                producers.openTransactions(),
+                isCommitted());
     }
 
     /** Returns the first offset of this epoch. */

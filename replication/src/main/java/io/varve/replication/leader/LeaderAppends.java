@@ -9,6 +9,7 @@ import io.varve.replication.AppendResult;
 import io.varve.replication.CoordinatorCheck;
 import io.varve.replication.RejectReason;
 import io.varve.replication.ReplicaSettings;
+import io.varve.replication.WriteMode;
 import io.varve.replication.port.ReplicaLog;
 import io.varve.replication.producer.ProducerStates;
 import io.varve.replication.producer.SequenceVerdict;
@@ -16,6 +17,7 @@ import io.varve.replication.producer.Transaction;
 import io.varve.storage.Chunk;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -72,8 +74,17 @@ final class LeaderAppends {
         }
     }
 
-    void appendMarker(Append append, @Nullable CoordinatorPosition decision, long nowNanos, long nowMillis) {
+    /** @param isCommitted see {@link Leader#isCommitted} */
+    void appendMarker(
+            Append append,
+            @Nullable CoordinatorPosition decision,
+            BooleanSupplier isCommitted,
+            long nowNanos,
+            long nowMillis) {
         AppendResult.Rejected refusal = checks.refusal(append, epoch.isolated, nowNanos);
+        if (refusal == null && decision == null) {
+            refusal = ModeChecks.ofOperator(epoch, "abort the transaction"); // X4
+        }
         if (refusal != null) {
             append.reject(refusal);
             return;
@@ -85,10 +96,28 @@ final class LeaderAppends {
                 : MarkerFences.obsolete(producers, marker, decision);
         if (fenced != null) {
             append.reject(fenced.reason(), epoch.withPartition(fenced.message()));
+        } else if (epoch.mode != WriteMode.WRITABLE && producers.openTransaction(marker.producerId()) == null) {
+            skipMarker(append, isCommitted.getAsBoolean());
         } else {
             assignAndStage(append, nowMillis);
             held().markerAppended(marker.producerId(), decision);
         }
+    }
+
+    /**
+     * X4: writing this marker would make the log differ from its copy, and the coordinator would retry a refusal forever (T13). Until the log is
+     * committed, another leader could still find the transaction open.
+     */
+    private void skipMarker(Append append, boolean isCommitted) {
+        if (!isCommitted) {
+            append.reject(epoch.rejection(
+                    RejectReason.LEADER_NOT_AVAILABLE,
+                    "the log of the read-only topic is not committed yet; retry the marker"));
+            return;
+        }
+        append.chunk().release();
+        append.completion()
+                .onResult(new AppendResult.Appended(log.stagedEndOffset(), AppendResult.NO_TIME, log.logStartOffset()));
     }
 
     private AppendResult.@Nullable Rejected refusal(Append append, long nowNanos) {
@@ -112,6 +141,8 @@ final class LeaderAppends {
             append.completion()
                     .onResult(new AppendResult.Indeterminate(
                             RejectReason.DUPLICATE_SEQUENCE_NUMBER, epoch.withPartition(forgotten.message())));
+        } else if (epoch.mode != WriteMode.WRITABLE) { // X4
+            append.reject(ModeChecks.ofProducer(epoch));
         } else if (admission == null && append.coordinatorCheck() != null && held().takeIfBehind(append)) { // T10
             return null;
         } else if (verdict instanceof SequenceVerdict.Refused refused) {

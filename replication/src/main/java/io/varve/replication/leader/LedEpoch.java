@@ -3,6 +3,7 @@ package io.varve.replication.leader;
 
 import io.varve.replication.AppendResult;
 import io.varve.replication.RejectReason;
+import io.varve.replication.WriteMode;
 import io.varve.replication.port.ReplicaLog;
 import io.varve.replication.port.ReplicaPort;
 import io.varve.replication.protocol.NodeRegistry;
@@ -28,6 +29,7 @@ final class LedEpoch {
     final IsrFlapTracker flaps;
     final LeaderSettings bounds;
     private final LeaderParts parts;
+    WriteMode mode = WriteMode.WRITABLE; // It is set once, before the first event (X4).
     int maxBatchBytes; // the topic's max.message.bytes
     boolean isolated; // The node has lost contact with the controller.
     boolean isOnlyReplica;

@@ -193,7 +193,7 @@ final class Pusher {
             chunks.add(chunk.retain());
             bytes += chunk.sizeBytes();
         }
-        send(chunks, (int) bytes, nowNanos);
+        send(chunks, (int) bytes, true, nowNanos);
         charge((int) bytes, nowNanos);
         return true;
     }
@@ -226,7 +226,7 @@ final class Pusher {
             bytes += chunk.sizeBytes();
         }
         epoch.port.push().counters().missedTail(isInSync() ? Reader.ISR_FOLLOWER : Reader.OTHER_FOLLOWER, bytes);
-        send(chunks, bytes, nowNanos);
+        send(chunks, bytes, false, nowNanos);
         charge(bytes - reservedBytes, nowNanos);
         return true;
     }
@@ -254,7 +254,7 @@ final class Pusher {
                 1, isThrottled() ? Math.min(room, catchUpPace.bytesPerSecond() / THROTTLED_APPENDS_PER_SECOND) : room);
     }
 
-    private void send(List<Chunk> chunks, int bytes, long nowNanos) {
+    private void send(List<Chunk> chunks, int bytes, boolean areCached, long nowNanos) {
         Chunk last = chunks.get(chunks.size() - 1);
         long base = chunks.get(0).baseOffset();
         int before = base == nextOffset ? prevEpoch : epoch.epochBefore(base);
@@ -276,7 +276,22 @@ final class Pusher {
                         base,
                         before,
                         chunks,
-                        new LeaderPosition(highWatermark, sentLogStart, leaderEnd)));
+                        new LeaderPosition(highWatermark, sentLogStart, leaderEnd, horizonFor(chunks, areCached))));
+    }
+
+    /**
+     * X10: compaction raises the log's horizon before it removes a tombstone, so a value that is read after the batches covers them. A cached batch
+     * may not be written yet, but it still has the horizon with which it was staged.
+     */
+    private long horizonFor(List<Chunk> chunks, boolean areCached) {
+        long horizon = -1;
+        for (int i = 0; i < chunks.size(); i++) {
+            Chunk chunk = chunks.get(i);
+            if (chunk.isSparse()) {
+                horizon = Math.max(horizon, areCached ? chunk.tombstoneHorizon() : epoch.log.tombstoneHorizon());
+            }
+        }
+        return horizon >= 0 && epoch.members().allowsHorizonInAppends() ? horizon : LeaderPosition.HORIZON_NOT_SENT;
     }
 
     /**

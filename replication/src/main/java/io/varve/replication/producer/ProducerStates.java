@@ -2,8 +2,10 @@
 package io.varve.replication.producer;
 
 import io.varve.memory.StateMemory;
+import io.varve.record.BatchCopy;
 import io.varve.record.BatchHeader;
 import io.varve.record.TransactionMarker;
+import io.varve.replication.OpenTransactions;
 import io.varve.replication.RejectReason;
 import io.varve.replication.producer.ProducerTable.Rank;
 import java.nio.ByteBuffer;
@@ -92,6 +94,11 @@ public final class ProducerStates {
         return state == null ? null : state.openTransaction();
     }
 
+    /** Returns the transactions that have records but no marker, by first offset. */
+    public List<OpenTransactions.Open> openTransactions() {
+        return transactions == null ? List.of() : transactions.undecided(Transaction.NO_MARKER);
+    }
+
     /** Returns the coordinator epoch of the producer's last marker, or -1. */
     public synchronized int coordinatorEpoch(long producerId) {
         ProducerState state = byProducer.get(producerId);
@@ -148,7 +155,7 @@ public final class ProducerStates {
                 transactions.end(part.open, offset, marker != null && !marker.commit());
                 part.open = null;
             }
-            byProducer.endWrite(state);
+            endTransactionalWrite(state);
             return;
         }
         if (sequence != BatchHeader.NO_SEQUENCE) { // A coordinator's batches have none (T21).
@@ -158,7 +165,15 @@ public final class ProducerStates {
             part.open = new Transaction(producerId, epoch, offset, nowMillis);
             transactions.begin(part.open);
         }
+        endTransactionalWrite(state);
+    }
+
+    /** X7: no batch or marker of a copied producer is ever checked, so it needs an entry only while its transaction is open. */
+    private void endTransactionalWrite(ProducerState state) {
         byProducer.endWrite(state);
+        if (BatchCopy.isCopiedProducer(state.producerId) && state.openTransaction() == null) {
+            byProducer.remove(state);
+        }
     }
 
     /** Forgets the open transactions of a snapshot that compaction has passed, which may have removed their markers (T20). */
@@ -168,7 +183,7 @@ public final class ProducerStates {
                 transactions.forget(open);
                 ProducerState state = byProducer.beginWrite(open.producerId, open.producerEpoch);
                 state.transactional().open = null;
-                byProducer.endWrite(state);
+                endTransactionalWrite(state);
             }
         }
     }
@@ -217,7 +232,7 @@ public final class ProducerStates {
 
     /** Whether a snapshot would have no content. */
     public synchronized boolean isEmpty() {
-        return byProducer.size() == 0 && highestEvictedId < 0;
+        return byProducer.size() == 0 && highestEvictedId < 0 && transactions == null;
     }
 
     // ---- memory (P57)

@@ -19,6 +19,11 @@ public interface NodeRegistry {
         return false;
     }
 
+    /** Returns whether the cluster's feature level lets a leader send its tombstone horizon (X10). */
+    default boolean allowsHorizonInAppends() {
+        return false;
+    }
+
     /** Returns whether the node is drained, and so is expected to stop soon (P54). */
     default boolean isDrained(int nodeId) {
         return false;

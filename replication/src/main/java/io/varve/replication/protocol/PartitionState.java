@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.replication.protocol;
 
+import io.varve.replication.WriteMode;
 import java.util.List;
 
 /**
@@ -10,7 +11,6 @@ import java.util.List;
  * @param leaderEpoch at least 1
  * @param partitionEpoch increases with every change of any field; a replica ignores a state that is not newer than its own (P3)
  * @param assignment the nodes that have a replica
- * @param minIsr the effective {@code min.insync.replicas}, at least 1 (P25)
  * @param lastUncleanEpoch the latest leader epoch that began with an unclean election, or 0 (P13)
  */
 public record PartitionState(
@@ -20,8 +20,15 @@ public record PartitionState(
         Assignment assignment,
         List<Integer> isr,
         List<Integer> elr,
-        int minIsr,
+        WritePolicy policy,
         int lastUncleanEpoch) {
+    /**
+     * The conditions under which the leader accepts writes. <i>Immutable.</i>
+     *
+     * @param minIsr the effective {@code min.insync.replicas}, at least 1 (P25)
+     */
+    public record WritePolicy(int minIsr, WriteMode mode) {}
+
     /**
      * The nodes that have a replica. <i>Immutable.</i>
      *
@@ -46,16 +53,37 @@ public record PartitionState(
     public PartitionState {
         isr = List.copyOf(isr);
         elr = List.copyOf(elr);
-        if (leaderEpoch < 1 || minIsr < 1) {
+        if (leaderEpoch < 1 || policy.minIsr() < 1) {
             throw new IllegalArgumentException(
-                    "leader epoch " + leaderEpoch + " and minimum ISR " + minIsr + " must both be at least 1");
+                    "leader epoch " + leaderEpoch + " and minimum ISR " + policy.minIsr() + " must both be at least 1");
         }
         if (leader != 0 && !isr.contains(leader)) {
             throw new IllegalArgumentException("leader " + leader + " is not in the ISR " + isr + " (I14)");
         }
     }
 
-    /** Creates the state of a partition that is not being reassigned. */
+    /** Creates the state of a writable partition. */
+    public PartitionState(
+            int leader,
+            int leaderEpoch,
+            int partitionEpoch,
+            Assignment assignment,
+            List<Integer> isr,
+            List<Integer> elr,
+            int minIsr,
+            int lastUncleanEpoch) {
+        this(
+                leader,
+                leaderEpoch,
+                partitionEpoch,
+                assignment,
+                isr,
+                elr,
+                new WritePolicy(minIsr, WriteMode.WRITABLE),
+                lastUncleanEpoch);
+    }
+
+    /** Creates the state of a writable partition that is not being reassigned. */
     public PartitionState(
             int leader,
             int leaderEpoch,
@@ -74,6 +102,26 @@ public record PartitionState(
                 elr,
                 minIsr,
                 lastUncleanEpoch);
+    }
+
+    public PartitionState withMode(WriteMode mode) {
+        return new PartitionState(
+                leader,
+                leaderEpoch,
+                partitionEpoch,
+                assignment,
+                isr,
+                elr,
+                new WritePolicy(minIsr(), mode),
+                lastUncleanEpoch);
+    }
+
+    public int minIsr() {
+        return policy.minIsr();
+    }
+
+    public WriteMode mode() {
+        return policy.mode();
     }
 
     public List<Integer> replicas() {

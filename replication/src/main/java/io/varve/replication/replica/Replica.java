@@ -3,13 +3,16 @@ package io.varve.replication.replica;
 
 import io.varve.record.CoordinatorPosition;
 import io.varve.replication.Append;
+import io.varve.replication.AppendCompletion;
 import io.varve.replication.AppendResult;
+import io.varve.replication.CopyAppend;
 import io.varve.replication.DamageException;
 import io.varve.replication.InvariantException;
 import io.varve.replication.RejectReason;
 import io.varve.replication.ReplicaSettings;
 import io.varve.replication.Role;
 import io.varve.replication.StartMoved;
+import io.varve.replication.WriteMode;
 import io.varve.replication.leader.Leader;
 import io.varve.replication.leader.LeaderSettings;
 import io.varve.replication.port.ReplicaLog;
@@ -177,9 +180,7 @@ public final class Replica {
         try {
             leader.append(append, nowNanos, nowMillis);
         } catch (RuntimeException broken) { // It was thrown before the completion was called or queued.
-            fail(broken);
-            append.completion()
-                    .onResult(new AppendResult.Indeterminate(RejectReason.UNKNOWN_SERVER_ERROR, refusalMessage()));
+            failAppend(broken, append.completion());
         }
     }
 
@@ -219,10 +220,28 @@ public final class Replica {
         try {
             leader.appendMarker(append, decision, nowNanos, nowMillis);
         } catch (RuntimeException broken) {
-            fail(broken);
-            append.completion()
-                    .onResult(new AppendResult.Indeterminate(RejectReason.UNKNOWN_SERVER_ERROR, refusalMessage()));
+            failAppend(broken, append.completion());
         }
+    }
+
+    /** As {@link #append}, for the batches that a link has copied (X5). */
+    public void appendCopy(CopyAppend copy, long nowNanos, long nowMillis) {
+        current.advanceTime(nowNanos);
+        Leader leader = current.leader;
+        if (leader == null) {
+            copy.reject(new AppendResult.Rejected(refusal(), refusalMessage()));
+            return;
+        }
+        try {
+            leader.appendCopy(copy, nowNanos, nowMillis);
+        } catch (RuntimeException broken) {
+            failAppend(broken, copy.completion());
+        }
+    }
+
+    private void failAppend(RuntimeException broken, AppendCompletion completion) {
+        fail(broken);
+        completion.onResult(new AppendResult.Indeterminate(RejectReason.UNKNOWN_SERVER_ERROR, refusalMessage()));
     }
 
     public void onProposalAnswered(InSyncAnswer answer, long nowNanos) {
@@ -261,7 +280,9 @@ public final class Replica {
 
     /** Deletes the records below the high watermark that are past the topic's retention. Only a leader does this. */
     public void retain(long nowMillis, StartMoved moved) {
-        if (current.leader != null) {
+        if (current.leader != null && current.leader.mode() == WriteMode.MIRROR) { // X12: the link trims it.
+            moved.moved(log.logStartOffset());
+        } else if (current.leader != null) {
             event(() -> roles.startMoves().retain(nowMillis, roles.highWatermark(), moved));
         } else {
             moved.refused(refusal(), refusalMessage());
@@ -273,14 +294,15 @@ public final class Replica {
      * leader trims, and it reports success when every electable replica has the new log start offset on disk (P45).
      */
     public void trim(long offset, StartMoved moved) {
+        trim(offset, Append.ANY_EPOCH, moved);
+    }
+
+    /** As {@link #trim(long, StartMoved)}, for a link that acts for this leader epoch of a mirror (X12). */
+    public void trim(long offset, int linkEpoch, StartMoved moved) {
         Leader leader = current.leader;
         if (leader == null) {
             moved.refused(refusal(), refusalMessage());
-        } else if (!leader.knowsLatestOffset() && (offset < 0 || offset > leader.highWatermark())) { // P17
-            moved.refused(
-                    RejectReason.LEADER_NOT_AVAILABLE,
-                    "partition " + name + ": the new leader has not established its high watermark yet");
-        } else {
+        } else if (leader.mayTrim(offset, linkEpoch, moved)) {
             event(() -> roles.startMoves().trim(offset, leader.highWatermark(), leader.onceReplicated(moved)));
         }
     }
@@ -422,12 +444,7 @@ public final class Replica {
 
     /** Returns the error for an append or a read while this replica is not the leader. */
     public RejectReason refusal() {
-        return switch (role()) {
-            case STARTING -> RejectReason.LEADER_NOT_AVAILABLE;
-            case FAILED -> RejectReason.KAFKA_STORAGE_ERROR;
-            case CLOSED -> RejectReason.NETWORK_EXCEPTION;
-            default -> RejectReason.NOT_LEADER_OR_FOLLOWER;
-        };
+        return current.refusal();
     }
 
     /** Returns the message for {@link #refusal}. */

@@ -50,6 +50,16 @@ final class RoleState {
         return role != Role.FAILED && role != Role.CLOSED;
     }
 
+    /** Returns the error for an append or a read while the replica is not the leader. */
+    RejectReason refusal() {
+        return switch (role) {
+            case STARTING -> RejectReason.LEADER_NOT_AVAILABLE;
+            case FAILED -> RejectReason.KAFKA_STORAGE_ERROR;
+            case CLOSED -> RejectReason.NETWORK_EXCEPTION;
+            default -> RejectReason.NOT_LEADER_OR_FOLLOWER;
+        };
+    }
+
     /** Returns why the replica is not the leader, for the message of a rejection. */
     String whyNotLeading() {
         if (role == Role.STARTING) {

@@ -16,13 +16,12 @@ final class Chunks {
         return bytes;
     }
 
-    /** Returns the end offset of the last chunk that compaction has removed records from, or 0 if there is none. */
-    static long thinnedEnd(List<Chunk> group) {
-        for (int i = group.size() - 1; i >= 0; i--) {
-            if (group.get(i).isThinned()) {
-                return group.get(i).endOffset();
-            }
+    /** Returns the highest {@link Chunk#tombstoneHorizon()}. */
+    static long tombstoneHorizon(List<Chunk> group) {
+        long horizon = 0;
+        for (int i = 0; i < group.size(); i++) {
+            horizon = Math.max(horizon, group.get(i).tombstoneHorizon());
         }
-        return 0;
+        return horizon;
     }
 }

@@ -129,7 +129,7 @@ final class LogWriter implements Runnable, Journal.FlushRequest {
         work.nextChunks(group);
         groupBytes = Chunks.sizeBytes(group);
         if (!mayJournal()
-                || Chunks.thinnedEnd(group) > 0
+                || Chunks.tombstoneHorizon(group) > 0
                 || writer.fitting(group, 0, state.settings().segmentSizeBytes()) < group.size()
                 || !writer.segment().deferred().reserve(group, journal.writeBehind())) {
             return false;
@@ -173,10 +173,10 @@ final class LogWriter implements Runnable, Journal.FlushRequest {
      * followers of this replica.
      */
     private void raiseHorizonIfCompacted() throws IOException {
-        long thinnedEnd = Chunks.thinnedEnd(group);
-        if (thinnedEnd > 0) {
+        long horizon = Chunks.tombstoneHorizon(group); // X10
+        if (horizon > 0) {
             active.createDirectory();
-            state.compaction.raiseHorizon(thinnedEnd);
+            state.compaction.raiseHorizon(horizon);
         }
     }
 

@@ -144,7 +144,9 @@ public final class Page {
                 + (BatchHeader.codec(batches, at) == BatchCodec.NONE
                         ? 0
                         : record.memory().capacity());
-        lastTimestampMs = BatchHeader.maxTimestamp(batches, at);
+        if (BatchHeader.maxTimestamp(batches, at) >= 0) { // A filler has no timestamp (X8).
+            lastTimestampMs = BatchHeader.maxTimestamp(batches, at);
+        }
         while (record.next()) {
             if (items.size() + ids.size() >= ITEMS_MAX) {
                 endOffset = record.offset();
