@@ -19,6 +19,7 @@ import io.varve.metadata.command.CommandBody.ResignLeadership;
 import io.varve.metadata.command.CommandBody.SetBrokerDuty;
 import io.varve.metadata.command.CommandBody.UnregisterBroker;
 import io.varve.metadata.command.MetadataCommand;
+import io.varve.metadata.command.MirrorCommand;
 import io.varve.metadata.controller.TopicRequests;
 import io.varve.metadata.image.BrokerImage;
 import io.varve.metadata.image.CommandResult;
@@ -149,6 +150,11 @@ public final class Controller {
                 : changeRoutes(body);
     }
 
+    /** Completes with the command's result, which {@link MirrorCommand} describes. */
+    public CompletableFuture<CommandResult> mirror(MirrorCommand command) {
+        return execute(once(command));
+    }
+
     private CompletableFuture<Void> changeRoutes(CommandBody.OfMqtt change) {
         return execute(once(change)).thenApply(r -> null);
     }
@@ -252,7 +258,7 @@ public final class Controller {
     /** Completes with what the machine did, fails with what it refused. */
     private CompletableFuture<CommandResult> execute(MetadataCommand command) {
         // During an upgrade, the active controller may be of a release that cannot decode the command to refuse it.
-        if (FeatureLevels.needsMqtt(command.body())) {
+        if (FeatureLevels.needsMqtt(command.body()) || command.body() instanceof MirrorCommand) {
             var refusal = FeatureLevels.refusal(image.get(), command.body());
             if (refusal.isPresent()) {
                 return CompletableFuture.failedFuture(

@@ -106,6 +106,11 @@ public final class TopicAdmin {
         });
     }
 
+    /** Returns the topic with the defaults of the cluster and of this node for what it does not set. */
+    public NewTopicSpec withDefaults(NewTopic topic) {
+        return TopicDefaults.apply(context.image().get(), context.node().topicDefaults(), topic);
+    }
+
     /** Why this node refuses the topic without asking the controller. */
     private Optional<Error> problem(MetadataImage image, NewTopicSpec spec) {
         return FeatureLevels.refusal(image, spec.name(), spec.configs())

@@ -99,6 +99,8 @@ final class BodyCodec {
             return SecurityBodyCodec.type(c);
         } else if (body instanceof OfMqtt c) {
             return MqttBodyCodec.type(c);
+        } else if (body instanceof MirrorCommand c) {
+            return MirrorBodyCodec.type(c);
         }
         throw new IllegalStateException("unknown command " + body);
     }
@@ -188,6 +190,8 @@ final class BodyCodec {
             return SecurityBodyCodec.encode(c);
         } else if (body instanceof OfMqtt c) {
             return MqttBodyCodec.encode(c);
+        } else if (body instanceof MirrorCommand c) {
+            return MirrorBodyCodec.encode(c);
         }
         return TopicBodyCodec.encode(body);
     }
@@ -197,12 +201,24 @@ final class BodyCodec {
         return new FenceBrokers(in.getBrokersList().stream().map(BodyCodec::ref).toList(), in.getReason());
     }
 
+    private static ActivateController activateController(ByteString payload) throws InvalidProtocolBufferException {
+        var in = io.varve.proto.metadata.v1.ActivateController.parseFrom(payload);
+        return new ActivateController(in.getNodeId(), Uuids.fromBytes(in.getIncarnation()));
+    }
+
+    private static ReportDamage reportDamage(ByteString payload) throws InvalidProtocolBufferException {
+        var in = io.varve.proto.metadata.v1.ReportDamage.parseFrom(payload);
+        return new ReportDamage(ref(in.getBroker()), RecordCodec.replicas(in.getReplicasList()), in.getReason());
+    }
+
+    private static ReportFreshStart reportFreshStart(ByteString payload) throws InvalidProtocolBufferException {
+        var in = io.varve.proto.metadata.v1.ReportFreshStart.parseFrom(payload);
+        return new ReportFreshStart(ref(in.getBroker()), RecordCodec.replicas(in.getReplicasList()));
+    }
+
     static CommandBody decode(CommandType type, ByteString payload) throws InvalidProtocolBufferException {
         return switch (type) {
-            case COMMAND_TYPE_ACTIVATE_CONTROLLER -> {
-                var in = io.varve.proto.metadata.v1.ActivateController.parseFrom(payload);
-                yield new ActivateController(in.getNodeId(), Uuids.fromBytes(in.getIncarnation()));
-            }
+            case COMMAND_TYPE_ACTIVATE_CONTROLLER -> activateController(payload);
             case COMMAND_TYPE_REGISTER_BROKER -> RegistrationCodec.decode(payload);
             case COMMAND_TYPE_FENCE_BROKERS -> fenceBrokers(payload);
             case COMMAND_TYPE_UNFENCE_BROKER ->
@@ -215,14 +231,8 @@ final class BodyCodec {
                 var in = io.varve.proto.metadata.v1.TakeDirectoryOffline.parseFrom(payload);
                 yield new TakeDirectoryOffline(ref(in.getBroker()), in.getReason());
             }
-            case COMMAND_TYPE_REPORT_DAMAGE -> {
-                var in = io.varve.proto.metadata.v1.ReportDamage.parseFrom(payload);
-                yield new ReportDamage(ref(in.getBroker()), RecordCodec.replicas(in.getReplicasList()), in.getReason());
-            }
-            case COMMAND_TYPE_REPORT_FRESH_START -> {
-                var in = io.varve.proto.metadata.v1.ReportFreshStart.parseFrom(payload);
-                yield new ReportFreshStart(ref(in.getBroker()), RecordCodec.replicas(in.getReplicasList()));
-            }
+            case COMMAND_TYPE_REPORT_DAMAGE -> reportDamage(payload);
+            case COMMAND_TYPE_REPORT_FRESH_START -> reportFreshStart(payload);
             case COMMAND_TYPE_ALLOCATE_PRODUCER_IDS ->
                 new AllocateProducerIds(ref(io.varve.proto.metadata.v1.AllocateProducerIds.parseFrom(payload)
                         .getBroker()));
@@ -239,6 +249,15 @@ final class BodyCodec {
             case COMMAND_TYPE_ADD_MQTT_ROUTE -> MqttBodyCodec.add(payload);
             case COMMAND_TYPE_REMOVE_MQTT_ROUTE -> MqttBodyCodec.remove(payload);
             case COMMAND_TYPE_CREATE_DEFAULT_MQTT_ROUTE -> MqttBodyCodec.createDefault(payload);
+            case COMMAND_TYPE_SET_LINK,
+                    COMMAND_TYPE_PAUSE_LINK,
+                    COMMAND_TYPE_DELETE_LINK,
+                    COMMAND_TYPE_SYNC_MIRROR_TOPICS,
+                    COMMAND_TYPE_PAUSE_MIRROR_TOPICS,
+                    COMMAND_TYPE_RESUME_MIRROR_TOPICS,
+                    COMMAND_TYPE_STORE_MIRROR_PROGRESS,
+                    COMMAND_TYPE_PROMOTE,
+                    COMMAND_TYPE_SET_READ_ONLY -> MirrorBodyCodec.decode(type, payload);
             case COMMAND_TYPE_ALTER_PARTITION -> PartitionBodyCodec.alterPartition(payload);
             case COMMAND_TYPE_ELECT_LEADERS -> PartitionBodyCodec.electLeaders(payload);
             case COMMAND_TYPE_ACKNOWLEDGE_DATA_LOSS -> PartitionBodyCodec.acknowledgeDataLoss(payload);

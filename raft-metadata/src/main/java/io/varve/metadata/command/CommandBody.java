@@ -355,6 +355,9 @@ public sealed interface CommandBody {
     /** Creates a topic together with the route {@code #} to it. It takes effect once in the life of a cluster. */
     record CreateDefaultMqttRoute(TopicToCreate topic) implements OfMqtt {}
 
+    /** A change of mirror links or topic modes. */
+    sealed interface OfMirror extends CommandBody permits MirrorCommand {}
+
     /** A change of users or rules. */
     sealed interface OfSecurity extends CommandBody {}
 

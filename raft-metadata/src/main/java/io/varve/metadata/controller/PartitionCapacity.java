@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.metadata.controller;
 
+import static io.varve.metadata.topic.PartitionCosts.MIRROR_BYTES;
 import static io.varve.metadata.topic.PartitionCosts.PARTITION_BYTES;
 import static io.varve.metadata.topic.PartitionCosts.REPLICA_BYTES;
 import static io.varve.metadata.topic.PartitionCosts.TOPIC_BYTES;
@@ -13,15 +14,18 @@ import io.varve.metadata.command.CommandBody.CreatePartitions;
 import io.varve.metadata.command.CommandBody.CreateTopics;
 import io.varve.metadata.command.CommandBody.TopicToCreate;
 import io.varve.metadata.command.MetadataCommand;
+import io.varve.metadata.command.MirrorCommand.SyncMirrorTopics;
 import io.varve.metadata.image.BrokerImage;
 import io.varve.metadata.image.MetadataError;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.MetadataRecord;
 import io.varve.metadata.image.MetadataRecord.PartitionRecord;
+import io.varve.metadata.image.MetadataRecord.TopicModeRecord;
 import io.varve.metadata.image.MetadataRecord.TopicRecord;
 import io.varve.metadata.image.PartitionImage;
 import io.varve.metadata.image.TopicImage;
 import io.varve.metadata.image.TopicsImage;
+import io.varve.metadata.topic.PartitionCosts;
 import io.varve.metadata.topic.TopicLimits;
 import io.varve.proto.v1.ErrorReason;
 import java.util.HashMap;
@@ -113,13 +117,14 @@ final class PartitionCapacity {
         return body instanceof CreateTopics create
                 ? !create.topics().stream().allMatch(TopicToCreate::internal)
                 : body instanceof CreatePartitions
+                        || body instanceof SyncMirrorTopics
                         || body instanceof AlterReassignments
                         || body instanceof CreateDefaultMqttRoute;
     }
 
     private static long leastNewPartitions(MetadataImage image, CommandBody body) {
         if (!(body instanceof CreateTopics create)) {
-            return 0; // The others add the partitions of one topic at most.
+            return 0; // The others add the partitions of one topic or one mirror link at most.
         }
         return create.topics().stream()
                 .filter(topic -> image.topic(topic.name()).isEmpty())
@@ -135,7 +140,8 @@ final class PartitionCapacity {
             counted = image.topics();
             countedCost = new Cost();
             for (TopicImage topic : counted.all()) {
-                countedCost.metadataBytes += TOPIC_BYTES + topic.partitions().size() * PARTITION_BYTES;
+                countedCost.metadataBytes +=
+                        PartitionCosts.ofTopic(topic) + topic.partitions().size() * PARTITION_BYTES;
                 topic.partitions().forEach(partition -> partition.replicas().forEach(countedCost::addReplica));
             }
         }
@@ -150,6 +156,8 @@ final class PartitionCapacity {
         for (MetadataRecord record : records) {
             if (record instanceof TopicRecord topic && image.topic(topic.id()).isEmpty()) {
                 growth.metadataBytes += TOPIC_BYTES;
+            } else if (record instanceof TopicModeRecord mode && mode.mode().isMirror()) {
+                growth.metadataBytes += MIRROR_BYTES;
             } else if (record instanceof PartitionRecord changed) {
                 var before =
                         image.partition(changed.topicId(), changed.partition().partition());

@@ -56,8 +56,11 @@ public record FeatureRange(int min, int max) {
     /** From here on the metadata stores the configs of the cluster, of roles, of client quotas and of prefixes of topic names. */
     public static final int ENTITY_CONFIGS = 9;
 
+    /** From here on there are mirror links and topics that are not writable (X4), and peer appends carry the tombstone horizon (X10). */
+    public static final int MIRRORING = 10;
+
     /** What this software understands. */
-    public static final FeatureRange SUPPORTED = new FeatureRange(1, MEMORY_BOUNDS);
+    public static final FeatureRange SUPPORTED = new FeatureRange(1, MIRRORING);
 
     public boolean contains(int level) {
         return min <= level && level <= max;

@@ -11,6 +11,7 @@ import io.varve.metadata.image.MetadataRecord.DataLossRemovedRecord;
 import io.varve.metadata.image.MetadataRecord.EntityConfigRecord;
 import io.varve.metadata.image.MetadataRecord.FeatureRecord;
 import io.varve.metadata.image.MetadataRecord.GroupConfigRecord;
+import io.varve.metadata.image.MetadataRecord.OfLinks;
 import io.varve.metadata.image.MetadataRecord.OfMqtt;
 import io.varve.metadata.image.MetadataRecord.OfSecurity;
 import io.varve.metadata.image.MetadataRecord.PartitionRecord;
@@ -19,6 +20,7 @@ import io.varve.metadata.image.MetadataRecord.QuotaRecord;
 import io.varve.metadata.image.MetadataRecord.RequestRecord;
 import io.varve.metadata.image.MetadataRecord.RevocationRecord;
 import io.varve.metadata.image.MetadataRecord.RuleRecord;
+import io.varve.metadata.image.MetadataRecord.TopicModeRecord;
 import io.varve.metadata.image.MetadataRecord.TopicRecord;
 import io.varve.metadata.image.MetadataRecord.TopicRemovedRecord;
 import io.varve.metadata.image.MetadataRecord.UncleanElectionRecord;
@@ -65,7 +67,8 @@ public record MetadataImage(
             SecurityImage security,
             PSortedMap<String, GroupConfig> groupConfigs,
             MqttRoutes mqttRoutes,
-            EntityConfigs entityConfigs) {}
+            EntityConfigs entityConfigs,
+            PSortedMap<String, MirrorLink> links) {}
 
     /** Before the first command. */
     public static final MetadataImage EMPTY = new MetadataImage(
@@ -76,7 +79,8 @@ public record MetadataImage(
             TreePMap.empty(),
             TopicsImage.EMPTY,
             new Answered(0, RequestsImage.EMPTY),
-            new Policies(SecurityImage.EMPTY, TreePMap.empty(), MqttRoutes.EMPTY, EntityConfigs.EMPTY));
+            new Policies(
+                    SecurityImage.EMPTY, TreePMap.empty(), MqttRoutes.EMPTY, EntityConfigs.EMPTY, TreePMap.empty()));
 
     /** The first producer id that nobody has been given. */
     public long nextProducerId() {
@@ -111,6 +115,20 @@ public record MetadataImage(
 
     public EntityConfigs entityConfigs() {
         return policies.entityConfigs();
+    }
+
+    /** The mirror links, by name. */
+    public PSortedMap<String, MirrorLink> links() {
+        return policies.links();
+    }
+
+    public Optional<MirrorLink> link(String name) {
+        return Optional.ofNullable(links().get(name));
+    }
+
+    /** Returns the mirror topics of a link, in the order of their ids. It visits every topic. */
+    public List<TopicImage> mirrorTopics(String link) {
+        return topics.all().stream().filter(t -> t.mode().isMirrorOf(link)).toList();
     }
 
     public Optional<BrokerImage> broker(int id) {
@@ -187,17 +205,24 @@ public record MetadataImage(
         } else if (r instanceof FeatureRecord f) {
             return new MetadataImage(index, term, f.level(), controller, brokers, topics, answered, policies);
         } else if (r instanceof OfSecurity fact) {
-            return with(new Policies(fact.in(security()), policies.groupConfigs(), mqttRoutes(), entityConfigs()));
+            return with(
+                    new Policies(fact.in(security()), policies.groupConfigs(), mqttRoutes(), entityConfigs(), links()));
         } else if (r instanceof GroupConfigRecord g) {
             var all = policies.groupConfigs();
             var next = g.config().values().isEmpty() ? all.minus(g.group()) : all.plus(g.group(), g.config());
-            return with(new Policies(security(), next, mqttRoutes(), entityConfigs()));
+            return with(new Policies(security(), next, mqttRoutes(), entityConfigs(), links()));
         } else if (r instanceof OfMqtt fact) {
-            return with(new Policies(security(), policies.groupConfigs(), fact.in(mqttRoutes()), entityConfigs()));
+            return with(
+                    new Policies(security(), policies.groupConfigs(), fact.in(mqttRoutes()), entityConfigs(), links()));
         } else if (r instanceof EntityConfigRecord e) {
             var next = entityConfigs().plus(e);
             var security = e.type() == EntityType.ROLE ? security().withRoles(next.all(EntityType.ROLE)) : security();
-            return with(new Policies(security, policies.groupConfigs(), mqttRoutes(), next));
+            return with(new Policies(security, policies.groupConfigs(), mqttRoutes(), next, links()));
+        } else if (r instanceof OfLinks fact) {
+            return with(
+                    new Policies(security(), policies.groupConfigs(), mqttRoutes(), entityConfigs(), fact.in(links())));
+        } else if (r instanceof TopicModeRecord m) {
+            return with(topics.plus(topicOfPartition(m.topicId()).with(m.mode())));
         }
         throw new IllegalStateException("unknown record " + r);
     }
@@ -241,6 +266,7 @@ public record MetadataImage(
         groupConfigs().forEach((group, config) -> records.add(new GroupConfigRecord(group, config)));
         records.addAll(mqttRoutes().records());
         records.addAll(entityConfigs().records());
+        links().values().forEach(link -> records.addAll(link.records()));
         return records;
     }
 

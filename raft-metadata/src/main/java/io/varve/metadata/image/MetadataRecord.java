@@ -10,9 +10,11 @@ import io.varve.metadata.access.UserImage;
 import io.varve.storage.Durability;
 import java.util.Collections;
 import java.util.List;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.UUID;
+import org.pcollections.PSortedMap;
 
 /** One fact of the metadata: what commands yield, and what images consist of. *Immutable.* */
 public sealed interface MetadataRecord {
@@ -92,6 +94,62 @@ public sealed interface MetadataRecord {
 
     /** The answer to a command that must not be executed twice. */
     record RequestRecord(RequestId id, long index, CommandResult answer) implements MetadataRecord {}
+
+    /** Replaces the mode of a topic. */
+    record TopicModeRecord(UUID topicId, TopicMode mode) implements MetadataRecord {}
+
+    /** A fact about mirror links. */
+    sealed interface OfLinks extends MetadataRecord {
+        /** Returns the links, by name, with this fact added or replaced. */
+        PSortedMap<String, MirrorLink> in(PSortedMap<String, MirrorLink> links);
+    }
+
+    /** Replaces the link of the same name, which keeps its promotions. {@link MirrorLink} describes the components. */
+    record LinkRecord(
+            String name, long createdIndex, long version, String sourceClusterId, LinkSpec spec, Optional<String> pause)
+            implements OfLinks {
+        @Override
+        public PSortedMap<String, MirrorLink> in(PSortedMap<String, MirrorLink> links) {
+            return links.plus(name, MirrorLink.of(this, Optional.ofNullable(links.get(name))));
+        }
+    }
+
+    /** Removes a link with its promotions. */
+    record LinkRemovedRecord(String name) implements OfLinks {
+        @Override
+        public PSortedMap<String, MirrorLink> in(PSortedMap<String, MirrorLink> links) {
+            return links.minus(name);
+        }
+    }
+
+    /** A link no longer copies this topic. */
+    record PromotedTopicRecord(String link, String topic, MirrorLink.Promotion promotion) implements OfLinks {
+        @Override
+        public PSortedMap<String, MirrorLink> in(PSortedMap<String, MirrorLink> links) {
+            var before = existing(links, link);
+            return links.plus(
+                    link, before.with(before.promotedTopics().plus(topic, promotion), before.promotedGroups()));
+        }
+    }
+
+    /** A link no longer copies this group's offsets. */
+    record PromotedGroupRecord(String link, String group) implements OfLinks {
+        @Override
+        public PSortedMap<String, MirrorLink> in(PSortedMap<String, MirrorLink> links) {
+            var before = existing(links, link);
+            return links.plus(
+                    link,
+                    before.with(before.promotedTopics(), before.promotedGroups().plus(group)));
+        }
+    }
+
+    private static MirrorLink existing(PSortedMap<String, MirrorLink> links, String name) {
+        var link = links.get(name);
+        if (link == null) {
+            throw new IllegalArgumentException("a promotion belongs to the unknown link " + name);
+        }
+        return link;
+    }
 
     /** A fact about MQTT routes. */
     sealed interface OfMqtt extends MetadataRecord {

@@ -11,11 +11,13 @@ import io.varve.metadata.image.MetadataRecord.DataLossRemovedRecord;
 import io.varve.metadata.image.MetadataRecord.EntityConfigRecord;
 import io.varve.metadata.image.MetadataRecord.FeatureRecord;
 import io.varve.metadata.image.MetadataRecord.GroupConfigRecord;
+import io.varve.metadata.image.MetadataRecord.OfLinks;
 import io.varve.metadata.image.MetadataRecord.OfMqtt;
 import io.varve.metadata.image.MetadataRecord.OfSecurity;
 import io.varve.metadata.image.MetadataRecord.PartitionRecord;
 import io.varve.metadata.image.MetadataRecord.ProducerIdsRecord;
 import io.varve.metadata.image.MetadataRecord.RequestRecord;
+import io.varve.metadata.image.MetadataRecord.TopicModeRecord;
 import io.varve.metadata.image.MetadataRecord.TopicRecord;
 import io.varve.metadata.image.MetadataRecord.TopicRemovedRecord;
 import io.varve.metadata.image.MetadataRecord.UncleanElectionRecord;
@@ -92,6 +94,10 @@ public final class RecordCodec {
                     .setType(e.type().toProto())
                     .setName(e.name())
                     .addAllConfigs(configs(e.configs())));
+        } else if (r instanceof TopicModeRecord m) {
+            MirrorCodec.encode(m, out);
+        } else if (r instanceof OfLinks fact) {
+            MirrorCodec.encode(fact, out);
         } else if (r instanceof OfMqtt fact) {
             MqttRouteCodec.encode(fact, out);
         } else if (r instanceof OfSecurity fact) {
@@ -144,6 +150,8 @@ public final class RecordCodec {
                         EntityType.of(in.getEntityConfig().getType()),
                         in.getEntityConfig().getName(),
                         configs(in.getEntityConfig().getConfigsList()));
+            case TOPIC_MODE -> MirrorCodec.decode(in.getTopicMode());
+            case LINK, LINK_REMOVED, PROMOTED_TOPIC, PROMOTED_GROUP -> MirrorCodec.decode(in);
             case MQTT_ROUTE, MQTT_ROUTE_REMOVED, MQTT_ROUTES_VERSION -> MqttRouteCodec.decode(in);
             case SECURITY, USER, USER_REMOVED, RULE, RULE_REMOVED, QUOTA, REVOKED_CERTIFICATE ->
                 SecurityCodec.decode(in);

@@ -3,6 +3,7 @@ package io.varve.metadata.image;
 
 import io.varve.metadata.image.MetadataRecord.DataLossRecord;
 import io.varve.metadata.image.MetadataRecord.PartitionRecord;
+import io.varve.metadata.image.MetadataRecord.TopicModeRecord;
 import io.varve.metadata.image.MetadataRecord.TopicRecord;
 import io.varve.metadata.topic.TopicConfigCatalog;
 import io.varve.metadata.topic.TopicNames;
@@ -29,7 +30,8 @@ public record TopicImage(
         SortedMap<String, String> configs,
         Durability durability,
         PVector<PartitionImage> partitions,
-        PSortedMap<Integer, DataLoss> dataLoss) {
+        PSortedMap<Integer, DataLoss> dataLoss,
+        TopicMode mode) {
 
     public TopicImage {
         // Already immutable when a partition changed, which is the common case.
@@ -37,7 +39,7 @@ public record TopicImage(
     }
 
     public static TopicImage of(UUID id, String name, SortedMap<String, String> configs, Durability durability) {
-        return new TopicImage(id, name, configs, durability, TreePVector.empty(), TreePMap.empty());
+        return new TopicImage(id, name, configs, durability, TreePVector.empty(), TreePMap.empty(), TopicMode.WRITABLE);
     }
 
     public Optional<PartitionImage> partition(int number) {
@@ -68,17 +70,24 @@ public record TopicImage(
     List<MetadataRecord> records() {
         var records = new ArrayList<MetadataRecord>(recordCount());
         records.add(new TopicRecord(id, name, configs, durability));
+        if (!mode.isWritable()) {
+            records.add(new TopicModeRecord(id, mode));
+        }
         partitions.forEach(p -> records.add(new PartitionRecord(id, p)));
         dataLoss.values().forEach(notice -> records.add(new DataLossRecord(id, notice)));
         return records;
     }
 
     int recordCount() {
-        return 1 + partitions.size() + dataLoss.size();
+        return (mode.isWritable() ? 1 : 2) + partitions.size() + dataLoss.size();
     }
 
     TopicImage describedBy(TopicRecord r) {
-        return new TopicImage(id, r.name(), r.configs(), r.durability(), partitions, dataLoss);
+        return new TopicImage(id, r.name(), r.configs(), r.durability(), partitions, dataLoss, mode);
+    }
+
+    TopicImage with(TopicMode next) {
+        return new TopicImage(id, name, configs, durability, partitions, dataLoss, next);
     }
 
     TopicImage plus(PartitionImage p) {
@@ -87,14 +96,15 @@ public record TopicImage(
                     "topic " + name + ": partition " + p.partition() + " cannot follow the first " + partitions.size());
         }
         var next = p.partition() == partitions.size() ? partitions.plus(p) : partitions.with(p.partition(), p);
-        return new TopicImage(id, name, configs, durability, next, dataLoss);
+        return new TopicImage(id, name, configs, durability, next, dataLoss, mode);
     }
 
     TopicImage plus(DataLoss notice) {
-        return new TopicImage(id, name, configs, durability, partitions, dataLoss.plus(notice.partition(), notice));
+        return new TopicImage(
+                id, name, configs, durability, partitions, dataLoss.plus(notice.partition(), notice), mode);
     }
 
     TopicImage minusDataLoss(int partition) {
-        return new TopicImage(id, name, configs, durability, partitions, dataLoss.minus(partition));
+        return new TopicImage(id, name, configs, durability, partitions, dataLoss.minus(partition), mode);
     }
 }

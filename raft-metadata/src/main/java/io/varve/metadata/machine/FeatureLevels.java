@@ -16,6 +16,7 @@ import io.varve.metadata.command.CommandBody.RaiseFeatureLevel;
 import io.varve.metadata.command.CommandBody.SetBrokerDuty;
 import io.varve.metadata.command.CommandBody.SetSlowness;
 import io.varve.metadata.command.CommandBody.UnregisterBroker;
+import io.varve.metadata.command.MirrorCommand;
 import io.varve.metadata.image.BrokerImage;
 import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.MetadataError;
@@ -71,6 +72,9 @@ public final class FeatureLevels {
         if (body instanceof AlterEntityConfigs) {
             return below(image, FeatureRange.ENTITY_CONFIGS);
         }
+        if (body instanceof MirrorCommand) {
+            return mirrorRefusal(image);
+        }
         return isNew ? refusal(image) : Optional.empty();
     }
 
@@ -81,6 +85,11 @@ public final class FeatureLevels {
 
     private static boolean namesMqttTopics(ChangeRules acls) {
         return Stream.concat(acls.added().stream(), acls.removed().stream()).anyMatch(AclEntry::isForMqtt);
+    }
+
+    /** Why the cluster cannot have mirror links or read-only topics yet; empty if it can. */
+    public static Optional<MetadataError> mirrorRefusal(MetadataImage image) {
+        return below(image, FeatureRange.MIRRORING);
     }
 
     /** Why the cluster cannot serve MQTT yet; empty if it can. */

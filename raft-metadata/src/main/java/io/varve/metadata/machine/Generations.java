@@ -15,6 +15,7 @@ import io.varve.metadata.image.MetadataRecord.ControllerRecord;
 import io.varve.metadata.image.MetadataRecord.PartitionRecord;
 import io.varve.metadata.image.MetadataRecord.ProducerIdsRecord;
 import io.varve.metadata.image.MetadataRecord.UserRecord;
+import io.varve.metadata.image.MirrorLink;
 import io.varve.metadata.image.PartitionImage;
 import io.varve.metadata.image.PartitionImage.InSync;
 import io.varve.metadata.image.PartitionImage.Leadership;
@@ -62,6 +63,9 @@ public final class Generations {
             for (PartitionImage partition : topic.partitions()) {
                 image = image.plus(new PartitionRecord(topic.id(), withoutLeader(partition)));
             }
+        }
+        for (MirrorLink link : last.links().values()) { // X14
+            image = image.plus(link.record(index, Optional.of(MirrorLink.QUORUM_RECOVERED)));
         }
         return image.at(index, last.term() + EPOCH_STEP);
     }

@@ -41,7 +41,8 @@ public final class ImageInvariants {
                 .findFirst()
                 .or(() -> image.mqttRoutes().list().stream()
                         .flatMap(route -> routeViolation(image, route).stream())
-                        .findFirst());
+                        .findFirst())
+                .or(() -> MirrorInvariants.violation(image));
     }
 
     /** MQTT routes are valid, bounded in number and absent below their feature level, and none covers a later one. */
@@ -98,6 +99,11 @@ public final class ImageInvariants {
                 }
             } else if (r instanceof BrokerRecord b && isNewlyFenced(draft, b.broker())) {
                 var problem = fencedInSync(image, b.broker());
+                if (problem.isPresent()) {
+                    return problem;
+                }
+            } else {
+                var problem = MirrorInvariants.violation(draft, r);
                 if (problem.isPresent()) {
                     return problem;
                 }

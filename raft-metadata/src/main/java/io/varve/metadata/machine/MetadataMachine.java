@@ -32,6 +32,7 @@ import io.varve.metadata.command.CommandBody.UnregisterBroker;
 import io.varve.metadata.command.CommandCodec;
 import io.varve.metadata.command.CommandCodec.Decoded;
 import io.varve.metadata.command.MetadataCommand;
+import io.varve.metadata.command.MirrorCommand;
 import io.varve.metadata.image.CommandResult;
 import io.varve.metadata.image.CommandResult.Done;
 import io.varve.metadata.image.CommandResult.Rejected;
@@ -97,9 +98,9 @@ public final class MetadataMachine {
         if (command.body() instanceof NoOp noOp) {
             return compare(image, context, noOp);
         }
-        var tooNew = FeatureLevels.refusal(image, command.body());
-        if (tooNew.isPresent()) {
-            return unchanged(image, context, new Rejected(tooNew.get()));
+        var refusal = FeatureLevels.refusal(image, command.body()).or(() -> MirrorGuard.refusal(image, command.body()));
+        if (refusal.isPresent()) {
+            return unchanged(image, context, new Rejected(refusal.get()));
         }
         var draft = new Draft(image, context);
         var result = command.body() instanceof OfSecurity security
@@ -147,6 +148,8 @@ public final class MetadataMachine {
             return EntityConfigCommands.alter(draft, c);
         } else if (body instanceof OfMqtt c) {
             return MqttRouteCommands.execute(draft, c);
+        } else if (body instanceof MirrorCommand c) {
+            return LinkCommands.execute(draft, c);
         } else if (body instanceof AlterPartition c) {
             return PartitionCommands.alter(draft, c);
         } else if (body instanceof ResignLeadership c) {

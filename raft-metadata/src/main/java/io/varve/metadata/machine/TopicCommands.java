@@ -43,7 +43,7 @@ final class TopicCommands {
         return create(draft, t, new PartitionCaps());
     }
 
-    private static TopicResult create(Draft draft, TopicToCreate t, PartitionCaps caps) {
+    static TopicResult create(Draft draft, TopicToCreate t, PartitionCaps caps) {
         var sameId = draft.image().topic(t.topicId());
         if (sameId.isPresent() && sameId.get().name().equals(t.name())) {
             // The same command once more.

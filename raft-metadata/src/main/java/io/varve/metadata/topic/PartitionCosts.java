@@ -18,11 +18,19 @@ public final class PartitionCosts {
     /** The metadata of one topic of the cluster, and the coordinators' views of it. */
     public static final long TOPIC_BYTES = 1500;
 
+    /** The mode of a mirror topic, with the longest message of a pause. */
+    public static final long MIRROR_BYTES = 1200;
+
     private PartitionCosts() {}
+
+    /** Returns what a topic takes on every node, without its partitions. */
+    public static long ofTopic(TopicImage topic) {
+        return TOPIC_BYTES + (topic.mode().isMirror() ? MIRROR_BYTES : 0);
+    }
 
     /** Returns what a topic takes on a node, without the further segments of its replicas. */
     public static long onNode(TopicImage topic, int nodeId) {
-        long bytes = TOPIC_BYTES;
+        long bytes = ofTopic(topic);
         for (PartitionImage partition : topic.partitions()) {
             bytes += PARTITION_BYTES + (partition.replicas().contains(nodeId) ? REPLICA_BYTES : 0);
         }

@@ -13,12 +13,18 @@ import io.varve.metadata.NewTopicSpec;
 import io.varve.metadata.command.CommandBody;
 import io.varve.metadata.command.CommandBody.AlterReassignments;
 import io.varve.metadata.command.CommandBody.CreatePartitions;
+import io.varve.metadata.command.CommandBody.CreateTopics;
 import io.varve.metadata.command.CommandBody.PartitionToMove;
 import io.varve.metadata.command.CommandBody.Placement;
 import io.varve.metadata.command.CommandCodec;
 import io.varve.metadata.command.MetadataCommand;
+import io.varve.metadata.command.MirrorCommand;
+import io.varve.metadata.command.MirrorCommand.SetLink;
+import io.varve.metadata.command.MirrorCommand.SyncMirrorTopics;
 import io.varve.metadata.image.CommandResult;
 import io.varve.metadata.image.FeatureRange;
+import io.varve.metadata.image.LinkSpec;
+import io.varve.metadata.image.MetadataRecord.FeatureRecord;
 import io.varve.metadata.machine.World;
 import io.varve.proto.v1.ErrorReason;
 import java.util.Collections;
@@ -53,6 +59,23 @@ class PartitionCapacityTest extends ControllerOverLog {
         assertThat(report(LIMIT_BYTES).refusedPartitionBytes()).isZero();
 
         assertThat(fits(create("b", 40, 1))).isTrue();
+    }
+
+    @Test
+    void shouldCountMirrorTopicsWithTheirModes() {
+        image = image.plus(new FeatureRecord(FeatureRange.MIRRORING));
+        assertThat(fits(new SetLink("old", MirrorCommand.NEW_LINK, "cluster", LinkSpec.of("*"))))
+                .isTrue();
+
+        assertThat(fits(mirror("a", 60))).isTrue();
+        assertThat(fits(mirror("b", 40))).isFalse();
+        assertThat(fits(mirror("b", 39))).isTrue();
+    }
+
+    private SyncMirrorTopics mirror(String name, int partitions) {
+        var topic = ((CreateTopics) create(name, partitions, 1)).topics().get(0);
+        var source = new MirrorCommand.SourceTopic(topic, topic.topicId(), false);
+        return new SyncMirrorTopics("old", MirrorCommand.ANY_VERSION, List.of(source), 0);
     }
 
     @Test

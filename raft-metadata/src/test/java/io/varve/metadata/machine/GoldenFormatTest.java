@@ -11,7 +11,9 @@ import io.varve.metadata.command.CommandBody.TopicToCreate;
 import io.varve.metadata.command.CommandCodec;
 import io.varve.metadata.command.CommandCodec.Decoded;
 import io.varve.metadata.command.MetadataCommand;
+import io.varve.metadata.command.MirrorCommand;
 import io.varve.metadata.image.BrokerImage;
+import io.varve.metadata.image.LinkSpec;
 import io.varve.metadata.image.MetadataRecord;
 import io.varve.metadata.image.MqttRoute;
 import io.varve.metadata.image.NodeReport;
@@ -20,6 +22,7 @@ import io.varve.metadata.image.ReplicaId;
 import io.varve.metadata.image.ReplicaReport;
 import io.varve.metadata.image.RequestId;
 import io.varve.metadata.image.SnapshotCodec;
+import io.varve.metadata.image.TopicMode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -135,6 +138,40 @@ class GoldenFormatTest {
         commands.forEach(world.atLevel(7)::apply);
         shouldWriteSnapshotAsEver("snapshot-v1-mqtt-routes.txt");
         assertThat(world.image().mqttRoutes().list()).hasSize(3);
+    }
+
+    @Test
+    void shouldWriteMirrorLinksAsEver() throws IOException {
+        var spec = new LinkSpec(
+                List.of("old:9092"),
+                new LinkSpec.Selection(List.of("*"), List.of("tmp*")),
+                new LinkSpec.Selection(List.of("g*"), List.of("gone")),
+                new TreeMap<>(Map.of("retention.ms", "5")),
+                1000,
+                true);
+        var topics = Stream.of("a", "b", "c")
+                .map(name -> new TopicToCreate(name, uuid(name), 1, 1, new TreeMap<>(), Placement.seeded(1), false))
+                .map(topic -> new MirrorCommand.SourceTopic(topic, uuid("source " + topic.name()), true))
+                .toList();
+        var pause = new TopicMode.Pause(TopicMode.PauseReason.DIVERGED, "offset 7 differs");
+        var promotion = new MirrorCommand.TopicToPromote(uuid("c"), List.of(1), List.of(9L));
+        List<CommandBody> commands = List.of(
+                new MirrorCommand.SetLink("old", 0, "cluster", spec),
+                new MirrorCommand.SyncMirrorTopics("old", -1, topics, 10),
+                new MirrorCommand.StoreMirrorProgress(
+                        "old", -1, List.of(new MirrorCommand.TopicProgress(uuid("a"), 20, 30))),
+                new MirrorCommand.PauseMirrorTopics("old", List.of(uuid("a"), uuid("b")), pause),
+                new MirrorCommand.ResumeMirrorTopics("old", List.of(uuid("b")), true),
+                new MirrorCommand.Promote("old", -1, List.of(promotion), List.of("g1"), 40),
+                new MirrorCommand.SetReadOnly(List.of(uuid("c")), true, 50),
+                new MirrorCommand.PauseLink("old", true),
+                new MirrorCommand.DeleteLink("other"));
+        shouldWriteAsEver(commands, "commands-v1-mirroring.txt");
+
+        commands.forEach(world.atLevel(10)::apply);
+        shouldWriteSnapshotAsEver("snapshot-v1-mirroring.txt");
+        assertThat(world.image().mirrorTopics("old")).hasSize(2);
+        assertThat(world.image().link("old").orElseThrow().promotedTopics()).containsOnlyKeys("c");
     }
 
     @Test

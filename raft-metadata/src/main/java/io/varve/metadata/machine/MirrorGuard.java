@@ -1,0 +1,71 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.metadata.machine;
+
+import io.varve.metadata.command.CommandBody;
+import io.varve.metadata.command.CommandBody.AlterConfigs;
+import io.varve.metadata.command.CommandBody.CreatePartitions;
+import io.varve.metadata.image.MetadataError;
+import io.varve.metadata.image.MetadataImage;
+import io.varve.metadata.image.TopicImage;
+import io.varve.metadata.topic.MirrorConfigs;
+import io.varve.metadata.topic.TopicConfigCatalog;
+import io.varve.proto.v1.ErrorReason;
+import java.util.Optional;
+
+/** X4: on a mirror topic, only the link may trim, add partitions or change copied configs. */
+public final class MirrorGuard {
+
+    private MirrorGuard() {}
+
+    /** Returns why a user's command must not change its topic, or empty if it may. */
+    static Optional<MetadataError> refusal(MetadataImage image, CommandBody body) {
+        if (body instanceof CreatePartitions c) {
+            return image.topic(c.topicId())
+                    .filter(topic -> topic.mode().isMirror())
+                    .map(topic -> refusal(topic, "its partitions follow the source", "add them on the source"));
+        } else if (body instanceof AlterConfigs c) {
+            return image.topic(c.topicId())
+                    .filter(topic -> topic.mode().isMirror())
+                    .flatMap(topic -> configRefusal(image, topic, c));
+        }
+        return Optional.empty();
+    }
+
+    /** Returns why a user may not delete records of this topic, or empty if the user may. */
+    public static Optional<MetadataError> trimRefusal(TopicImage topic) {
+        return topic.mode().isMirror()
+                ? Optional.of(refusal(topic, "its log start follows the source", "delete the records on the source"))
+                : Optional.empty();
+    }
+
+    /** Kafka's AlterConfigs repeats the configs that it keeps, so only actual changes are refused. */
+    private static Optional<MetadataError> configRefusal(MetadataImage image, TopicImage topic, AlterConfigs c) {
+        String link = topic.mode().link();
+        return c.changes().entrySet().stream()
+                .filter(change -> !change.getValue()
+                        .equals(Optional.ofNullable(topic.configs().get(change.getKey()))))
+                .map(change -> change.getKey())
+                .filter(name -> image.link(link)
+                        .filter(l -> MirrorConfigs.isCopied(name)
+                                || l.spec().configs().containsKey(name))
+                        .isPresent())
+                .filter(name ->
+                        TopicConfigCatalog.acceptedAt(image.featureLevel()).containsKey(name))
+                .findFirst()
+                .map(name -> refusal(
+                        topic,
+                        "the link sets its config " + name,
+                        "change it on the source, or run varve mirror alter " + link + " --config " + name + "=VALUE"));
+    }
+
+    static MetadataError refusal(TopicImage topic, String consequence) {
+        return refusal(topic, consequence, "see varve mirror promote");
+    }
+
+    private static MetadataError refusal(TopicImage topic, String consequence, String hint) {
+        return MetadataError.of(
+                ErrorReason.ERROR_REASON_POLICY_VIOLATION,
+                "topic " + topic.name() + " is " + topic.mode().describeMirror() + ", so " + consequence,
+                hint);
+    }
+}
