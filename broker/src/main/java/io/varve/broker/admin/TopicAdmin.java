@@ -295,6 +295,8 @@ public final class TopicAdmin {
                 .forEach(topic -> response.addTopics(TopicListing.newBuilder()
                         .setName(topic.name())
                         .setInternal(topic.internal())
+                        .setMode(TopicDescriptions.mode(topic))
+                        .setLink(topic.mode().link())
                         .setTopicId(Uuids.toText(topic.id()))
                         .setPartitions(topic.partitions().size())
                         .setReplicationFactor(topic.replicationFactor())

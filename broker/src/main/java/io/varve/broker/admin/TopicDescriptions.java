@@ -15,6 +15,7 @@ import io.varve.proto.v1.ErrorReason;
 import io.varve.proto.v1.LeaderView;
 import io.varve.proto.v1.PartitionDescription;
 import io.varve.proto.v1.TopicDescription;
+import io.varve.proto.v1.TopicMode;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -35,6 +36,8 @@ record TopicDescriptions(LeaderQueries leaders) {
         var description = TopicDescription.newBuilder()
                 .setName(topic.name())
                 .setTopicId(Uuids.toText(topic.id()))
+                .setMode(mode(topic))
+                .setLink(topic.mode().link())
                 .setReplicationFactor(topic.replicationFactor())
                 .setDurability(topic.durability().word());
         topic.partitions().stream()
@@ -82,5 +85,13 @@ record TopicDescriptions(LeaderQueries leaders) {
                                     : view.getStatus())
                     .build();
         });
+    }
+
+    static TopicMode mode(TopicImage topic) {
+        return switch (topic.mode().kind()) {
+            case WRITABLE -> TopicMode.TOPIC_MODE_WRITABLE;
+            case READ_ONLY -> TopicMode.TOPIC_MODE_READ_ONLY;
+            case MIRROR -> TopicMode.TOPIC_MODE_MIRROR;
+        };
     }
 }
