@@ -10,7 +10,9 @@ import io.varve.metadata.image.MetadataRecord.BrokerRecord;
 import io.varve.metadata.image.MetadataRecord.EntityConfigRecord;
 import io.varve.metadata.image.MetadataRecord.GroupConfigRecord;
 import io.varve.metadata.image.MetadataRecord.MqttRouteRecord;
+import io.varve.metadata.image.MetadataRecord.OfLinks;
 import io.varve.metadata.image.MetadataRecord.PartitionRecord;
+import io.varve.metadata.image.MetadataRecord.TopicModeRecord;
 import io.varve.metadata.image.MqttRoute;
 import io.varve.metadata.image.MqttRoutes;
 import io.varve.metadata.image.PartitionImage;
@@ -82,6 +84,11 @@ public final class ImageInvariants {
                 }
             } else if (r instanceof EntityConfigRecord e && image.featureLevel() < FeatureRange.ENTITY_CONFIGS) {
                 return Optional.of("there are " + e.type().contents() + " at feature level " + image.featureLevel());
+            } else if (r instanceof TopicModeRecord || r instanceof OfLinks) {
+                var problem = MirrorInvariants.violation(draft, r);
+                if (problem.isPresent()) {
+                    return problem;
+                }
             } else if (r instanceof MqttRouteRecord m) {
                 var problem = routeViolation(image, m.route());
                 if (problem.isPresent()) {
@@ -99,11 +106,6 @@ public final class ImageInvariants {
                 }
             } else if (r instanceof BrokerRecord b && isNewlyFenced(draft, b.broker())) {
                 var problem = fencedInSync(image, b.broker());
-                if (problem.isPresent()) {
-                    return problem;
-                }
-            } else {
-                var problem = MirrorInvariants.violation(draft, r);
                 if (problem.isPresent()) {
                     return problem;
                 }

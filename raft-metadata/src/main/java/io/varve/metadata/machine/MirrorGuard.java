@@ -12,8 +12,8 @@ import io.varve.metadata.topic.TopicConfigCatalog;
 import io.varve.proto.v1.ErrorReason;
 import java.util.Optional;
 
-/** X4: on a mirror topic, only the link may trim, add partitions or change copied configs. */
-public final class MirrorGuard {
+/** X4: on a mirror topic, only the link may add partitions or change copied configs. The partitions' leaders refuse the rest. */
+final class MirrorGuard {
 
     private MirrorGuard() {}
 
@@ -29,13 +29,6 @@ public final class MirrorGuard {
                     .flatMap(topic -> configRefusal(image, topic, c));
         }
         return Optional.empty();
-    }
-
-    /** Returns why a user may not delete records of this topic, or empty if the user may. */
-    public static Optional<MetadataError> trimRefusal(TopicImage topic) {
-        return topic.mode().isMirror()
-                ? Optional.of(refusal(topic, "its log start follows the source", "delete the records on the source"))
-                : Optional.empty();
     }
 
     /** Kafka's AlterConfigs repeats the configs that it keeps, so only actual changes are refused. */
