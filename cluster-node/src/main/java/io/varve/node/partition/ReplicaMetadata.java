@@ -3,9 +3,12 @@ package io.varve.node.partition;
 
 import io.varve.metadata.image.BrokerImage;
 import io.varve.metadata.image.BrokerImage.Duty;
+import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.PartitionImage;
 import io.varve.metadata.image.PartitionImage.Move;
+import io.varve.metadata.image.TopicImage;
+import io.varve.replication.WriteMode;
 import io.varve.replication.protocol.NodeRegistry;
 import io.varve.replication.protocol.PartitionState;
 import io.varve.replication.protocol.PartitionState.Assignment;
@@ -18,6 +21,17 @@ public final class ReplicaMetadata {
 
     private ReplicaMetadata() {}
 
+    /** Returns the state of a partition with the mode that its topic has in the same image (X4). */
+    public static PartitionState state(PartitionImage p, TopicImage topic) {
+        return state(p).withMode(
+                        switch (topic.mode().kind()) {
+                            case WRITABLE -> WriteMode.WRITABLE;
+                            case READ_ONLY -> WriteMode.READ_ONLY;
+                            case MIRROR -> WriteMode.MIRROR;
+                        });
+    }
+
+    /** Returns the state of a partition of a writable topic. */
     public static PartitionState state(PartitionImage p) {
         return new PartitionState(
                 p.leader(),
@@ -35,11 +49,12 @@ public final class ReplicaMetadata {
     }
 
     public static NodeRegistry members(MetadataImage image) {
-        return new ImageMembers(image.index(), image.brokers());
+        return new ImageMembers(image.index(), image.brokers(), image.featureLevel() >= FeatureRange.MIRRORING);
     }
 
     /** Holds no image: every replica keeps the members of its own last change, and an image has every partition. */
-    private record ImageMembers(long metadataIndex, Map<Integer, BrokerImage> brokers) implements NodeRegistry {
+    private record ImageMembers(long metadataIndex, Map<Integer, BrokerImage> brokers, boolean allowsHorizonInAppends)
+            implements NodeRegistry {
 
         @Override
         public OptionalLong brokerEpoch(int nodeId) {

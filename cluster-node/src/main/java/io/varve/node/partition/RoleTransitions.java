@@ -17,6 +17,7 @@ import io.varve.node.partition.ReplicaDeletions.Farewell;
 import io.varve.replication.Partition;
 import io.varve.replication.PartitionRuntime;
 import io.varve.replication.protocol.NodeRegistry;
+import io.varve.replication.protocol.PartitionState;
 import io.varve.storage.DataDirectory;
 import io.varve.storage.EpochEntry;
 import io.varve.storage.LogException;
@@ -127,11 +128,13 @@ final class RoleTransitions {
         createLogs(image, all);
         for (RoleChange change : all) {
             if (change instanceof Lead lead) {
-                open(image, lead).ifPresent(partition -> taken.add(lead(partition, lead.state(), members)));
+                open(image, lead)
+                        .ifPresent(partition ->
+                                taken.add(lead(partition, stateOf(image, lead.replica(), lead.state()), members)));
             } else if (change instanceof Hold hold) {
                 open(image, hold)
                         .ifPresent(partition ->
-                                taken.add(partition.onMetadata(ReplicaMetadata.state(hold.state()), members)));
+                                taken.add(partition.onMetadata(stateOf(image, hold.replica(), hold.state()), members)));
             } else if (change instanceof Delete delete) {
                 delete(delete.replica());
             } else if (change instanceof SetAside aside) {
@@ -139,6 +142,13 @@ final class RoleTransitions {
             }
         }
         return CompletableFuture.allOf(taken.toArray(CompletableFuture<?>[]::new));
+    }
+
+    /** The topic may be gone from the image of a change that is tried again. */
+    private static PartitionState stateOf(MetadataImage image, ReplicaId replica, PartitionImage partition) {
+        return image.topic(replica.topicId())
+                .map(topic -> ReplicaMetadata.state(partition, topic))
+                .orElseGet(() -> ReplicaMetadata.state(partition));
     }
 
     /** All at once: with a flush for each, a large topic would keep this node from the next leader change for seconds. */
@@ -220,8 +230,8 @@ final class RoleTransitions {
         }
     }
 
-    private CompletableFuture<Void> lead(Partition partition, PartitionImage state, NodeRegistry members) {
-        return partition.onMetadata(ReplicaMetadata.state(state), members).handle((done, failure) -> {
+    private CompletableFuture<Void> lead(Partition partition, PartitionState state, NodeRegistry members) {
+        return partition.onMetadata(state, members).handle((done, failure) -> {
             if (failure != null) {
                 LOG.warn(
                         "partition {} epoch {}: could not become the leader",
@@ -246,7 +256,7 @@ final class RoleTransitions {
     }
 
     /** P31: nobody was left who was known to hold everything. */
-    private void warnOfLoss(Partition partition, PartitionImage state) {
+    private void warnOfLoss(Partition partition, PartitionState state) {
         if (state.lastUncleanEpoch() != state.leaderEpoch()) {
             return;
         }

@@ -15,10 +15,15 @@ import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.MetadataRecord;
 import io.varve.metadata.image.MetadataRecord.BrokerRecord;
 import io.varve.metadata.image.MetadataRecord.PartitionRecord;
+import io.varve.metadata.image.MetadataRecord.TopicModeRecord;
 import io.varve.metadata.image.MetadataRecord.TopicRecord;
 import io.varve.metadata.image.PartitionImage;
+import io.varve.metadata.image.TopicMode;
 import io.varve.metadata.stream.MetadataUpdate;
+import io.varve.replication.LeaderState;
 import io.varve.replication.LoopGroup;
+import io.varve.replication.Partition;
+import io.varve.replication.WriteMode;
 import io.varve.storage.DataDirectory;
 import io.varve.storage.Durability;
 import io.varve.storage.LogId;
@@ -30,6 +35,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -46,6 +52,7 @@ class RoleTransitionsTest {
 
     private final AtomicInteger flushes = new AtomicInteger();
     private final LoopGroup loops = new LoopGroup(1, 0);
+    private final PartitionTable table = new PartitionTable();
     private final DataDirectory directory;
     private final RoleTransitions transitions;
     private MetadataImage image = MetadataImage.EMPTY;
@@ -57,7 +64,7 @@ class RoleTransitionsTest {
                 1,
                 directory,
                 TestReplicas.runtime(loops, 1),
-                new PartitionTable(),
+                table,
                 new DamagedReplicas(() -> new BrokerRef(1, 1), report -> new CompletableFuture<>()),
                 TopicSettings::of);
         flushes.set(0);
@@ -100,6 +107,30 @@ class RoleTransitionsTest {
     }
 
     @Test
+    void shouldGiveALeaderTheModeOfItsEpoch() {
+        var first = partition(0).next(partition(0).inSync(), new PartitionImage.Leadership(1, 2));
+        var demoted =
+                new TopicMode(TopicMode.Kind.READ_ONLY, "", TopicMode.NO_ID, 1, 0, Optional.empty(), false, false);
+        take(List.of(new BrokerRecord(self()), topic(Map.of()), new PartitionRecord(TOPIC, first)));
+        Partition leader = table.find(TOPIC, 0).orElseThrow().partition();
+        assertThat(leader.leaderState().join()).map(LeaderState::mode).hasValue(WriteMode.WRITABLE);
+
+        var second = first.next(first.inSync(), new PartitionImage.Leadership(1, 3));
+        take(List.of(new TopicModeRecord(TOPIC, demoted), new PartitionRecord(TOPIC, second)));
+
+        assertThat(leader.leaderState().join()).map(LeaderState::mode).hasValue(WriteMode.READ_ONLY);
+    }
+
+    @Test
+    void shouldLetLeadersSendTheirHorizonOnlyFromTheLevelOfMirroring() { // X10
+        for (int level : List.of(FeatureRange.MIRRORING - 1, FeatureRange.MIRRORING)) {
+            assertThat(ReplicaMetadata.members(image.plus(new MetadataRecord.FeatureRecord(level)))
+                            .allowsHorizonInAppends())
+                    .isEqualTo(level == FeatureRange.MIRRORING);
+        }
+    }
+
+    @Test
     void shouldLogALeadershipOnceThoughItsIsrChanges() {
         var logger = (Logger) LoggerFactory.getLogger(RoleTransitions.class);
         var lines = new ListAppender<ILoggingEvent>();
@@ -107,17 +138,8 @@ class RoleTransitionsTest {
         logger.setLevel(Level.INFO);
         logger.addAppender(lines);
         try {
-            var self = new BrokerImage(
-                    1,
-                    1,
-                    new BrokerImage.Identity(DIRECTORY, DIRECTORY),
-                    List.of(),
-                    "",
-                    FeatureRange.SUPPORTED,
-                    new BrokerImage.Liveness(false, false, 1),
-                    List.of());
             var led = partition(0).next(partition(0).inSync(), new PartitionImage.Leadership(1, 2));
-            take(List.of(new BrokerRecord(self), topic(Map.of()), new PartitionRecord(TOPIC, led)));
+            take(List.of(new BrokerRecord(self()), topic(Map.of()), new PartitionRecord(TOPIC, led)));
             var alone = new PartitionImage.InSync(List.of(1), List.of(), List.of());
             take(List.of(new PartitionRecord(TOPIC, led.next(alone, led.leadership()))));
         } finally {
@@ -132,6 +154,18 @@ class RoleTransitionsTest {
 
     private PartitionLog log(int partition) {
         return directory.find(new LogId(TOPIC, partition)).orElseThrow();
+    }
+
+    private static BrokerImage self() {
+        return new BrokerImage(
+                1,
+                1,
+                new BrokerImage.Identity(DIRECTORY, DIRECTORY),
+                List.of(),
+                "",
+                FeatureRange.SUPPORTED,
+                new BrokerImage.Liveness(false, false, 1),
+                List.of());
     }
 
     private void createTopic() {
