@@ -39,17 +39,19 @@ public final class SoakRun {
     private final Workloads workloads;
     private final Charts charts = new Charts();
     private final Monitor monitor;
+    private final MirrorLoad mirror;
     private long beganNanos = System.nanoTime();
     private long nextSample = SAMPLE_SECONDS;
     private long nextHeapSample = SAMPLE_SECONDS;
     private int stoppingNode;
 
-    private SoakRun(SoakOptions options, ClusterProcesses nodes, Workloads workloads) {
+    private SoakRun(SoakOptions options, ClusterProcesses nodes, Workloads workloads) throws IOException {
         this.options = options;
         this.nodes = nodes;
         this.workloads = workloads;
         client = Clients.connect(nodes.bootstrap(), "soak");
         monitor = new Monitor(nodes, workloads, charts);
+        mirror = new MirrorLoad(options);
     }
 
     public static void main(String[] arguments) throws IOException {
@@ -71,7 +73,7 @@ public final class SoakRun {
                         new Thread(() -> ProcessHandle.current().children().forEach(ProcessHandle::destroyForcibly)));
         int kafkaPort = Ports.run(3);
         ClusterProcesses nodes = ClusterProcesses.format(options.directory(), 3, (id, plain) -> {
-            NodeFiles files = plain.withKafka(kafkaPort + id - 1).withMqtt();
+            NodeFiles files = plain.withKafka(kafkaPort + id - 1).withMqtt().with("mirror.allow.bootstrap", true);
             for (var setting : options.settings().entrySet()) {
                 files = files.with(setting.getKey(), setting.getValue());
             }
@@ -119,6 +121,7 @@ public final class SoakRun {
                                 .toList())
                 .start(options.rate());
         new QueueLoad(clients).start(options.rate());
+        mirror.start(clients);
         LogLoad logs = new LogLoad(clients, options.rate());
         logs.start();
 
@@ -221,6 +224,7 @@ public final class SoakRun {
         List<String> violations = List.copyOf(workloads.violations());
         System.out.println(workloads.summary());
         nodes.close();
+        mirror.close();
         monitor.printLevels(Math.min(second(), options.duration().toSeconds()));
         violations.forEach(violation -> System.out.println("error: " + violation));
         List<String> errorLines = nodes.errorLines();
@@ -231,6 +235,7 @@ public final class SoakRun {
             for (int id : nodes.ids()) {
                 Directories.delete(nodes.files(id).dataDirectory());
             }
+            Directories.delete(options.directory().resolve("source/node-1/data"));
         }
         System.out.printf(
                 "%s with seed %d; the plots are in %s%n",
