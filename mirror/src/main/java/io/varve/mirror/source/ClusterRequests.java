@@ -278,10 +278,11 @@ final class ClusterRequests {
                 }));
     }
 
+    /** An empty list means all users. So does null, but Kafka 4.3 never answers that if the principal lacks the permission. */
     static Request<?, List<String>> scramUsers() {
         return Request.of(
                 DESCRIBE_USERS,
-                new DescribeUserScramCredentialsRequestData().setUsers(null),
+                new DescribeUserScramCredentialsRequestData().setUsers(List.of()),
                 response -> Failures.unless(
                         response.errorCode(),
                         "DESCRIBE",

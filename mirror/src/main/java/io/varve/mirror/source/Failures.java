@@ -3,6 +3,7 @@ package io.varve.mirror.source;
 
 import io.varve.mirror.api.Answer;
 import io.varve.mirror.api.SourceFailure.Reason;
+import java.io.EOFException;
 import java.util.function.Supplier;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
@@ -85,6 +86,9 @@ final class Failures {
 
     /** Returns the message of the innermost cause that has one. */
     static String cause(Throwable failure) {
+        if (failure instanceof EOFException) {
+            return "the other side closed it";
+        }
         String message = failure.getClass().getSimpleName();
         for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
             if (cause.getMessage() != null) {

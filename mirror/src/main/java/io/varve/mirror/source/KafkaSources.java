@@ -71,6 +71,10 @@ public final class KafkaSources {
         return fetchPool.usedBytes() + controlPool.usedBytes();
     }
 
+    int waitingResponses() {
+        return fetchPool.waitingClaims();
+    }
+
     // X2
     private Supplier<Answer<SourceConfig>> configs(String name, String bootstrap) {
         if (bootstrap.isEmpty()) {

@@ -61,6 +61,10 @@ final class ResponsePool {
         return usedBytes;
     }
 
+    synchronized int waitingClaims() {
+        return waiting.size();
+    }
+
     /** @param onGranted runs on any thread, and only if the claim had to wait. It must not block. */
     synchronized Claim claim(int bytes, Runnable onGranted) {
         if (bytes > capacityBytes) {

@@ -201,7 +201,7 @@ final class Wire {
     private int read(ByteBuffer into) throws IOException {
         int count = transport.read(into);
         if (count < 0) {
-            throw new EOFException("end of stream");
+            throw new EOFException();
         }
         receivedBytes += count;
         return count;
