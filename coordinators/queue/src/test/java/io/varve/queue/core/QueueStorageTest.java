@@ -126,6 +126,23 @@ class QueueStorageTest extends CoreFixture {
     }
 
     @Test
+    void shouldKeepItsStateAcrossTheFillersOfAMirror() { // X9
+        long gap = 3L * (Integer.MAX_VALUE - 1);
+        var worker = start();
+        queue.append(2);
+        for (int i = 0; i < 3; i++) {
+            queue.append(Integer.MAX_VALUE - 1, BatchContents.Whole.NONE);
+        }
+        queue.append(2);
+        assertThat(worker.take(9)).containsExactly(0L, 1L, gap + 2, gap + 3);
+
+        assertThat(worker.ack(1, 1, Ack.Action.ACCEPT).errors).isEmpty();
+        assertThat(worker.ack(gap + 2, gap + 2, Ack.Action.ACCEPT).errors).isEmpty();
+
+        assertThat(failOver().take(9)).containsExactlyInAnyOrder(0L, gap + 3);
+    }
+
+    @Test
     void shouldDeliverNewRecordsAtTruncatedOffsetsAndRefuseOldReceipts() {
         var worker = start();
         queue.append(2);
