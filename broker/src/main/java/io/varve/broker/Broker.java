@@ -101,7 +101,7 @@ public record Broker(
                 admin,
                 watchers,
                 new Coordinators(groups, transactions, new QueueOperations(queues, queueAdmin), mqtt, mirrors),
-                new Diagnostics(context, groups, transactions, queueAdmin, mqtt, access, data.queries()));
+                new Diagnostics(context, groups, transactions, queueAdmin, mqtt, mirrors, access, data.queries()));
     }
 
     /** The node calls this for every new image, on any thread. It never blocks. */

@@ -8,6 +8,7 @@ import io.varve.broker.admin.PartitionDescriptions;
 import io.varve.broker.data.PartitionQueries;
 import io.varve.broker.error.BrokerException;
 import io.varve.broker.group.GroupOperations;
+import io.varve.broker.mirror.MirrorAdmin;
 import io.varve.broker.mqtt.admin.MqttAdmin;
 import io.varve.broker.queue.admin.QueueAdmin;
 import io.varve.broker.security.AccessControl;
@@ -54,6 +55,7 @@ public final class Diagnostics {
     private final CallerNotices callerNotices;
     private final TransactionExplanations openTransactions;
     private final MqttDiagnostics mqtt;
+    private final MirrorNotices mirrors;
 
     public Diagnostics(
             AdminContext context,
@@ -61,6 +63,7 @@ public final class Diagnostics {
             TransactionOperations transactions,
             QueueAdmin queues,
             MqttAdmin mqttAdmin,
+            MirrorAdmin mirrorAdmin,
             AccessControl access,
             PartitionQueries offsets) {
 
@@ -73,6 +76,7 @@ public final class Diagnostics {
                 access,
                 context.calls(),
                 System::currentTimeMillis);
+        this.mirrors = new MirrorNotices(mirrorAdmin);
         this.context = context;
         this.groups = groups;
         this.queues = queues;
@@ -99,10 +103,12 @@ public final class Diagnostics {
     private CompletableFuture<List<ClusterProblem>> notices(Caller caller) {
         return callerNotices
                 .of(caller)
-                .thenCombine(
-                        mqtt.notices(caller, context.image().get(), MQTT_HEALTH_TIMEOUT),
-                        (general, ofMqtt) ->
-                                Stream.concat(general.stream(), ofMqtt.stream()).toList());
+                .thenCombine(mqtt.notices(caller, context.image().get(), MQTT_HEALTH_TIMEOUT), Diagnostics::concat)
+                .thenCombine(mirrors.ofCluster(caller), Diagnostics::concat);
+    }
+
+    private static List<ClusterProblem> concat(List<ClusterProblem> first, List<ClusterProblem> second) {
+        return Stream.concat(first.stream(), second.stream()).toList();
     }
 
     private DescribeClusterResponse health(ClusterSnapshot cluster, List<ClusterProblem> notices) {
@@ -144,7 +150,11 @@ public final class Diagnostics {
                             new Explanations(cluster, fenced).ofTopic(request.getTopic(), partition, descriptions))
                     .thenCombine(
                             openTransactions.of(caller, context.image().get(), request.getTopic(), partition),
-                            Diagnostics::withTransactions);
+                            Diagnostics::withTransactions)
+                    .thenCombine(
+                            mirrors.ofTopic(caller, context.image().get(), request.getTopic(), partition),
+                            (explained, ofMode) ->
+                                    explained.toBuilder().mergeFrom(ofMode).build());
         }
         if (!request.getGroup().isEmpty()) {
             return explainGroupOrQueue(caller, request.getGroup());

@@ -2,20 +2,7 @@
 // The pages of all links, and of one.
 import { unlessDenied } from "./api.js";
 import { count, counted, duration, rate, sum, word } from "./format.js";
-import {
-  denied,
-  facts,
-  link,
-  nothing,
-  paged,
-  quiet,
-  ROWS,
-  section,
-  state,
-  table,
-  verbatim,
-  why,
-} from "./parts.js";
+import { denied, facts, link, nothing, paged, quiet, ROWS, section, state, table, verbatim, why } from "./parts.js";
 import { h } from "./preact.js";
 
 const isPromoted = (topic) => topic.state === "MIRROR_TOPIC_STATE_PROMOTED";
@@ -124,7 +111,8 @@ export async function mirrorPage(query) {
       h("bdi", null, one.sourceClusterId),
       ". Lag counts offsets. A checkpoint is a copy of the groups' committed offsets.",
     ),
-    one.checkpointBlocker && h("p", null, h("strong", null, "Next checkpoint: "), h("bdi", null, one.checkpointBlocker)),
+    one.checkpointBlocker &&
+      h("p", null, h("strong", null, "Next checkpoint: "), h("bdi", null, one.checkpointBlocker)),
     why(one),
     section("Topics", topics(one, query)),
     one.skipped.length > 0 && skipped(one.skipped),
