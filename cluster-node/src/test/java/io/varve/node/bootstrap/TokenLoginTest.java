@@ -148,6 +148,13 @@ class TokenLoginTest {
     }
 
     @Test
+    void shouldAuditAnMqttLoginThatIsTooLargeToRead() throws IOException {
+        connectMqtt("x".repeat(17_000), 0x95).close();
+
+        assertThat(AUDIT).singleElement().asString().contains("login-failed", "the limit is 16384");
+    }
+
+    @Test
     void shouldAcceptANewKeyAndKeepItWhileTheProviderIsDown() throws IOException {
         issuer.rotate();
         assertThat(whoAmI(issuer.accessToken("alice"))).isEqualTo("User:oidc:alice");

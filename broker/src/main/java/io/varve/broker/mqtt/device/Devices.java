@@ -152,6 +152,14 @@ public final class Devices {
         return authentication.takesPassword(new Origin(policy.name(), address));
     }
 
+    /** Audits a CONNECT that is too large to read, if its password may be a token. */
+    public void loginTooLarge(ListenerPolicy policy, InetAddress address, String why) {
+        SingleSignOn tokens = authentication.singleSignOn();
+        if (tokens != null) {
+            var unused = tokens.failed(new Origin(policy.name(), address), why);
+        }
+    }
+
     /** Authenticates a client, and waits until MQTT is available. Completes on any thread; {@link DeviceRefusal#of} translates a failure. */
     public CompletableFuture<Device> login(Login login, String clientId) {
         return CompletableFuture.completedFuture(login)

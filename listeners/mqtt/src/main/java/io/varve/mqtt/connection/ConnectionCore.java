@@ -402,6 +402,9 @@ public final class ConnectionCore implements Device.Listener {
         if (hasEnded()) {
             return;
         }
+        if (state == State.NEW && refusal.reason() == DeviceRefusal.PACKET_TOO_LARGE) {
+            devices.loginTooLarge(policy, wire.remoteAddress().getAddress(), refusal.why());
+        }
         if (kind == Disconnect.LIMIT) {
             devices.observer()
                     .limitReached(device == null ? wire.remoteAddress().getHostString() : device.clientId(), refusal);
