@@ -63,6 +63,16 @@ final class ContainerKubelet implements AutoCloseable {
         down.remove(pod);
     }
 
+    /** Gives the running containers of the pod the current contents of their secrets. */
+    void refreshSecrets(String pod) throws IOException, InterruptedException {
+        for (Worker worker : workers.values()) {
+            PodContainer container = worker.container;
+            if (worker.name.equals(pod) && container != null) {
+                container.refreshSecrets();
+            }
+        }
+    }
+
     List<Stop> stops() {
         return List.copyOf(stops);
     }
@@ -71,8 +81,11 @@ final class ContainerKubelet implements AutoCloseable {
     String logs(String prefix) throws IOException {
         StringBuilder logs = new StringBuilder();
         for (Map.Entry<String, Worker> worker : workers.entrySet()) {
-            if (worker.getKey().startsWith(prefix) && worker.getValue().container != null) {
-                logs.append(Commands.run(List.of("docker", "logs", "--tail=25", worker.getKey())));
+            if (worker.getKey().startsWith(prefix)) {
+                // A pod may have no init container, or may not have started its containers.
+                String script =
+                        "for id in $0-init $0; do docker logs --tail=25 $id 2>&1 | grep -v 'No such container'; done; true";
+                logs.append(Commands.run(List.of("bash", "-c", script, worker.getKey())));
             }
         }
         return logs.toString();
@@ -134,7 +147,8 @@ final class ContainerKubelet implements AutoCloseable {
                 }
             } else if (started == null) {
                 // Kubernetes deletes a pod that is bound to no machine without waiting for a kubelet.
-                Map<String, ?> binding = Map.of("metadata", Map.of("name", name), "target", Map.of("name", "machine"));
+                Map<String, ?> binding =
+                        Map.of("metadata", Map.of("name", name), "target", Map.of("name", PodContainer.machineOf(pod)));
                 kubernetes.call("POST", "pods/" + name + "/binding", binding);
                 report("Running", "running", false);
                 started = new PodContainer(kubernetes, pod, volumes);

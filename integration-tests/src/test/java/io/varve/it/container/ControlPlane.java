@@ -45,7 +45,8 @@ final class ControlPlane implements AutoCloseable {
               --service-account-issuer=test --service-account-key-file=/k/api.key --service-account-signing-key-file=/k/api.key \\
               --service-cluster-ip-range=10.96.0.0/24 &
             until kube-controller-manager --kubeconfig=/k/config --master=https://127.0.0.1:6443 --leader-elect=false --secure-port=0 \\
-              --controllers=statefulset,deployment,replicaset,job,disruption,serviceaccount,garbagecollector; do sleep 1; done
+              --controllers=statefulset,deployment,replicaset,job,disruption,serviceaccount,garbagecollector,root-ca-cert-publisher \\
+              --root-ca-file=/k/api.crt; do sleep 1; done
             """;
 
     private final String name = "varve-it-" + UUID.randomUUID();
@@ -110,11 +111,11 @@ final class ControlPlane implements AutoCloseable {
         return Commands.run(command, Map.of("HOME", directory.toString()));
     }
 
-    /** Calls the core API of the namespace, where starting kubectl would be too slow. */
+    /** Calls the core API for the namespace or for Kubernetes nodes, where starting kubectl would be too slow. */
     JsonNode call(String method, String path, Object body) throws IOException, InterruptedException {
+        String scope = path.startsWith("nodes") ? "" : "namespaces/" + NAMESPACE + "/";
         HttpResponse<String> response = http.send(
-                HttpRequest.newBuilder(URI.create(
-                                "https://127.0.0.1:%d/api/v1/namespaces/%s/%s".formatted(port, NAMESPACE, path)))
+                HttpRequest.newBuilder(URI.create("https://127.0.0.1:%d/api/v1/%s%s".formatted(port, scope, path)))
                         .header("Authorization", "Bearer " + name)
                         .header(
                                 "Content-Type",
