@@ -79,8 +79,8 @@ public final class PartitionLookup {
         return known.leaderEpoch();
     }
 
-    @Nullable
-    Partition find(UUID topicId, int partition) {
+    /** Returns this node's replica, or null if it has none. */
+    public @Nullable Partition find(UUID topicId, int partition) {
         return replicas.find(topicId, partition);
     }
 

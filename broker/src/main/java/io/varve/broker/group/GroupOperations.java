@@ -62,6 +62,7 @@ public final class GroupOperations {
     private final OffsetResets resets;
     private final OffsetsBeyondEnd beyondEnd;
     private final QueueNames queueNames;
+    private final CheckpointCalls checkpoints;
 
     public GroupOperations(
             LocalGroups local,
@@ -77,6 +78,12 @@ public final class GroupOperations {
         this.resets = new OffsetResets(coordinators, lookup, offsets);
         this.beyondEnd = new OffsetsBeyondEnd(new ClusterOffsets(coordinators, offsets, calls), System::nanoTime);
         this.queueNames = new QueueNames(coordinators, creator, calls);
+        this.checkpoints = new CheckpointCalls(local.coordinator, router);
+    }
+
+    /** For the node's own checkpoints (X16). Listeners must not use it, because it checks no ACLs. */
+    public CheckpointCalls checkpoints() {
+        return checkpoints;
     }
 
     /** For the health check: the offsets beyond the log end, in the groups and topics that the caller may describe. Never fails. */

@@ -90,6 +90,12 @@ public final class LocalGroups {
                         .thenApply(use -> response.setGroupUse(QueueNames.encode(use)));
             case DELETE_SHARE_GROUP ->
                 hinted(coordinator.deleteShareGroup(call.getDeleteShareGroup()), call.getDeleteShareGroup());
+            case READ_CHECKPOINT ->
+                new LocalCheckpoints(coordinator).read(call.getReadCheckpoint()).thenApply(response::setCheckpoint);
+            case COMMIT_CHECKPOINT ->
+                new LocalCheckpoints(coordinator)
+                        .commit(call.getCommitCheckpoint())
+                        .thenApply(response::setCheckpoint);
             case REQUEST_NOT_SET ->
                 CompletableFuture.failedFuture(new BrokerException(
                         ErrorReason.ERROR_REASON_UNSUPPORTED_VERSION,

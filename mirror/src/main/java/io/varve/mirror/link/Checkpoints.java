@@ -1,0 +1,291 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.mirror.link;
+
+import io.varve.broker.checkpoint.GroupOffsets;
+import io.varve.broker.checkpoint.NamedPartition;
+import io.varve.broker.checkpoint.OffsetCheckpoint;
+import io.varve.broker.checkpoint.OffsetCheckpoint.End;
+import io.varve.broker.checkpoint.OffsetCheckpoint.Plan;
+import io.varve.broker.checkpoint.OffsetCopy;
+import io.varve.metadata.image.MetadataImage;
+import io.varve.metadata.image.MirrorLink;
+import io.varve.metadata.image.TopicImage;
+import io.varve.metadata.image.TopicMode;
+import io.varve.mirror.api.Answer;
+import io.varve.mirror.api.Source;
+import io.varve.mirror.api.SourceMetadata;
+import io.varve.mirror.api.SourcePartition;
+import io.varve.mirror.link.GroupReader.Sides;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+
+/** Takes the checkpoints of a link (X16 to X18), and remembers their results. The caller takes one at a time. <i>Confined to the loop.</i> */
+final class Checkpoints {
+    private static final int COMMITS_AT_ONCE = 200;
+
+    /**
+     * A completed checkpoint.
+     *
+     * @param groups the source's groups that have something to copy or could not be read, by name
+     * @param skipped a sentence for each of them that does not have the source's offsets here
+     */
+    record Taken(
+            SortedMap<NamedPartition, End> ends,
+            SortedMap<String, GroupOffsets> groups,
+            SortedMap<String, String> skipped) {}
+
+    /** When the source's offsets were read for each topic's last checkpoint, by the local topic's id. */
+    final SortedMap<UUID, Long> takenMillis = new TreeMap<>();
+
+    /** Whether each group of the last checkpoints is a queue. These are read even if a listing misses them. */
+    final SortedMap<String, Boolean> known = new TreeMap<>();
+
+    /** Why a group was skipped in its last checkpoint, by name. */
+    final SortedMap<String, String> skipped = new TreeMap<>();
+
+    private final Task task;
+    private final OffsetCheckpoint offsets;
+
+    Checkpoints(Task task) {
+        this.task = task;
+        this.offsets = new OffsetCheckpoint(task.settings().refreshMillis());
+    }
+
+    /** Takes the regular checkpoint of these topics and all groups. */
+    CompletableFuture<Void> takeRegular(Run run, SortedMap<String, TopicImage> topics) {
+        SortedMap<String, TopicImage> mirrors = task.mirrors();
+        takenMillis
+                .keySet()
+                .retainAll(mirrors.values().stream().map(TopicImage::id).collect(Collectors.toSet()));
+        if (mirrors.isEmpty()) {
+            known.clear();
+            skipped.clear();
+        }
+        if (topics.isEmpty()) {
+            return Run.done();
+        }
+        return ofTopics(run, topics, false).thenAccept(taken -> {
+            known.keySet().retainAll(taken.groups().keySet());
+            skipped.keySet().retainAll(taken.groups().keySet());
+            offsets.retain(taken.groups().keySet(), mirrors.keySet());
+        });
+    }
+
+    CompletableFuture<Taken> ofTopics(Run run, SortedMap<String, TopicImage> topics, boolean requireStable) {
+        MirrorLink link = task.link();
+        long startMillis = run.loop.nowMillis();
+        var reading = link.spec().groups().include().isEmpty()
+                ? CompletableFuture.<SortedMap<String, Sides>>completedFuture(new TreeMap<>())
+                : new GroupReader(task, run, topics.keySet(), requireStable)
+                        .read(link::copiesGroup, assumed(link.spec().groups().literals()));
+        return reading.thenCompose(groups -> complete(run, link, topics, groups))
+                .thenApply(taken -> {
+                    topics.values().forEach(topic -> takenMillis.put(topic.id(), startMillis));
+                    return taken;
+                });
+    }
+
+    /** Takes a checkpoint of one group. It covers the topics that the group reads, and these, which may hold its output. */
+    CompletableFuture<Taken> ofGroup(Run run, String group, SortedMap<String, TopicImage> outputs) {
+        MirrorLink link = task.link();
+        SortedMap<String, TopicImage> mirrors = task.mirrors();
+        return new GroupReader(task, run, mirrors.keySet(), true)
+                .read(group::equals, assumed(List.of(group)))
+                .thenCompose(groups -> {
+                    SortedMap<String, TopicImage> topics = new TreeMap<>(outputs);
+                    groups.values().stream()
+                            .flatMap(sides -> sides.source().offsets().keySet().stream())
+                            .forEach(read ->
+                                    topics.put(read.topic(), Objects.requireNonNull(mirrors.get(read.topic()))));
+                    return complete(run, link, topics, groups);
+                });
+    }
+
+    /** X18: no listing has a native queue without configs, so a name that is not listed may be one. */
+    private SortedMap<String, Boolean> assumed(List<String> named) {
+        SortedMap<String, Boolean> isQueue = new TreeMap<>(known);
+        named.forEach(name -> isQueue.putIfAbsent(name, true));
+        return isQueue;
+    }
+
+    /** X16: the ends are read after the offsets, and so they cover all that a group had read or written when it committed. */
+    private CompletableFuture<Taken> complete(
+            Run run, MirrorLink link, SortedMap<String, TopicImage> topics, SortedMap<String, Sides> groups) {
+        requireRunning(link, topics);
+        return sourceEnds(run, topics)
+                .thenCompose(ends -> awaitEnds(run, link, topics, ends).thenCompose(reached -> {
+                    requireRunning(link, topics);
+                    List<Plan> plans = groups.values().stream()
+                            .map(sides -> offsets.plan(sides.local(), sides.source(), ends, run.loop.nowMillis()))
+                            .toList();
+                    return commit(run, plans, new Taken(ends, new TreeMap<>(), new TreeMap<>()));
+                }));
+    }
+
+    /** It includes the partitions that the mirror does not have yet, because they may hold a group's output. */
+    private CompletableFuture<SortedMap<NamedPartition, End>> sourceEnds(
+            Run run, SortedMap<String, TopicImage> topics) {
+        return run.source("list the source's topics", task.source().metadata(topics.keySet()))
+                .thenCompose(metadata -> {
+                    List<SourcePartition> partitions = new ArrayList<>();
+                    topics.forEach((name, mirror) -> partitions.addAll(partitions(mirror, metadata)));
+                    return run.await(task.source().listOffsets(partitions, Source.OffsetKind.HIGH_WATERMARK));
+                })
+                .thenApply(found -> {
+                    SortedMap<NamedPartition, End> ends = new TreeMap<>();
+                    found.forEach((partition, end) -> {
+                        if (!end.isOk()) {
+                            throw TaskFailure.of("read the source's end of " + partition.name(), end.failure());
+                        }
+                        UUID topicId = Objects.requireNonNull(topics.get(partition.topic()))
+                                .id();
+                        ends.put(
+                                new NamedPartition(partition.topic(), partition.partition()),
+                                new End(topicId, end.value()));
+                    });
+                    return ends;
+                });
+    }
+
+    private static List<SourcePartition> partitions(TopicImage mirror, SourceMetadata metadata) {
+        Answer<SourceMetadata.Topic> there = metadata.topics().get(mirror.name());
+        if (there != null && !there.isOk()) {
+            throw TaskFailure.of("describe the source's topic " + mirror.name(), there.failure());
+        }
+        if (there == null || Task.isRecreated(mirror.mode().sourceTopicId(), there.value())) {
+            throw TaskFailure.blocked("the source no longer has the topic that " + mirror.name() + " was copied from");
+        }
+        if (there.value().partitions().size() < mirror.partitions().size()) {
+            throw TaskFailure.blocked("topic " + mirror.name() + " has "
+                    + mirror.partitions().size() + " partitions here, but the source reports only "
+                    + there.value().partitions().size());
+        }
+        return there.value().partitions();
+    }
+
+    /** X16: there is no timeout, because it would commit unsafe offsets just when the source fails. */
+    private CompletableFuture<Void> awaitEnds(
+            Run run, MirrorLink link, SortedMap<String, TopicImage> topics, SortedMap<NamedPartition, End> ends) {
+        SortedMap<NamedPartition, End> waiting = new TreeMap<>(ends);
+        return run.until(task.settings().pollMillis(), () -> {
+            requireRunning(link, topics);
+            List<NamedPartition> asked = List.copyOf(waiting.keySet());
+            return run.local(task.port().offsets(asked, Source.OffsetKind.LAST_STABLE))
+                    .thenCompose(stable -> {
+                        for (int i = 0; i < asked.size(); i++) {
+                            if (stable.get(i)
+                                    >= Objects.requireNonNull(waiting.get(asked.get(i)))
+                                            .offset()) { // X16
+                                waiting.remove(asked.get(i));
+                            }
+                        }
+                        if (waiting.isEmpty()) {
+                            run.blocker = "";
+                            return CompletableFuture.completedFuture(true);
+                        }
+                        NamedPartition first = waiting.firstKey();
+                        long lastStable = stable.get(asked.indexOf(first));
+                        long end = Objects.requireNonNull(waiting.get(first)).offset();
+                        return run.local(task.port().offsets(List.of(first), Source.OffsetKind.HIGH_WATERMARK))
+                                .thenApply(copied -> {
+                                    run.blocker = blocker(first, lastStable, copied.get(0), end)
+                                            + (waiting.size() > 1
+                                                    ? " (" + waiting.size() + " partitions are awaited)"
+                                                    : "");
+                                    return false;
+                                });
+                    });
+        });
+    }
+
+    private static String blocker(NamedPartition partition, long lastStable, long copied, long end) {
+        if (lastStable == TaskPort.UNKNOWN || copied == TaskPort.UNKNOWN) {
+            return "partition " + partition + " has no leader that answers in this cluster";
+        }
+        return copied >= end
+                ? "partition " + partition + " has an open transaction from offset " + lastStable
+                        + ", which must end on the source"
+                : "partition " + partition + " has been copied up to offset " + copied + " of " + end;
+    }
+
+    /** Ends a checkpoint whose topics have been paused, deleted or promoted, or whose groups may have been promoted. */
+    void requireRunning(MirrorLink link, SortedMap<String, TopicImage> topics) {
+        if (task.link().version() != link.version()) {
+            throw TaskFailure.blocked("link " + link.name() + " was changed meanwhile");
+        }
+        MetadataImage image = task.port().image();
+        for (TopicImage topic : topics.values()) {
+            TopicMode mode = image.topic(topic.id()).map(TopicImage::mode).orElse(TopicMode.WRITABLE);
+            if (!mode.isMirrorOf(link.name())) {
+                throw TaskFailure.blocked("topic " + topic.name() + " is no longer a mirror");
+            }
+            if (mode.pause().isPresent()) {
+                throw TaskFailure.blocked("topic " + topic.name() + " is paused: "
+                        + mode.pause().get().message());
+            }
+            // X23: such a log can be as long as the source's and still have other records.
+            if (mode.mustMatch()) {
+                throw TaskFailure.blocked("topic " + topic.name() + " has not yet been found to match the source's");
+            }
+        }
+    }
+
+    private CompletableFuture<Taken> commit(Run run, List<Plan> plans, Taken taken) {
+        Map<Boolean, List<Plan>> writes = new TreeMap<>();
+        for (Plan plan : plans) {
+            if (plan.copy() == null) {
+                settle(run, plan, "", taken);
+            } else {
+                writes.computeIfAbsent(plan.source().isQueue(), isQueue -> new ArrayList<>())
+                        .add(plan);
+            }
+        }
+        return write(run, writes.getOrDefault(false, List.of()), task.port()::commitGroups, taken)
+                .thenCompose(done -> write(run, writes.getOrDefault(true, List.of()), task.port()::commitQueues, taken))
+                .thenApply(done -> taken);
+    }
+
+    private CompletableFuture<Void> write(
+            Run run,
+            List<Plan> plans,
+            Function<List<OffsetCopy>, CompletableFuture<List<String>>> commit,
+            Taken taken) {
+        return Run.inParts(
+                plans,
+                COMMITS_AT_ONCE,
+                part -> run.local(commit.apply(part.stream()
+                                .map(plan -> Objects.requireNonNull(plan.copy()))
+                                .toList()))
+                        .thenAccept(failures -> IntStream.range(0, part.size())
+                                .forEach(i -> settle(run, part.get(i), failures.get(i), taken))));
+    }
+
+    private void settle(Run run, Plan plan, String failure, Taken taken) {
+        GroupOffsets source = plan.source();
+        String name = source.group();
+        if (failure.isEmpty()) {
+            offsets.done(plan, run.loop.nowMillis());
+        }
+        taken.groups().put(name, source);
+        if (source.problem().isEmpty()) {
+            known.put(name, source.isQueue());
+        }
+        String why = failure.isEmpty() ? plan.skipped() : failure;
+        skipped.remove(name);
+        if (!why.isEmpty()) {
+            String sentence =
+                    "the offsets of " + (source.isQueue() ? "queue " : "group ") + name + " are not copied: " + why;
+            skipped.put(name, sentence);
+            taken.skipped().put(name, sentence);
+        }
+    }
+}

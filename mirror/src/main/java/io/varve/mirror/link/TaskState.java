@@ -1,0 +1,112 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.mirror.link;
+
+import io.varve.loop.Loop;
+import io.varve.metadata.image.MirrorLink;
+import io.varve.proto.v1.MirrorDescription;
+import io.varve.proto.v1.MirrorFinding;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** What a node remembers while it runs a link's task. Another node starts without it. <i>Confined to the loop.</i> */
+final class TaskState {
+    /** Bounds a description, whatever the source has. */
+    private static final int FINDINGS_MAX = 1_000;
+
+    final Task task;
+    final Checkpoints checkpoints;
+    final StoredTimes times;
+
+    /** The last completed comparison of topics; null if there has been none. */
+    @Nullable
+    TopicSync synced;
+
+    private final Loop loop;
+    private final Job syncJob;
+    private final Job checkpointJob;
+    private final Job timesJob;
+
+    TaskState(Task task, Loop loop) {
+        this.task = task;
+        this.loop = loop;
+        this.checkpoints = new Checkpoints(task);
+        this.times = new StoredTimes(task, checkpoints);
+        TaskSettings settings = task.settings();
+        long second = settings.checkpointMillis();
+        this.syncJob = new Job(loop, settings.syncMillis(), Math.min(settings.syncMillis(), 2 * second), this::sync);
+        this.checkpointJob = new Job(loop, second, second, run -> checkpoints.takeRegular(run, times.checkpointed()));
+        this.timesJob = new Job(loop, second, second, times::update);
+    }
+
+    CompletableFuture<TopicSync> sync(Run run) {
+        return TopicSync.run(task, run, synced).thenApply(done -> synced = done);
+    }
+
+    /** @param isPromoting whether a planned promotion compares the topics and takes the checkpoints itself */
+    void startJobs(boolean isPromoting) {
+        timesJob.startIfDue();
+        if (!isPromoting) {
+            syncJob.startIfDue();
+            checkpointJob.startIfDue();
+        }
+    }
+
+    /** Abandons the work in progress. */
+    void restartJobs() {
+        syncJob.restart();
+        checkpointJob.restart();
+        timesJob.restart();
+    }
+
+    /** Describes the link without the figures that only the partitions' leaders have. */
+    MirrorDescription describe(MirrorLink link) {
+        long nowMillis = loop.nowMillis();
+        TopicSync sync = synced;
+        MirrorDescription.Builder description = LinkDescriptions.of(
+                        task.port().image(), link, times::isFollowing, times::checkpointMillis, nowMillis)
+                .setSynced(sync != null && sync.version() == link.version())
+                .setCheckpointBlocker(checkpointJob.blocker())
+                .setGroups((int) checkpoints.known.keySet().stream()
+                        .filter(group -> !checkpoints.skipped.containsKey(group))
+                        .count());
+        List<MirrorFinding> skipped = new ArrayList<>(skippedGroups(link));
+        if (sync != null) {
+            skipped.addAll(0, sync.skipped);
+            description
+                    .getTopicsBuilderList()
+                    .forEach(topic ->
+                            topic.setSourceWritesAfterPromotion(sync.lateWrites.getOrDefault(topic.getName(), 0L)));
+        }
+        Stream.of(syncJob, checkpointJob, timesJob)
+                .map(Job::failure)
+                .filter(failure -> failure != null && !failure.reason.isEmpty())
+                .findFirst()
+                .ifPresent(failure -> description.addErrors(Task.finding(failure.reason, "", failure.sentence, "")));
+        return description.addAllSkipped(bounded(skipped)).build();
+    }
+
+    List<MirrorFinding> skippedGroups(MirrorLink link) {
+        return checkpoints.skipped.entrySet().stream()
+                .filter(group -> link.copiesGroup(group.getKey()))
+                .map(group -> Task.finding(
+                        "GROUP_SKIPPED",
+                        "group=" + group.getKey(),
+                        group.getValue(),
+                        "if it has moved to this cluster, run varve mirror promote " + link.name() + " --group "
+                                + group.getKey() + " --force"))
+                .toList();
+    }
+
+    static List<MirrorFinding> bounded(List<MirrorFinding> findings) {
+        if (findings.size() <= FINDINGS_MAX) {
+            return findings;
+        }
+        List<MirrorFinding> first = new ArrayList<>(findings.subList(0, FINDINGS_MAX));
+        first.add(Task.finding(
+                "NOT_LISTED", "", (findings.size() - FINDINGS_MAX) + " further findings are not listed", ""));
+        return first;
+    }
+}

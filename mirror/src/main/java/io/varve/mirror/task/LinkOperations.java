@@ -1,0 +1,288 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.mirror.task;
+
+import io.varve.broker.error.BrokerException;
+import io.varve.broker.error.Futures;
+import io.varve.broker.mirror.MirrorOperations;
+import io.varve.broker.security.Caller;
+import io.varve.metadata.command.MirrorCommand;
+import io.varve.metadata.controller.TopicRequests;
+import io.varve.metadata.image.CommandResult;
+import io.varve.metadata.image.LinkSpec;
+import io.varve.metadata.image.MetadataError;
+import io.varve.metadata.image.MetadataImage;
+import io.varve.metadata.image.MirrorLink;
+import io.varve.metadata.image.TopicImage;
+import io.varve.metadata.image.TopicMode.Pause;
+import io.varve.metadata.image.TopicMode.PauseReason;
+import io.varve.metadata.machine.FeatureLevels;
+import io.varve.metadata.machine.LinkCommands;
+import io.varve.mirror.link.LinkDescriptions;
+import io.varve.proto.v1.AlterMirrorRequest;
+import io.varve.proto.v1.AlterMirrorResponse;
+import io.varve.proto.v1.CheckMirrorRequest;
+import io.varve.proto.v1.CheckMirrorResponse;
+import io.varve.proto.v1.CopyMirrorAclsRequest;
+import io.varve.proto.v1.CopyMirrorAclsResponse;
+import io.varve.proto.v1.CreateMirrorRequest;
+import io.varve.proto.v1.CreateMirrorResponse;
+import io.varve.proto.v1.DeleteMirrorRequest;
+import io.varve.proto.v1.DeleteMirrorResponse;
+import io.varve.proto.v1.DemoteTopicsRequest;
+import io.varve.proto.v1.DemoteTopicsResponse;
+import io.varve.proto.v1.DescribeMirrorsRequest;
+import io.varve.proto.v1.DescribeMirrorsResponse;
+import io.varve.proto.v1.Outcome;
+import io.varve.proto.v1.PauseMirrorRequest;
+import io.varve.proto.v1.PauseMirrorResponse;
+import io.varve.proto.v1.PromoteMirrorRequest;
+import io.varve.proto.v1.PromoteMirrorResponse;
+import io.varve.proto.v1.ResumeMirrorRequest;
+import io.varve.proto.v1.ResumeMirrorResponse;
+import io.varve.proto.v1.VerifyMirrorRequest;
+import io.varve.proto.v1.VerifyMirrorResponse;
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiConsumer;
+import java.util.function.BiFunction;
+
+/** The operations behind {@code varve mirror}. {@link MirrorOperations} states the contract. */
+public final class LinkOperations implements MirrorOperations {
+    /** The operations that read the source themselves. The cluster has the feature level of mirroring when they are called. */
+    public record Comparisons(
+            BiFunction<Caller, CheckMirrorRequest, CompletableFuture<CheckMirrorResponse>> check,
+            BiFunction<Caller, VerifyMirrorRequest, CompletableFuture<VerifyMirrorResponse>> verify,
+            BiFunction<Caller, CopyMirrorAclsRequest, CompletableFuture<CopyMirrorAclsResponse>> acls) {}
+
+    private final TaskContext node;
+    private final TaskCalls calls;
+    private final Comparisons comparisons;
+    private final BiConsumer<Caller, String> audit;
+
+    /** @param audit writes a line about a change to the audit log */
+    public LinkOperations(TaskCalls calls, Comparisons comparisons, BiConsumer<Caller, String> audit) {
+        this.node = calls.node;
+        this.calls = calls;
+        this.comparisons = comparisons;
+        this.audit = audit;
+    }
+
+    @Override
+    public CompletableFuture<DescribeMirrorsResponse> describeMirrors(DescribeMirrorsRequest request) {
+        MetadataImage image = node.image();
+        Collection<MirrorLink> links = request.getName().isEmpty()
+                ? image.links().values()
+                : List.of(LinkDescriptions.require(image, request.getName()));
+        return Futures.all(links.stream()
+                        .map(link -> new LinkStatus(calls)
+                                .describe(link, request.getIncludePartitions())
+                                .thenApply(LinkStatus.Described::link))
+                        .toList())
+                .thenApply(all ->
+                        DescribeMirrorsResponse.newBuilder().addAllLinks(all).build());
+    }
+
+    @Override
+    public CompletableFuture<CheckMirrorResponse> checkMirror(Caller caller, CheckMirrorRequest request) {
+        MetadataImage image = image();
+        LinkSpec spec = request.hasSettings()
+                ? LinkDescriptions.spec(request.getSettings())
+                : image.link(request.getName()).map(MirrorLink::spec).orElseGet(() -> LinkSpec.of("*"));
+        return check(caller, image, request.getName(), spec);
+    }
+
+    /** The name selects a file, and so it is validated, with the settings, before any node uses it. */
+    private CompletableFuture<CheckMirrorResponse> check(
+            Caller caller, MetadataImage image, String name, LinkSpec spec) {
+        LinkCommands.refusal(image, name, spec).ifPresent(LinkOperations::refuse);
+        var request = CheckMirrorRequest.newBuilder().setName(name).setSettings(LinkDescriptions.settings(spec));
+        return comparisons.check().apply(caller, request.build());
+    }
+
+    @Override
+    public CompletableFuture<CreateMirrorResponse> createMirror(Caller caller, CreateMirrorRequest request) {
+        MetadataImage image = image();
+        String name = request.getName();
+        LinkSpec spec = LinkDescriptions.spec(request.getSettings());
+        MirrorLink existing = image.link(name).orElse(null);
+        if (existing != null) {
+            unlessRefused(TopicRequests.dryRun(
+                    image, new MirrorCommand.SetLink(name, MirrorCommand.NEW_LINK, existing.sourceClusterId(), spec)));
+            return CompletableFuture.completedFuture(CreateMirrorResponse.getDefaultInstance());
+        }
+        return check(caller, image, name, spec).thenCompose(check -> {
+            var response = CreateMirrorResponse.newBuilder().setCheck(check);
+            if (check.getProblemsCount() > 0) {
+                return CompletableFuture.completedFuture(response.build());
+            }
+            var command = new MirrorCommand.SetLink(name, MirrorCommand.NEW_LINK, check.getSourceClusterId(), spec);
+            // Finding the coordinator creates the offsets topic, so that the task can start at once.
+            return node.broker()
+                    .groups()
+                    .findCoordinator(Caller.cluster(), name)
+                    .thenCompose(coordinator -> change(
+                            caller,
+                            command,
+                            "created link " + name + " to cluster " + check.getSourceClusterId() + " with " + spec))
+                    .thenApply(done -> response.setCreated(true).build());
+        });
+    }
+
+    @Override
+    public CompletableFuture<AlterMirrorResponse> alterMirror(Caller caller, AlterMirrorRequest request) {
+        MirrorLink link = link(request.getName());
+        LinkSpec spec = LinkDescriptions.spec(request.getSettings());
+        var command = new MirrorCommand.SetLink(link.name(), link.version(), link.sourceClusterId(), spec);
+        return change(caller, command, "altered link " + link.name() + " to " + spec)
+                .thenApply(done -> AlterMirrorResponse.getDefaultInstance());
+    }
+
+    @Override
+    public CompletableFuture<PauseMirrorResponse> pauseMirror(Caller caller, PauseMirrorRequest request) {
+        String name = link(request.getName()).name();
+        if (request.getTopicsCount() == 0) {
+            return change(caller, new MirrorCommand.PauseLink(name, true), "paused link " + name)
+                    .thenApply(done -> PauseMirrorResponse.getDefaultInstance());
+        }
+        SortedMap<String, TopicImage> topics = mirrors(name, request.getTopicsList());
+        var pause = new Pause(PauseReason.OPERATOR, "an operator paused it");
+        return change(
+                        caller,
+                        new MirrorCommand.PauseMirrorTopics(name, ids(topics), pause),
+                        "paused topics " + request.getTopicsList() + " of link " + name)
+                .thenApply(done -> PauseMirrorResponse.newBuilder()
+                        .addAllTopics(topics.keySet())
+                        .build());
+    }
+
+    @Override
+    public CompletableFuture<ResumeMirrorResponse> resumeMirror(Caller caller, ResumeMirrorRequest request) {
+        MirrorLink link = link(request.getName());
+        String name = link.name();
+        SortedMap<String, TopicImage> topics = mirrors(name, request.getTopicsList());
+        boolean resumesLink = link.paused() && request.getTopicsCount() == 0;
+        List<String> paused = topics.values().stream()
+                .filter(topic -> topic.mode().pause().isPresent())
+                .map(TopicImage::name)
+                .toList();
+        // After a long pause of the link, its topics need the waiver although none of them has paused yet.
+        if (!(resumesLink && request.getAcceptLoss())) {
+            topics.keySet().retainAll(new HashSet<>(paused));
+        }
+        String what = "resumed topics " + (request.getTopicsCount() == 0 ? List.of("*") : request.getTopicsList())
+                + " of link " + name + (request.getAcceptLoss() ? ", accepting loss" : "");
+        CompletableFuture<Void> resumed = topics.isEmpty()
+                ? CompletableFuture.completedFuture(null)
+                : change(
+                        caller, new MirrorCommand.ResumeMirrorTopics(name, ids(topics), request.getAcceptLoss()), what);
+        return (resumesLink
+                        ? resumed.thenCompose(done ->
+                                change(caller, new MirrorCommand.PauseLink(name, false), "resumed link " + name))
+                        : resumed)
+                .thenApply(done ->
+                        ResumeMirrorResponse.newBuilder().addAllTopics(paused).build());
+    }
+
+    @Override
+    public CompletableFuture<DeleteMirrorResponse> deleteMirror(Caller caller, DeleteMirrorRequest request) {
+        String name = request.getName();
+        if (image().link(name).isEmpty()) {
+            return CompletableFuture.completedFuture(DeleteMirrorResponse.getDefaultInstance());
+        }
+        return change(caller, new MirrorCommand.DeleteLink(name), "deleted link " + name)
+                .thenApply(done ->
+                        DeleteMirrorResponse.newBuilder().setDeleted(true).build());
+    }
+
+    @Override
+    public CompletableFuture<VerifyMirrorResponse> verifyMirror(Caller caller, VerifyMirrorRequest request) {
+        link(request.getName());
+        return comparisons.verify().apply(caller, request);
+    }
+
+    @Override
+    public CompletableFuture<CopyMirrorAclsResponse> copyMirrorAcls(Caller caller, CopyMirrorAclsRequest request) {
+        link(request.getName());
+        return comparisons.acls().apply(caller, request);
+    }
+
+    @Override
+    public CompletableFuture<PromoteMirrorResponse> promoteMirror(Caller caller, PromoteMirrorRequest request) {
+        return new ModeChanges(calls)
+                .promote(caller, link(request.getName()), request)
+                .thenApply(response -> {
+                    if (!request.getPreview()) {
+                        audit.accept(
+                                caller,
+                                "promoted "
+                                        + (request.getGroup().isEmpty()
+                                                ? "topics "
+                                                        + (request.getTopicsCount() == 0
+                                                                ? List.of("*")
+                                                                : request.getTopicsList())
+                                                : "group " + request.getGroup())
+                                        + " of link " + request.getName()
+                                        + (request.getForce() ? ", by force" : "")
+                                        + (request.getAcceptLoss() ? ", accepting loss" : ""));
+                    }
+                    return response;
+                });
+    }
+
+    @Override
+    public CompletableFuture<DemoteTopicsResponse> demoteTopics(Caller caller, DemoteTopicsRequest request) {
+        String what = "made topics " + request.getTopicsList() + (request.getUndo() ? " writable" : " read-only");
+        return new ModeChanges(calls).demote(caller, image(), request, command -> change(caller, command, what));
+    }
+
+    /** @throws BrokerException below the feature level of mirroring */
+    private MetadataImage image() {
+        MetadataImage image = node.image();
+        FeatureLevels.mirrorRefusal(image).ifPresent(LinkOperations::refuse);
+        return image;
+    }
+
+    private MirrorLink link(String name) {
+        return LinkDescriptions.require(image(), name);
+    }
+
+    private SortedMap<String, TopicImage> mirrors(String link, List<String> patterns) {
+        SortedMap<String, TopicImage> topics = new TreeMap<>();
+        node.image().mirrorTopics(link).forEach(topic -> topics.put(topic.name(), topic));
+        topics.keySet()
+                .retainAll(LinkDescriptions.select(
+                        topics.keySet(),
+                        patterns,
+                        "no mirror topic of link " + link,
+                        "list its topics with varve mirror status " + link));
+        return topics;
+    }
+
+    private static List<UUID> ids(SortedMap<String, TopicImage> topics) {
+        return topics.values().stream().map(TopicImage::id).toList();
+    }
+
+    /** Submits a command in the caller's name, and audits it once it is committed (X2). */
+    private CompletableFuture<Void> change(Caller caller, MirrorCommand command, String what) {
+        return Futures.withBrokerErrors(node.controller().by(caller.principal()).mirror(command))
+                .thenAcceptAsync(
+                        result -> {
+                            unlessRefused(result);
+                            audit.accept(caller, what);
+                        },
+                        node.calls());
+    }
+
+    private static void unlessRefused(CommandResult result) {
+        result.rejection().ifPresent(LinkOperations::refuse);
+    }
+
+    private static void refuse(MetadataError error) {
+        throw new BrokerException(BrokerException.errorOf(error, Outcome.OUTCOME_NOT_APPLIED));
+    }
+}

@@ -1,0 +1,128 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.mirror.task;
+
+import io.varve.broker.checkpoint.NamedPartition;
+import io.varve.broker.error.BrokerException;
+import io.varve.metadata.image.MetadataImage;
+import io.varve.metadata.image.MirrorLink;
+import io.varve.metadata.image.PartitionImage;
+import io.varve.mirror.link.LinkDescriptions;
+import io.varve.proto.internal.v1.MirrorPartitionProgress;
+import io.varve.proto.internal.v1.ReadMirrorProgressResponse;
+import io.varve.proto.v1.MirrorDescription;
+import io.varve.proto.v1.MirrorFinding;
+import io.varve.proto.v1.MirrorPartitionDescription;
+import io.varve.proto.v1.MirrorTopicDescription;
+import io.varve.proto.v1.MirrorTopicState;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+
+/** Combines what a link's task knows with the figures of the partitions' leaders. <i>Thread-safe.</i> */
+record LinkStatus(TaskCalls calls) {
+    static final String NODE_UNAVAILABLE = "NODE_UNAVAILABLE";
+
+    private static final Duration TIMEOUT = Duration.ofSeconds(2);
+    private static final long UNKNOWN = -1;
+
+    /** @param hasTask whether the node that runs the task has answered */
+    record Described(MirrorDescription link, boolean hasTask) {}
+
+    /** The future never fails. */
+    CompletableFuture<Described> describe(MirrorLink link, boolean withPartitions) {
+        TaskContext node = calls.node;
+        var ofTask = calls.describe(link.name()).handle((response, failure) -> {
+            if (failure == null) {
+                var description = response.getDescription().toBuilder();
+                description.setSynced(description.getSynced() && response.getVersion() >= link.version());
+                return new Described(description.build(), true);
+            }
+            var error = BrokerException.errorOf(failure);
+            var stored = LinkDescriptions.stored(node.image(), link, System.currentTimeMillis())
+                    .addErrors(MirrorFinding.newBuilder()
+                            .setReason(NODE_UNAVAILABLE)
+                            .setMessage(error.getMessage())
+                            .setNextStep(error.getHint()));
+            return new Described(stored.build(), false);
+        });
+        return ofTask.thenCombineAsync(
+                node.progress().gather(link.name(), TIMEOUT),
+                (task, nodes) ->
+                        new Described(withProgress(task.link(), nodes, node.image(), withPartitions), task.hasTask()),
+                node.calls());
+    }
+
+    static MirrorDescription withProgress(
+            MirrorDescription link,
+            Map<Integer, ReadMirrorProgressResponse> nodes,
+            MetadataImage image,
+            boolean withPartitions) {
+        MirrorDescription.Builder all = link.toBuilder();
+        Map<NamedPartition, MirrorPartitionProgress> reports = TaskContext.byPartition(nodes);
+        for (MirrorTopicDescription.Builder topic : all.getTopicsBuilderList()) {
+            if (topic.getState() != MirrorTopicState.MIRROR_TOPIC_STATE_PROMOTED) {
+                addProgress(topic, reports, withPartitions);
+            }
+        }
+        Set<String> sentences = new HashSet<>();
+        new TreeMap<>(nodes).forEach((id, report) -> {
+            if (!report.getSourceErrorReason().isEmpty() && sentences.add(report.getSourceError())) {
+                all.addErrors(MirrorFinding.newBuilder()
+                        .setReason(report.getSourceErrorReason())
+                        .setSubject("node=" + id)
+                        .setMessage("node " + id + " cannot copy from the source: " + report.getSourceError()));
+            }
+        });
+        image.mirrorTopics(link.getName()).stream()
+                .flatMap(topic -> topic.partitions().stream())
+                .map(PartitionImage::leader)
+                .filter(leader -> leader != PartitionImage.NO_LEADER && !nodes.containsKey(leader))
+                .distinct()
+                .sorted()
+                .forEach(silent -> all.addErrors(MirrorFinding.newBuilder()
+                        .setReason(NODE_UNAVAILABLE)
+                        .setSubject("node=" + silent)
+                        .setMessage("node " + silent + " did not report the partitions that it copies")
+                        .setNextStep("find the cause with varve cluster health")));
+        return all.build();
+    }
+
+    private static void addProgress(
+            MirrorTopicDescription.Builder topic,
+            Map<NamedPartition, MirrorPartitionProgress> reports,
+            boolean withPartitions) {
+        var missing = MirrorPartitionProgress.newBuilder()
+                .setEndOffset(UNKNOWN)
+                .setSourceStartOffset(UNKNOWN)
+                .setSourceEndOffset(UNKNOWN)
+                .setBlocker("no leader has reported this partition")
+                .build();
+        topic.setLag(0);
+        for (int i = 0; i < topic.getPartitionCount(); i++) {
+            MirrorPartitionProgress one = reports.getOrDefault(new NamedPartition(topic.getName(), i), missing);
+            // The offsets below the source's log start need no copying, so they are neither lag nor progress.
+            long start = Math.max(0, one.getSourceStartOffset());
+            long reached = Math.max(start, one.getEndOffset());
+            boolean isKnown =
+                    topic.getLag() != UNKNOWN && one.getEndOffset() != UNKNOWN && one.getSourceEndOffset() != UNKNOWN;
+            topic.setLag(isKnown ? topic.getLag() + Math.max(0, one.getSourceEndOffset() - reached) : UNKNOWN)
+                    .setCopied(topic.getCopied() + reached - start)
+                    .setRecordsPerSecond(topic.getRecordsPerSecond() + one.getOffsetsPerSecond())
+                    .setBytesPerSecond(topic.getBytesPerSecond() + one.getBytesPerSecond())
+                    .setSkippedOffsets(topic.getSkippedOffsets() + one.getSkippedOffsets());
+            if (topic.getMessage().isEmpty()) {
+                topic.setMessage(one.getNote());
+            }
+            if (withPartitions) {
+                topic.addPartitions(MirrorPartitionDescription.newBuilder()
+                        .setPartition(i)
+                        .setEndOffset(one.getEndOffset())
+                        .setSourceEndOffset(one.getSourceEndOffset())
+                        .setBlocker(one.getBlocker()));
+            }
+        }
+    }
+}

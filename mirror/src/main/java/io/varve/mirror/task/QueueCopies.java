@@ -1,0 +1,99 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.mirror.task;
+
+import io.varve.broker.Broker;
+import io.varve.broker.checkpoint.GroupOffsets;
+import io.varve.broker.checkpoint.NamedPartition;
+import io.varve.broker.checkpoint.OffsetCopy;
+import io.varve.broker.error.BrokerException;
+import io.varve.broker.security.Caller;
+import io.varve.metadata.image.GroupConfig;
+import io.varve.metadata.image.GroupConfigCatalog;
+import io.varve.proto.v1.DescribeQueuesRequest;
+import io.varve.proto.v1.ErrorReason;
+import io.varve.proto.v1.OffsetReset;
+import io.varve.proto.v1.OffsetResetResult;
+import io.varve.proto.v1.QueueDescription;
+import io.varve.proto.v1.QueuePartitionDescription;
+import io.varve.proto.v1.ResetQueueRequest;
+import java.time.Duration;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+
+/** Reads and writes the queues of a checkpoint through their administration, as the node itself (X18). Futures never fail. <i>Thread-safe.</i> */
+record QueueCopies(Broker broker) {
+    private static final Duration TIMEOUT = Duration.ofSeconds(10);
+
+    private static Caller node() {
+        return Caller.cluster().during("MirrorCheckpoint", "", TIMEOUT);
+    }
+
+    CompletableFuture<GroupOffsets> read(String queue) {
+        var request = DescribeQueuesRequest.newBuilder()
+                .addQueues(queue)
+                .setSkipAge(true)
+                .build();
+        return broker.queues()
+                .admin()
+                .describeQueues(node(), request)
+                .thenApply(response -> offsets(response.getQueues(0)))
+                .exceptionally(failure -> GroupOffsets.unreadable(
+                        queue, true, BrokerException.errorOf(failure).getMessage()));
+    }
+
+    private GroupOffsets offsets(QueueDescription queue) {
+        String name = queue.getQueue();
+        if (queue.hasError() && queue.getError().getReason() != ErrorReason.ERROR_REASON_GROUP_ID_NOT_FOUND) {
+            return GroupOffsets.unreadable(name, true, queue.getError().getMessage());
+        }
+        SortedMap<NamedPartition, GroupOffsets.Offset> starts = new TreeMap<>();
+        boolean hasWorkers = false;
+        for (QueuePartitionDescription one : queue.getPartitionsList()) {
+            if (one.hasError()) {
+                return GroupOffsets.unreadable(name, true, one.getError().getMessage());
+            }
+            hasWorkers |= one.getWorkers() > 0;
+            long start = one.getFirstUnfinishedOffset();
+            if (start >= 0) {
+                starts.put(
+                        new NamedPartition(one.getTopic(), one.getPartition()),
+                        new GroupOffsets.Offset(start, "", start <= one.getLogStartOffset()));
+            }
+        }
+        GroupConfig config = broker.image().get().groupConfig(name);
+        SortedMap<String, String> configs = new TreeMap<>();
+        GroupConfigCatalog.all().keySet().forEach(key -> configs.put(key, config.value(key)));
+        return new GroupOffsets(name, true, hasWorkers, starts, configs, "");
+    }
+
+    /** The configs come first, because a queue with state and no configs would discard records at Kafka's delivery limit. */
+    CompletableFuture<String> commit(OffsetCopy copy) {
+        String queue = copy.group();
+        CompletableFuture<?> configured = copy.configs().isEmpty()
+                ? broker.groups().requireNoConsumerGroup(queue)
+                : broker.admin().groupConfigs().alter(node(), queue, copy.configs(), List.of(), false);
+        return configured
+                .thenCompose(done -> copy.changes().isEmpty() ? CompletableFuture.completedFuture("") : start(copy))
+                .exceptionally(failure -> BrokerException.errorOf(failure).getMessage());
+    }
+
+    /** A reset is refused while the queue has workers or members. */
+    private CompletableFuture<String> start(OffsetCopy copy) {
+        var request = ResetQueueRequest.newBuilder().setQueue(copy.group());
+        copy.changes()
+                .forEach(change -> request.addResets(OffsetReset.newBuilder()
+                        .setTopic(change.partition().topic())
+                        .setPartition(change.partition().partition())
+                        .setOffset(change.offset())));
+        return broker.queues()
+                .admin()
+                .resetOrCreateQueue(node(), request.build())
+                .thenApply(response -> response.getResultsList().stream()
+                        .filter(OffsetResetResult::hasError)
+                        .map(refused -> refused.getError().getMessage())
+                        .findFirst()
+                        .orElse(""));
+    }
+}

@@ -1,0 +1,112 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.mirror.task;
+
+import io.varve.broker.error.BrokerException;
+import io.varve.broker.error.Futures;
+import io.varve.broker.peer.LeaderRouter.Effect;
+import io.varve.broker.peer.LeaderRouter.Route;
+import io.varve.group.GroupSettings;
+import io.varve.proto.internal.v1.DescribeMirrorTaskRequest;
+import io.varve.proto.internal.v1.DescribeMirrorTaskResponse;
+import io.varve.proto.internal.v1.ForwardPromotionRequest;
+import io.varve.proto.internal.v1.ForwardPromotionResponse;
+import io.varve.proto.internal.v1.ReadLeaderStatesRequest;
+import io.varve.proto.internal.v1.ReadLeaderStatesResponse;
+import io.varve.proto.v1.ErrorReason;
+import io.varve.proto.v1.PromoteMirrorRequest;
+import io.varve.proto.v1.PromoteMirrorResponse;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/** The methods of {@code MirrorTaskService}, and the calls that reach them on the right node. Futures fail with a {@link BrokerException}. <i>Thread-safe.</i> */
+public final class TaskCalls {
+    /** What a promotion may take beyond its timeout, because its entry can be in flight then. */
+    private static final Duration ENTRY_TIME = Duration.ofSeconds(15);
+
+    private static final Duration ANSWER_TIME = Duration.ofSeconds(2);
+
+    final TaskContext node;
+    private final Function<String, @Nullable LinkTask> tasks;
+
+    /** @param tasks returns this node's task of a link, whether or not it is active; null if the link has not started here */
+    public TaskCalls(TaskContext node, Function<String, @Nullable LinkTask> tasks) {
+        this.node = node;
+        this.tasks = tasks;
+    }
+
+    public CompletableFuture<DescribeMirrorTaskResponse> describeMirrorTask(DescribeMirrorTaskRequest request) {
+        return here(request.getLink(), LinkTask::describe, ANSWER_TIME);
+    }
+
+    public CompletableFuture<ForwardPromotionResponse> forwardPromotion(ForwardPromotionRequest call) {
+        return here(
+                        call.getRequest().getName(),
+                        task -> task.promote(call.getRequest(), call.getTimeoutMs()),
+                        ENTRY_TIME.plusMillis(call.getTimeoutMs()))
+                .thenApply(response -> ForwardPromotionResponse.newBuilder()
+                        .setResponse(response)
+                        .build());
+    }
+
+    public CompletableFuture<ReadLeaderStatesResponse> readLeaderStates(ReadLeaderStatesRequest request) {
+        return Futures.withBrokerErrors(new LeaderStates(node).readHere(request));
+    }
+
+    private <R> CompletableFuture<R> here(
+            String link, Function<LinkTask, CompletableFuture<R>> call, Duration timeout) {
+        LinkTask task = tasks.apply(link);
+        if (task == null) {
+            return CompletableFuture.failedFuture(new BrokerException(
+                    ErrorReason.ERROR_REASON_NOT_COORDINATOR,
+                    "link " + link + " has not started on node "
+                            + node.broker().node().id(),
+                    "try again"));
+        }
+        return Futures.withBrokerErrors(call.apply(task)
+                .thenApplyAsync(Function.identity(), node.calls())
+                .orTimeout(timeout.toMillis(), TimeUnit.MILLISECONDS));
+    }
+
+    CompletableFuture<DescribeMirrorTaskResponse> describe(String link) {
+        Route route = node.toTask(link);
+        if (route.node() == 0) {
+            return CompletableFuture.failedFuture(noCoordinator(link));
+        }
+        var request = DescribeMirrorTaskRequest.newBuilder().setLink(link).build();
+        return route.call(
+                request, DescribeMirrorTaskResponse.class, ANSWER_TIME, Effect.QUERY, this::describeMirrorTask);
+    }
+
+    private static BrokerException noCoordinator(String link) {
+        return new BrokerException(
+                ErrorReason.ERROR_REASON_COORDINATOR_NOT_AVAILABLE,
+                "no node runs the task of link " + link + ", because its partition of " + GroupSettings.TOPIC.name()
+                        + " has no leader",
+                "find the cause with varve cluster health");
+    }
+
+    /** @param mayRunHere whether this node promotes instead of the one that runs the task, which only a forced promotion allows */
+    CompletableFuture<PromoteMirrorResponse> promote(
+            PromoteMirrorRequest request, Duration timeout, boolean mayRunHere) {
+        var call = ForwardPromotionRequest.newBuilder()
+                .setRequest(request)
+                .setTimeoutMs(timeout.toMillis())
+                .build();
+        Route route = node.toTask(request.getName());
+        if (!mayRunHere && route.node() == 0) {
+            return CompletableFuture.failedFuture(noCoordinator(request.getName()));
+        }
+        return (mayRunHere
+                        ? forwardPromotion(call)
+                        : route.call(
+                                call,
+                                ForwardPromotionResponse.class,
+                                timeout.plus(ENTRY_TIME),
+                                Effect.CHANGE,
+                                this::forwardPromotion))
+                .thenApply(ForwardPromotionResponse::getResponse);
+    }
+}

@@ -1,0 +1,307 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.mirror.task;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.varve.broker.error.BrokerException;
+import io.varve.broker.fixture.TestBroker;
+import io.varve.broker.fixture.TestImage;
+import io.varve.broker.security.Caller;
+import io.varve.group.GroupSettings;
+import io.varve.loop.Loop;
+import io.varve.loop.LoopThread;
+import io.varve.metadata.Controller;
+import io.varve.metadata.image.FeatureRange;
+import io.varve.metadata.image.MetadataRecord;
+import io.varve.metadata.image.TopicMode;
+import io.varve.mirror.api.Source;
+import io.varve.proto.internal.v1.ForwardPromotionResponse;
+import io.varve.proto.internal.v1.MirrorPartitionProgress;
+import io.varve.proto.internal.v1.PartitionLeaderState;
+import io.varve.proto.internal.v1.ReadLeaderStatesRequest;
+import io.varve.proto.internal.v1.ReadLeaderStatesResponse;
+import io.varve.proto.internal.v1.ReadMirrorProgressResponse;
+import io.varve.proto.v1.AlterMirrorRequest;
+import io.varve.proto.v1.CheckMirrorResponse;
+import io.varve.proto.v1.CopyMirrorAclsResponse;
+import io.varve.proto.v1.CreateMirrorRequest;
+import io.varve.proto.v1.CreateMirrorResponse;
+import io.varve.proto.v1.DeleteMirrorRequest;
+import io.varve.proto.v1.DemoteTopicsRequest;
+import io.varve.proto.v1.DescribeMirrorsRequest;
+import io.varve.proto.v1.MirrorDescription;
+import io.varve.proto.v1.MirrorFinding;
+import io.varve.proto.v1.MirrorSettings;
+import io.varve.proto.v1.MirrorTopicDescription;
+import io.varve.proto.v1.PauseMirrorRequest;
+import io.varve.proto.v1.PromoteMirrorRequest;
+import io.varve.proto.v1.PromoteMirrorResponse;
+import io.varve.proto.v1.ResumeMirrorRequest;
+import io.varve.proto.v1.VerifyMirrorResponse;
+import java.lang.reflect.Proxy;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Queue;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+
+/** This is node 1. Node 2 leads the topic {@code orders} and the offsets topic, and so runs the link's task. */
+class LinkOperationsTest {
+    private static final MirrorSettings ALL =
+            MirrorSettings.newBuilder().addTopics("*").addGroups("*").build();
+
+    private final TestImage image =
+            new TestImage().nodes(1, 2).topic("orders").partition("orders", 2, List.of(2), List.of(2));
+
+    @AutoClose
+    private final TestBroker node = new TestBroker(image, false, 1);
+
+    private final Caller admin = node.security.user("admin").during("test", "", Caller.DEFAULT_TIMEOUT);
+    private final List<String> audited = new CopyOnWriteArrayList<>();
+    private final Map<Integer, ReadMirrorProgressResponse> progress = new TreeMap<>();
+    private final CheckMirrorResponse.Builder check =
+            CheckMirrorResponse.newBuilder().setSourceClusterId("source");
+    private final Map<String, LinkTask> tasks = new TreeMap<>();
+    private final TaskContext context = new TaskContext(
+            node.broker,
+            new Controller(command -> CompletableFuture.completedFuture(image.apply(command)), image, UUID::randomUUID),
+            (link, timeout) -> CompletableFuture.completedFuture(progress));
+    private final LinkOperations operations = new LinkOperations(
+            new TaskCalls(context, tasks::get),
+            new LinkOperations.Comparisons(
+                    (caller, request) -> CompletableFuture.completedFuture(check.build()),
+                    (caller, request) -> CompletableFuture.completedFuture(VerifyMirrorResponse.getDefaultInstance()),
+                    (caller, request) ->
+                            CompletableFuture.completedFuture(CopyMirrorAclsResponse.getDefaultInstance())),
+            (caller, what) -> audited.add(what));
+
+    LinkOperationsTest() {
+        image.coordinate(GroupSettings.TOPIC);
+        image.leader(GroupSettings.TOPIC.name(), 2);
+    }
+
+    private CreateMirrorResponse create(String name, MirrorSettings settings) {
+        return operations
+                .createMirror(
+                        admin,
+                        CreateMirrorRequest.newBuilder()
+                                .setName(name)
+                                .setSettings(settings)
+                                .build())
+                .join();
+    }
+
+    private void mirrorOrders() {
+        create("old", ALL);
+        image.plus(new MetadataRecord.TopicModeRecord(
+                TestImage.topicId("orders"), TopicMode.mirror("old", new UUID(9, 9), 1)));
+        var orders = MirrorPartitionProgress.newBuilder()
+                .setTopic("orders")
+                .setSourceStartOffset(10)
+                .setEndOffset(40)
+                .setSourceEndOffset(100);
+        progress.put(
+                2, ReadMirrorProgressResponse.newBuilder().addPartitions(orders).build());
+    }
+
+    private TopicMode mode() {
+        return image.get().topic("orders").orElseThrow().mode();
+    }
+
+    private MirrorDescription describe() {
+        return operations
+                .describeMirrors(DescribeMirrorsRequest.getDefaultInstance())
+                .join()
+                .getLinks(0);
+    }
+
+    /** Node 2 answers only for its leader, with these states and then always with the last. */
+    private void leaderIs(PartitionLeaderState.Builder... states) {
+        Queue<PartitionLeaderState.Builder> next = new ConcurrentLinkedQueue<>(List.of(states));
+        node.peers.service = (request, timeout) -> request instanceof ReadLeaderStatesRequest
+                ? CompletableFuture.completedFuture(ReadLeaderStatesResponse.newBuilder()
+                        .addPartitions(next.size() > 1 ? next.remove() : next.element())
+                        .build())
+                : null;
+    }
+
+    private static PartitionLeaderState.Builder leader() {
+        return PartitionLeaderState.newBuilder().setLeaderEpoch(4).setIsCommitted(true);
+    }
+
+    @Test
+    void shouldCreateALinkOnlyIfTheCheckPassesAndAcceptTheSameRequestAgain() {
+        check.addProblemsBuilder().setReason("UNREACHABLE");
+        assertThat(create("old", ALL).getCreated()).isFalse();
+        assertThat(image.get().links()).isEmpty();
+
+        check.clearProblems();
+        assertThat(create("old", ALL).getCreated()).isTrue();
+        assertThat(create("old", ALL)).isEqualTo(CreateMirrorResponse.getDefaultInstance());
+
+        assertThatThrownBy(() -> create("old", ALL.toBuilder().setAdopt(true).build()))
+                .hasMessageContaining("old");
+        assertThat(describe().getSettings()).isEqualTo(ALL);
+        assertThat(audited).singleElement().asString().startsWith("created link old to cluster source");
+    }
+
+    @Test
+    void shouldRefuseABadNameAndAnOlderFeatureLevel() {
+        assertThatThrownBy(() -> create("my link", ALL))
+                .isInstanceOf(BrokerException.class)
+                .hasMessageContaining("name");
+        image.plus(new MetadataRecord.FeatureRecord(FeatureRange.MIRRORING - 1));
+
+        assertThatThrownBy(() -> create("old", ALL)).hasMessageContaining("level 10");
+        assertThat(operations
+                        .describeMirrors(DescribeMirrorsRequest.getDefaultInstance())
+                        .join()
+                        .getLinksList())
+                .isEmpty();
+        assertThat(node.peers.called).isEmpty();
+    }
+
+    @Test
+    void shouldAlterAndDeleteALink() {
+        create("old", ALL);
+        var settings = ALL.toBuilder().putConfigs("retention.ms", "1d");
+        operations
+                .alterMirror(
+                        admin,
+                        AlterMirrorRequest.newBuilder()
+                                .setName("old")
+                                .setSettings(settings)
+                                .build())
+                .join();
+        assertThat(describe().getSettings().getConfigsMap()).isEqualTo(Map.of("retention.ms", "86400000"));
+
+        var delete = DeleteMirrorRequest.newBuilder().setName("old").build();
+
+        assertThat(operations.deleteMirror(admin, delete).join().getDeleted()).isTrue();
+        assertThat(operations.deleteMirror(admin, delete).join().getDeleted()).isFalse();
+    }
+
+    @Test
+    void shouldPauseTopicsAndTheLinkAndResumeBoth() {
+        mirrorOrders();
+        var pause = PauseMirrorRequest.newBuilder().setName("old");
+        operations.pauseMirror(admin, pause.build()).join();
+        operations.pauseMirror(admin, pause.addTopics("ord*").build()).join();
+        assertThat(describe().getPauseReason()).isEqualTo("OPERATOR");
+        assertThat(describe().getTopics(0).getPauseReason()).isEqualTo("OPERATOR");
+        assertThatThrownBy(() ->
+                        operations.pauseMirror(admin, pause.addTopics("oders").build()))
+                .hasMessage("no mirror topic of link old matches oders");
+
+        var resume = ResumeMirrorRequest.newBuilder()
+                .setName("old")
+                .setAcceptLoss(true)
+                .build();
+
+        assertThat(operations.resumeMirror(admin, resume).join().getTopicsList())
+                .containsExactly("orders");
+        assertThat(operations.resumeMirror(admin, resume).join().getTopicsList())
+                .isEmpty();
+        assertThat(describe().getPauseReason()).isEmpty();
+        assertThat(mode().acceptLoss()).isTrue();
+    }
+
+    @Test
+    void shouldDescribeTheLagWhileTheTasksNodeIsDownAndNotCallAnUnknownLagZero() {
+        mirrorOrders();
+
+        assertThat(describe().getTopics(0).getLag()).isEqualTo(60);
+        assertThat(describe().getTopics(0).getCopied()).isEqualTo(30);
+        assertThat(describe().getErrorsList())
+                .extracting(MirrorFinding::getReason)
+                .containsExactly("NODE_UNAVAILABLE");
+        progress.clear();
+        assertThat(describe().getTopics(0).getLag()).isEqualTo(-1);
+    }
+
+    @Test
+    void shouldSendAPlannedPromotionToTheTasksNodeAndWaitForTheLeaders() {
+        mirrorOrders();
+        var promoted = PromoteMirrorResponse.newBuilder()
+                .addTopics(MirrorTopicDescription.newBuilder().setName("orders"))
+                .build();
+        node.peers.script(
+                2,
+                request -> ForwardPromotionResponse.newBuilder()
+                        .setResponse(promoted)
+                        .build());
+        leaderIs(leader(), leader().setIsWritable(true));
+
+        assertThat(operations
+                        .promoteMirror(
+                                admin,
+                                PromoteMirrorRequest.newBuilder().setName("old").build())
+                        .join())
+                .isEqualTo(promoted);
+        assertThat(node.peers.called).hasSize(3);
+        assertThat(audited).contains("promoted topics [*] of link old");
+    }
+
+    @Test
+    void shouldForceAPromotionHereWhileTheTasksNodeIsDown() {
+        mirrorOrders();
+        leaderIs(leader().setIsWritable(true));
+        Source unused = (Source) Proxy.newProxyInstance(
+                getClass().getClassLoader(), new Class<?>[] {Source.class}, (self, method, arguments) -> {
+                    throw new AssertionError("a forced promotion called the source");
+                });
+        try (Loop loop = LoopThread.factory().open("mirror-old", () -> {})) {
+            tasks.put(
+                    "old",
+                    CompletableFuture.supplyAsync(() -> new LinkTask("old", loop, unused, context), loop::post)
+                            .join());
+
+            var response = operations
+                    .promoteMirror(
+                            admin,
+                            PromoteMirrorRequest.newBuilder()
+                                    .setName("old")
+                                    .setForce(true)
+                                    .build())
+                    .join();
+
+            assertThat(response.getTopics(0).getLag()).isEqualTo(60);
+            assertThat(response.getWarningsList())
+                    .extracting(MirrorFinding::getReason)
+                    .containsExactly("GROUPS_UNKNOWN", "NO_CHECKPOINT");
+            assertThat(mode().isWritable()).isTrue();
+        }
+    }
+
+    @Test
+    void shouldDemoteOnlyWhenTheLogIsCommittedAndHasNoOpenTransaction() {
+        var demote = DemoteTopicsRequest.newBuilder().addTopics("*");
+        assertThat(operations
+                        .demoteTopics(admin, demote.clone().setPreview(true).build())
+                        .join()
+                        .getTopicsList())
+                .containsExactly("orders");
+        assertThat(mode().isWritable()).isTrue();
+        leaderIs(leader().setOpenTransactions(1));
+        assertThatThrownBy(() -> operations
+                        .demoteTopics(admin.during("test", "", Duration.ZERO), demote.build())
+                        .join())
+                .hasMessageEndingWith("the topics are read-only, but partition orders:0 still has an open transaction");
+
+        node.peers.called.clear();
+        leaderIs(leader().setIsWritable(true), leader().setIsCommitted(false), leader());
+        operations.demoteTopics(admin, demote.build()).join();
+        assertThat(node.peers.called).hasSize(3);
+
+        leaderIs(leader().setIsWritable(true));
+        operations.demoteTopics(admin, demote.setUndo(true).build()).join();
+        assertThat(mode().isWritable()).isTrue();
+    }
+}
