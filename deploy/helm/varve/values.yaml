@@ -131,6 +131,11 @@ rollout:
   # The resources of the rollout pod. Default: requests of 50m CPU and 192Mi, and a limit of 512Mi.
   resources: {}
 
+mirror:
+  # The name of a secret with the source files of mirror links: NAME.properties for each link, and the files that they
+  # name. It is mounted at /etc/varve-mirror, and a change takes effect without a restart.
+  sourcesSecret: ""
+
 # Node settings for node.yaml, such as "log.level: debug". The command varve node settings lists them.
 settings: {}
 # The names of further secrets, for settings that name a file. Each is mounted at /etc/varve-secrets/NAME.

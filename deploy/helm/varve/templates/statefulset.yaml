@@ -15,6 +15,7 @@
 {{- $external := include "varve.external" . | fromYaml }}
 {{- $discover := include "varve.discoverOptions" . }}
 {{- $certManager := .Values.certManager | default dict }}
+{{- $mirrorSources := (.Values.mirror).sourcesSecret }}
 {{- $host := printf "$(POD).%s" (include "varve.domain" .) }}
 {{- $scheme := ternary "HTTP" "HTTPS" .Values.security.open }}
 apiVersion: apps/v1
@@ -139,6 +140,9 @@ spec:
             # Authenticates the varve command in kubectl exec.
             - {name: VARVE_OWNER, value: /var/lib/varve/data}
             {{- end }}
+            {{- if $mirrorSources }}
+            - {name: VARVE_NODE_MIRROR_SOURCES_DIR, value: /etc/varve-mirror}
+            {{- end }}
             {{- range .Values.extraEnv }}
             - {{ toJson . }}
             {{- end }}
@@ -188,6 +192,9 @@ spec:
             {{- if $external.tlsSecret }}
             - {name: external-tls, mountPath: /etc/varve-external-tls, readOnly: true}
             {{- end }}
+            {{- if $mirrorSources }}
+            - {name: mirror-sources, mountPath: /etc/varve-mirror, readOnly: true}
+            {{- end }}
             {{- range $i, $name := .Values.extraSecrets }}
             - {name: extra-{{ $i }}, mountPath: /etc/varve-secrets/{{ $name }}, readOnly: true}
             {{- end }}
@@ -222,6 +229,9 @@ spec:
         {{- end }}
         {{- with $external.tlsSecret }}
         - {name: external-tls, secret: {secretName: {{ . | quote }}, defaultMode: 288}}
+        {{- end }}
+        {{- with $mirrorSources }}
+        - {name: mirror-sources, secret: {secretName: {{ . | quote }}, defaultMode: 288}}
         {{- end }}
         {{- range $i, $name := .Values.extraSecrets }}
         - {name: extra-{{ $i }}, secret: {secretName: {{ $name | quote }}, defaultMode: 288}}

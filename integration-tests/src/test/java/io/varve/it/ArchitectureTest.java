@@ -60,9 +60,10 @@ class ArchitectureTest {
             Map.entry("grpc", LISTENER),
             Map.entry("kafka", LISTENER),
             Map.entry("mqtt", LISTENER),
+            Map.entry("mirror", LISTENER),
             Map.entry("client", List.of("proto", "record", "transport")),
-            Map.entry("node", plus(LISTENER, "grpc", "kafka", "mqtt")),
-            Map.entry("simulation", plus(CORES, "broker", "client", "node")),
+            Map.entry("node", plus(LISTENER, "grpc", "kafka", "mqtt", "mirror")),
+            Map.entry("simulation", plus(CORES, "broker", "client", "mirror", "node")),
             Map.entry("testkit", List.of("record", "client")),
             Map.entry("testcontainers", List.of()),
             Map.entry("cli", List.of("proto", "client"))));
@@ -146,6 +147,7 @@ class ArchitectureTest {
                 "io.varve.queue.core..",
                 "io.varve.queue.state..",
                 "io.varve.mqttcoordinator.*..",
+                "io.varve.mirror.fetch.core..",
                 PRODUCER_CORE,
                 MEMBER_CORE,
                 WORKER_CORE
@@ -165,6 +167,17 @@ class ArchitectureTest {
                 .accessTargetWhere(READS_CLOCK_OR_CHANCE)
                 .allowEmptyShould(true)
                 .because("time and randomness reach a core as fields of events, so that a run can be repeated"));
+    }
+
+    /** These take futures and a loop, which the simulator completes and runs in virtual time. */
+    @Test
+    void shouldKeepClocksAndChanceOutOfTheSimulatedPartsOfALink() {
+        check(noClasses()
+                .that()
+                .resideInAnyPackage("io.varve.mirror.link..", "io.varve.mirror.fetch..", "io.varve.broker.checkpoint..")
+                .should()
+                .accessTargetWhere(READS_CLOCK_OR_CHANCE)
+                .because("a link takes the time from its loop, so that a run can be repeated"));
     }
 
     @Test
@@ -188,7 +201,7 @@ class ArchitectureTest {
     @Test
     void shouldSeeKafkasCoordinatorInOnePackageOnly() {
         onlyIn("org.apache.kafka.coordinator..", "io.varve.group.machine..");
-        onlyIn("org.apache.kafka..", "io.varve.group.machine..", "io.varve.kafka..");
+        onlyIn("org.apache.kafka..", "io.varve.group.machine..", "io.varve.kafka..", "io.varve.mirror.source..");
     }
 
     @Test
@@ -209,7 +222,7 @@ class ArchitectureTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"node", "broker", "grpc", "kafka", "mqtt"})
+    @ValueSource(strings = {"node", "broker", "grpc", "kafka", "mqtt", "mirror"})
     void shouldHaveNoCyclesBetweenThePackagesOf(String module) {
         check(slices().matching("io.varve." + module + ".(*)..").should().beFreeOfCycles());
         check(noClasses()
@@ -274,7 +287,7 @@ class ArchitectureTest {
                 .and()
                 .haveNameNotMatching(".*\\.PartitionWriter(\\$.*)?")
                 .should()
-                .accessTargetWhere(accessTo("io.varve.replication.Partition", "append", "appendAll"))
+                .accessTargetWhere(accessTo("io.varve.replication.Partition", "append", "appendAll", "appendCopy"))
                 .because("a topic's codec, size limit and counters apply to every protocol"));
     }
 

@@ -56,6 +56,7 @@ final class ClusterStart {
                         NodeFile.text(node, local.data(node.id()), state.voters(), createsTopics(), listeners())
                                 + NodeFile.consoleSettings(
                                         local.config(state.nodes().get(0).id()))
+                                + NodeFile.mirrorSettings(local.root())
                                 + security.settings());
             }
             state = state.with(LocalNode.stopped(node.id(), node.portBase()));

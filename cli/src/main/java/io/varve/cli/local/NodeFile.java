@@ -77,6 +77,12 @@ final class NodeFile {
         return hasActions ? "console.actions: true\n" : "";
     }
 
+    /** All nodes share one directory of source files. A source without credentials needs no file. */
+    static String mirrorSettings(Path root) {
+        return "mirror.sources.dir: " + quoted(root.resolve("mirror-sources").toString())
+                + "\nmirror.allow.bootstrap: true\n";
+    }
+
     /** Returns the listeners whose protocols this file names outside comments. */
     static Set<OptionalListener> listeners(Path file) throws IOException {
         String text = Files.readString(file, StandardCharsets.ISO_8859_1);

@@ -39,6 +39,7 @@ public final class FeatureContext {
     private static final Logger LOG = LoggerFactory.getLogger(FeatureContext.class);
 
     final CoreSteps base;
+    final AppendGate disk;
     final PartitionWriter writer;
 
     /** The node's only source of producer ids, which idempotent and transactional producers share. */
@@ -52,6 +53,7 @@ public final class FeatureContext {
 
     FeatureContext(CoreSteps base, AppendGate disk, NodeMetrics metrics, NodeHealth health) {
         this.base = base;
+        this.disk = disk;
         this.metrics = metrics;
         this.health = health;
         this.writer = new PartitionWriter(

@@ -15,6 +15,7 @@ final class Features {
     final QueuesFeature queues;
     final MqttFeature mqtt;
     final List<Feature> all;
+    final List<Feature.WithTopic> withTopics;
 
     Features(FeatureContext node, List<Function<FeatureContext, Feature>> further) {
         this.node = node;
@@ -26,28 +27,28 @@ final class Features {
                         Stream.of(groups, transactions, queues, mqtt),
                         further.stream().map(create -> create.apply(node)))
                 .toList();
+        this.withTopics = all.stream()
+                .filter(Feature.WithTopic.class::isInstance)
+                .map(Feature.WithTopic.class::cast)
+                .toList();
         all.forEach(feature -> feature.peerServices().forEach(node::allowCalls));
     }
 
     /** Returns the topics of the started features, whose coordinators report their metrics from now on. */
     List<InternalTopic> observeTopics() {
-        all.forEach(feature ->
+        withTopics.forEach(feature ->
                 feature.topic().observe(new CoordinatorMetrics(node.metrics().registry(), feature.name())));
-        return all.stream().map(Feature::topic).toList();
+        return withTopics.stream().map(Feature.WithTopic::topic).toList();
     }
 
     void imageChanged() {
 
-        for (Feature feature : all) {
-            feature.topic().imageChanged();
-            feature.imageChanged();
-        }
+        withTopics.forEach(feature -> feature.topic().imageChanged());
+        all.forEach(Feature::imageChanged);
     }
 
     void onIsolated(boolean isolated) {
-        for (Feature feature : all) {
-            feature.topic().onIsolated(isolated);
-            feature.onIsolated(isolated);
-        }
+        withTopics.forEach(feature -> feature.topic().onIsolated(isolated));
+        all.forEach(feature -> feature.onIsolated(isolated));
     }
 }

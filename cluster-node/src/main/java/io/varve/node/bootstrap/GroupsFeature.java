@@ -22,7 +22,7 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** The coordinator of consumer groups and share groups. */
-final class GroupsFeature implements Feature {
+final class GroupsFeature implements Feature.WithTopic {
     private static final Duration SAMPLE_INTERVAL = Duration.ofSeconds(10);
 
     private final FeatureContext node;

@@ -26,7 +26,7 @@ import java.util.concurrent.ExecutorService;
 import org.jspecify.annotations.Nullable;
 
 /** The MQTT loop. Every node runs it, with or without an MQTT listener, because any node can lead a shard or a routed partition. */
-final class MqttFeature implements Feature {
+final class MqttFeature implements Feature.WithTopic {
     private static final long QUEUED_FRAME_BYTES_MIN = 16 << 20;
     private static final long QUEUED_FRAME_BYTES_MAX = 48 << 20;
 

@@ -32,7 +32,7 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** The queue loop with its coordinator. The cores follow with the data plane. */
-final class QueuesFeature implements Feature {
+final class QueuesFeature implements Feature.WithTopic {
     private static final Duration SAMPLE_INTERVAL = Duration.ofSeconds(10);
 
     private final FeatureContext node;

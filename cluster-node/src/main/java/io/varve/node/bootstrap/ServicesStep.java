@@ -108,10 +108,8 @@ final class ServicesStep implements NodeStep {
         broker = assembled;
         changes.listen(assembled::imageChanged);
         base.controller().supportHealing(assembled.admin().placement()::planHealing, node.health());
-        for (Feature feature : features.all) {
-            assembled.diagnostics().watch(feature.purpose());
-            feature.serve(assembled);
-        }
+        features.withTopics.forEach(feature -> assembled.diagnostics().watch(feature.purpose()));
+        features.all.forEach(feature -> feature.serve(assembled));
         devices = features.mqtt.devices(context, data);
         HistoryQueries history = startHistory(context, data, features.groups.sampler());
         var owner = new OwnerDelegation(

@@ -22,7 +22,7 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** The transaction coordinator, and the check for hanging transactions. */
-final class TransactionsFeature implements Feature {
+final class TransactionsFeature implements Feature.WithTopic {
     private static final Duration HANGING_CHECK = Duration.ofSeconds(10);
 
     private final FeatureContext node;

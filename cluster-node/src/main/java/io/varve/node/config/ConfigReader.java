@@ -170,7 +170,10 @@ public final class ConfigReader {
         values.show(DIRECTORIES, directory.toString());
         Path raftDirectory = within(directory, "raft", values, SettingKeys.RAFT_DIRECTORY);
         var scrub = new ScrubConfig(values.take(SettingKeys.SCRUB_RATE), millis(values, SettingKeys.SCRUB_INTERVAL));
-        return new StorageConfig(directory, raftDirectory, scrub);
+        var mirror = new MirrorConfig(
+                within(directory, "mirror-sources", values, MirrorConfig.SOURCES_DIRECTORY),
+                values.take(MirrorConfig.ALLOW_BOOTSTRAP));
+        return new StorageConfig(directory, raftDirectory, mirror, scrub);
     }
 
     /** A directory that is in the storage directory unless somebody says where else. */
@@ -285,6 +288,7 @@ public final class ConfigReader {
         MemoryKeys.ALL.forEach(key -> names.add(key.name()));
         MqttKeys.ALL.forEach(key -> names.add(key.name()));
         names.add(MqttKeys.ORIGINS);
+        MirrorConfig.KEYS.forEach(key -> names.add(key.name()));
         names.add(CertificateKeys.MAPPING_RULES.name());
         OidcKeys.ALL.forEach(key -> names.add(key.name()));
         names.add(DIRECTORIES);

@@ -47,6 +47,11 @@ public record MemoryPlan(long heapBytes, long directBytes) {
         return catchUpPushBytes() + 2 * streamInFlightBytes();
     }
 
+    /** The heap for the responses of all mirror links' sources (X25). It is used only while there are links. */
+    public long mirrorResponseBytes() {
+        return Math.min(heapBytes / 16, 256 * MIB);
+    }
+
     long stateBytes() {
         return Math.max(heapBytes / 4, heapBytes / 8 * 7 - 48 * MIB);
     }

@@ -134,6 +134,9 @@ public final class SettingsHelp {
                     Stream.concat(MqttKeys.ALL.stream().map(SettingsHelp::of), Stream.of(MQTT_ORIGINS))
                             .toList()),
             new Section(
+                    "Mirroring",
+                    MirrorConfig.KEYS.stream().map(SettingsHelp::of).toList()),
+            new Section(
                     "Memory",
                     List.of(
                             of(MemoryKeys.STATE_MEMORY),

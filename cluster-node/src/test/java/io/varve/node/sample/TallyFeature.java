@@ -24,7 +24,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 
 /** Stores marks in an internal topic. It is in a package of its own, so it can use only what the node offers to every feature. */
-public final class TallyFeature implements Feature {
+public final class TallyFeature implements Feature.WithTopic {
     public static final CoordinatorTopic TOPIC = new CoordinatorTopic("__varve_tally", 1, "tally");
 
     private final FeatureContext node;

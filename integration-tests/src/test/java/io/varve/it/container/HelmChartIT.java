@@ -131,6 +131,16 @@ class HelmChartIT {
     }
 
     @Test
+    void shouldMountTheSourceFilesOfMirrorLinksOnlyIfASecretIsNamed() throws IOException {
+        assertThat(render(SECURE + ",mirror.sourcesSecret=sources"))
+                .contains(
+                        "{name: VARVE_NODE_MIRROR_SOURCES_DIR, value: /etc/varve-mirror}",
+                        "mountPath: /etc/varve-mirror",
+                        "secretName: \"sources\"");
+        assertThat(render(SECURE)).doesNotContain("varve-mirror");
+    }
+
+    @Test
     void shouldMountFurtherSecretsForSettingsThatNameAFile() throws IOException {
         assertThat(render(SECURE + ",extraSecrets={sso},settings.oidc\\.issuer=https://id.example.com"))
                 .contains(
@@ -176,7 +186,7 @@ class HelmChartIT {
 
             for (String values : List.of(
                     SECURE + MQTT + PLATFORM
-                            + ",extraSecrets={sso},extraEnv[0].name=A,certManager.caSecret=ca,external.tlsSecret=public",
+                            + ",mirror.sourcesSecret=sources,extraSecrets={sso},extraEnv[0].name=A,certManager.caSecret=ca,external.tlsSecret=public",
                     EXTERNAL + ",external.type=NodePort,external.nodePorts.grpc=31100,external.nodePorts.kafka=31200",
                     "security.open=true,nodes=1,voters=1",
                     SECURE

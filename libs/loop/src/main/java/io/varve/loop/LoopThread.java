@@ -35,6 +35,7 @@ public final class LoopThread implements Loop {
     private final Runnable endOfTurn;
     private final Consumer<Throwable> onFailure;
     private final Thread thread;
+    private final @Nullable Poller poller;
     private final Object afterEnd = new Object();
     private long lastTimer;
     private long nowNanos;
@@ -46,7 +47,18 @@ public final class LoopThread implements Loop {
 
     private record Timer(long atNanos, long number, Runnable event) {}
 
-    private LoopThread(String name, LoopClock clock, Runnable endOfTurn, Consumer<Throwable> onFailure) {
+    /** Network I/O that a loop performs whenever it has no events, instead of sleeping. */
+    public interface Poller {
+        /** Runs on the loop, and waits for I/O at most this long. */
+        void poll(long timeoutNanos);
+
+        /** Ends the current or the next wait. Any thread. */
+        void wakeUp();
+    }
+
+    private LoopThread(
+            String name, LoopClock clock, Runnable endOfTurn, Consumer<Throwable> onFailure, @Nullable Poller poller) {
+        this.poller = poller;
         this.onFailure = onFailure;
         this.clock = clock;
         this.endOfTurn = endOfTurn;
@@ -61,10 +73,17 @@ public final class LoopThread implements Loop {
 
     public static Factory factory(LoopClock clock) {
         return (name, endOfTurn, onFailure) -> {
-            LoopThread loop = new LoopThread(name, clock, endOfTurn, onFailure);
+            LoopThread loop = new LoopThread(name, clock, endOfTurn, onFailure, null);
             loop.thread.start();
             return loop;
         };
+    }
+
+    /** Starts a loop that shares its thread with a network client. What the poller throws is treated as an event's failure. */
+    public static Loop polling(String name, Poller poller, Consumer<Throwable> onFailure) {
+        LoopThread loop = new LoopThread(name, LoopClock.SYSTEM, () -> {}, onFailure, poller);
+        loop.thread.start();
+        return loop;
     }
 
     @Override
@@ -81,7 +100,7 @@ public final class LoopThread implements Loop {
         queue.offer(event);
         if (asleep) {
             asleep = false;
-            LockSupport.unpark(thread);
+            wakeUp();
         }
         if (ended) {
             runLate();
@@ -169,11 +188,21 @@ public final class LoopThread implements Loop {
         if (queue.isEmpty() && !closing) {
             Timer first = timers.peek();
             long nanos = first == null ? IDLE_NANOS : Math.min(IDLE_NANOS, first.atNanos - clock.nanoTime());
-            if (nanos > 0) {
+            if (poller != null) {
+                guarded(() -> poller.poll(Math.max(0, nanos)));
+            } else if (nanos > 0) {
                 LockSupport.parkNanos(this, nanos);
             }
         }
         asleep = false;
+    }
+
+    private void wakeUp() {
+        if (poller == null) {
+            LockSupport.unpark(thread);
+        } else if (Thread.currentThread() != thread) {
+            poller.wakeUp();
+        }
     }
 
     private void readClock() {
@@ -197,7 +226,7 @@ public final class LoopThread implements Loop {
     @Override
     public void close() {
         closing = true;
-        LockSupport.unpark(thread);
+        wakeUp();
         if (Thread.currentThread() == thread) {
             return;
         }

@@ -11,8 +11,9 @@ import java.util.Set;
 
 /** The operations on a storage directory that is not open: formatting it, and reading its identity and its number of logs. */
 public final class NewDirectory {
-    /** The names that the file system, the operator's certificates or an interrupted format may have left in a new directory. */
-    private static final Set<String> TOLERATED = Set.of("lost+found", "tls", "raft", "catalogue", "epochs", "logs");
+    /** The names that the file system, the operator's certificates and source files, or an interrupted format may have left in a new directory. */
+    private static final Set<String> TOLERATED =
+            Set.of("lost+found", "tls", "mirror-sources", "raft", "catalogue", "epochs", "logs");
 
     private NewDirectory() {}
 
