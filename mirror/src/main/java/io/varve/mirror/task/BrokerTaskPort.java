@@ -36,7 +36,7 @@ import java.util.function.BiFunction;
 import java.util.stream.IntStream;
 
 /** Serves a link's task from the node's broker. <i>Thread-safe.</i> */
-record BrokerTaskPort(TaskContext node, String link) implements TaskPort {
+public record BrokerTaskPort(TaskContext node, String link) implements TaskPort {
     private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
     @Override

@@ -68,8 +68,28 @@ record QueueCopies(Broker broker) {
         return new GroupOffsets(name, true, hasWorkers, starts, configs, "");
     }
 
-    /** The configs come first, because a queue with state and no configs would discard records at Kafka's delivery limit. */
+    /**
+     * X17: workers may have run while the checkpoint waited. A reset has no condition, so this reads the queue again just before it. A rewind in between
+     * would deliver records again, and lose none.
+     */
     CompletableFuture<String> commit(OffsetCopy copy) {
+        return read(copy.group()).thenCompose(now -> {
+            if (!now.problem().isEmpty()) {
+                return CompletableFuture.completedFuture(now.problem());
+            }
+            for (OffsetCopy.Change change : copy.changes()) {
+                GroupOffsets.Offset start = now.offsets().get(change.partition());
+                if (start != null && !start.isLogStart() && start.offset() != change.expected()) {
+                    return CompletableFuture.completedFuture("its start offset in " + change.partition()
+                            + " has changed in this cluster since it was read as " + change.expected());
+                }
+            }
+            return write(copy);
+        });
+    }
+
+    /** The configs come first, because a queue with state and no configs would discard records at Kafka's delivery limit. */
+    private CompletableFuture<String> write(OffsetCopy copy) {
         String queue = copy.group();
         CompletableFuture<?> configured = copy.configs().isEmpty()
                 ? broker.groups().requireNoConsumerGroup(queue)

@@ -102,21 +102,23 @@ class BrokerTaskPortTest {
         assertThat(queue().offsets()).isEmpty();
         assertThat(queue().problem()).isEmpty();
 
-        assertThat(start(6, Map.of("share.delivery.count.limit", "3"))).isEmpty();
+        assertThat(start(GroupOffsets.NONE, 6, Map.of("share.delivery.count.limit", "3")))
+                .isEmpty();
         assertThat(queue().offsets()).isEqualTo(Map.of(ORDERS, new GroupOffsets.Offset(6, "")));
         assertThat(queue().configs()).containsEntry("share.delivery.count.limit", "3");
 
-        assertThat(start(0, Map.of())).isEmpty();
+        assertThat(start(5, 9, Map.of())).contains("has changed in this cluster since it was read as 5");
+        assertThat(start(6, 0, Map.of())).isEmpty();
         assertThat(queue().offsets()).isEqualTo(Map.of(ORDERS, new GroupOffsets.Offset(2, "", true)));
-        assertThat(start(7, Map.of("share.delivery.count.limit", "many"))).contains("share.delivery.count.limit");
+        assertThat(start(2, 7, Map.of("share.delivery.count.limit", "many"))).contains("share.delivery.count.limit");
     }
 
     private GroupOffsets queue() {
         return port.readQueues(List.of("jobs")).join().get(0);
     }
 
-    private String start(long offset, Map<String, String> configs) {
-        var change = new OffsetCopy.Change(ORDERS, TestDataPlane.TOPIC, GroupOffsets.NONE, offset, "");
+    private String start(long expected, long offset, Map<String, String> configs) {
+        var change = new OffsetCopy.Change(ORDERS, TestDataPlane.TOPIC, expected, offset, "");
         return port.commitQueues(List.of(new OffsetCopy("jobs", true, List.of(change), new TreeMap<>(configs))))
                 .join()
                 .get(0);
