@@ -24,7 +24,7 @@ final class Features {
         this.queues = new QueuesFeature(node);
         this.mqtt = new MqttFeature(node);
         this.all = Stream.<Feature>concat(
-                        Stream.of(groups, transactions, queues, mqtt),
+                        Stream.of(groups, transactions, queues, mqtt, new MirrorFeature(node)),
                         further.stream().map(create -> create.apply(node)))
                 .toList();
         this.withTopics = all.stream()

@@ -1,0 +1,145 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.mirror;
+
+import io.varve.loop.Loop;
+import io.varve.loop.LoopThread;
+import io.varve.metadata.image.MirrorLink;
+import io.varve.mirror.api.Source;
+import io.varve.mirror.fetch.Fetcher;
+import io.varve.mirror.fetch.core.FetchSettings;
+import io.varve.mirror.fetch.core.FetchTotals;
+import io.varve.mirror.source.KafkaSource;
+import io.varve.mirror.source.KafkaSources;
+import io.varve.mirror.task.LinkTask;
+import io.varve.mirror.task.TaskContext;
+import io.varve.proto.internal.v1.ReadMirrorProgressResponse;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/** A link's one thread on this node (X24), with the connections to the source, the copy of records and the link's task. <i>Thread-safe.</i> */
+final class LinkRuntime {
+    private static final long TICK_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+    private static final int TICKS_PER_SAMPLE = 10;
+
+    private final MirrorLink openedFor;
+    private final TaskContext node;
+    private final KafkaSource source;
+    private final Loop loop;
+    private final AtomicBoolean hasNewImage = new AtomicBoolean();
+    private final AtomicBoolean isStopping = new AtomicBoolean();
+    private volatile @Nullable LinkTask task; // volatile: created on the loop, read by requests and scrapes
+    private volatile FetchTotals totals = FetchTotals.NONE; // volatile: sampled on the loop, read by scrapes
+    private @Nullable Fetcher fetcher; // confined to the loop
+    private long ticks; // confined to the loop
+
+    /** @param onFailure hears, on the loop, that an event has thrown, after which the link's state cannot be trusted */
+    LinkRuntime(
+            MirrorLink link,
+            TaskContext node,
+            KafkaSources sources,
+            Fetcher.Host host,
+            Consumer<LinkRuntime> onFailure) {
+        this.openedFor = link;
+        this.node = node;
+        this.source = sources.open(link.name(), String.join(",", link.spec().bootstrap()), link.sourceClusterId());
+        this.loop = LoopThread.polling(
+                "mirror-" + link.name(), new SourcePoller(source), failure -> onFailure.accept(this));
+        var settings = FetchSettings.forBatchesUpTo(node.broker().node().maxBatchBytes());
+        loop.post(() -> {
+            fetcher = new Fetcher(link.name(), settings, loop, source, host);
+            task = new LinkTask(link.name(), loop, source, node);
+            tick();
+        });
+        imageChanged();
+    }
+
+    String name() {
+        return openedFor.name();
+    }
+
+    /** Whether this is the runtime of that link, with its present addresses. */
+    boolean serves(MirrorLink link) {
+        return link.createdIndex() == openedFor.createdIndex()
+                && link.spec().bootstrap().equals(openedFor.spec().bootstrap());
+    }
+
+    void imageChanged() {
+        if (hasNewImage.compareAndSet(false, true)) {
+            loop.post(() -> {
+                hasNewImage.set(false);
+                if (fetcher != null && task != null) {
+                    fetcher.onImage(node.broker().image().get());
+                    task.tick();
+                }
+            });
+        }
+    }
+
+    private void tick() {
+        if (fetcher != null && task != null) {
+            loop.schedule(TICK_NANOS, this::tick);
+            task.tick();
+            if (ticks++ % TICKS_PER_SAMPLE == 0) {
+                totals = fetcher.totals();
+            }
+        }
+    }
+
+    @Nullable
+    LinkTask task() {
+        return task;
+    }
+
+    FetchTotals totals() {
+        return totals;
+    }
+
+    CompletableFuture<ReadMirrorProgressResponse> progress() {
+        return CompletableFuture.supplyAsync(
+                () -> fetcher == null ? ReadMirrorProgressResponse.getDefaultInstance() : fetcher.progress(),
+                loop::post);
+    }
+
+    /** Begins a call on the link's thread. */
+    <T> CompletableFuture<T> withSource(Function<Source, CompletableFuture<T>> call) {
+        return CompletableFuture.<Source>completedFuture(source).thenComposeAsync(call, loop::post);
+    }
+
+    /** Ends the thread, and does not wait for that. Returns false if it was asked before. */
+    boolean stop() {
+        if (!isStopping.compareAndSet(false, true)) {
+            return false;
+        }
+        loop.post(() -> {
+            try (Loop endedLast = loop;
+                    KafkaSource closedSource = source;
+                    Fetcher closedFetcher = fetcher;
+                    LinkTask closedTask = task) {
+                fetcher = null;
+                task = null;
+            }
+        });
+        return true;
+    }
+
+    /** Waits a bounded time for the thread, after {@link #stop}. */
+    void awaitStopped() {
+        loop.close();
+    }
+
+    private record SourcePoller(KafkaSource source) implements LoopThread.Poller {
+        @Override
+        public void poll(long timeoutNanos) {
+            source.poll(TimeUnit.NANOSECONDS.toMillis(timeoutNanos + 999_999)); // Rounding down would spin.
+        }
+
+        @Override
+        public void wakeUp() {
+            source.wakeup();
+        }
+    }
+}
