@@ -13,6 +13,7 @@ import io.varve.metadata.image.TopicImage;
 import io.varve.mirror.api.Source;
 import io.varve.mirror.link.Checkpoints.Taken;
 import io.varve.proto.v1.ErrorReason;
+import io.varve.proto.v1.MirrorFinding;
 import io.varve.proto.v1.MirrorTopicState;
 import io.varve.proto.v1.PromoteMirrorRequest;
 import io.varve.proto.v1.PromoteMirrorResponse;
@@ -118,6 +119,9 @@ final class PlannedPromotion {
                     "resume it with varve mirror resume " + link.name() + ", or use --force");
         }
         return state.sync(run).thenCompose(sync -> {
+            if (!promotions.isOfGroup()) {
+                promotions.notCopied().forEach(this::requireHarmless);
+            }
             SortedMap<String, TopicImage> topics = promotions.isOfGroup() ? new TreeMap<>() : promotions.mirrors();
             topics.values().forEach(topic -> requireFollowed(topic, sync));
             var checkpoint = promotions.isOfGroup()
@@ -126,6 +130,19 @@ final class PlannedPromotion {
             return checkpoint.thenCompose(
                     taken -> requireStopped(taken).thenApply(stopped -> new Round(link, topics, sync, taken)));
         });
+    }
+
+    /** X20: clients that move would miss the records of a requested topic that has no mirror. */
+    private void requireHarmless(MirrorFinding skipped) {
+        switch (skipped.getReason()) {
+            case "CONFIG_REFUSED", "UNKNOWN_TOPIC" -> {}
+            case "TOPIC_EXISTS" ->
+                throw refusal(
+                        skipped.getMessage(),
+                        "leave it out with varve mirror alter " + task.name()
+                                + " --exclude, or name the others with --topics");
+            default -> throw TaskFailure.blocked(skipped.getMessage());
+        }
     }
 
     private void requireFollowed(TopicImage topic, TopicSync sync) {

@@ -132,6 +132,16 @@ class PromotionTest {
     }
 
     @Test
+    void shouldRefuseToLeaveARequestedTopicBehind() {
+        world.createLocal("taken", 1);
+        world.source.create("taken", 5);
+
+        assertThat(refusal(start(request()))).contains("topic taken is not copied");
+        assertThat(promote(request().addTopics("in").addTopics("out")).getTopicsCount())
+                .isEqualTo(2);
+    }
+
+    @Test
     void shouldNotPromoteAfterALeaderEpochHasChanged() {
         world.beforeCommand = command ->
                 world.image.leader("in", world.topic("in").partitions().get(0).leader());
