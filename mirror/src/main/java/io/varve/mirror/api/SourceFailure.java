@@ -9,7 +9,7 @@ package io.varve.mirror.api;
 public record SourceFailure(Reason reason, String message) {
     /** The names are stable: commands print them. */
     public enum Reason {
-        /** The source file is missing or invalid, or the node does not allow {@code --bootstrap} (X2). */
+        /** The source file is missing or invalid, or the node does not allow {@code --source} (X2). */
         INVALID_SOURCE_FILE,
         /** The address guard refused a broker's address (X3). */
         ADDRESS_REFUSED,

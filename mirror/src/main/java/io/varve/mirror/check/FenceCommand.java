@@ -2,10 +2,15 @@
 package io.varve.mirror.check;
 
 import io.varve.metadata.image.LinkSpec;
+import io.varve.mirror.api.SourceAcl;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
+import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 
 /** Writes the Kafka command that denies writes to a link's topics on the source (X21). <i>Pure.</i> */
 final class FenceCommand {
@@ -45,6 +50,20 @@ final class FenceCommand {
             commands.add(command(broker, prefixes) + " --resource-pattern-type prefixed");
         }
         return String.join(" && ", commands);
+    }
+
+    /** Returns a topic that no ACL names. Kafka can leave such a topic open to everyone, which the first ACL for it ends. */
+    static Optional<String> firstWithoutAcl(List<String> topics, List<SourceAcl> acls) {
+        Set<String> names = new HashSet<>();
+        Set<String> prefixes = new HashSet<>();
+        acls.stream()
+                .filter(acl -> acl.resourceType().equals("TOPIC"))
+                .forEach(acl -> (acl.patternType().equals("PREFIXED") ? prefixes : names).add(acl.name()));
+        return topics.stream()
+                .filter(topic -> !names.contains("*") && !names.contains(topic))
+                .filter(topic -> IntStream.rangeClosed(1, topic.length())
+                        .noneMatch(end -> prefixes.contains(topic.substring(0, end))))
+                .findFirst();
     }
 
     private static String command(String broker, List<String> resources) {

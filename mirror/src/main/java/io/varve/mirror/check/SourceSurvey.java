@@ -268,8 +268,17 @@ final class SourceSurvey {
                     "the source has ACLs, but this cluster enforces none, so every client can read the mirror topics",
                     "copy them with varve mirror acls, and enforce them with varve acl mode enforce");
         }
-        return acls.failedAs(Reason.ACLS_DISABLED)
-                ? ""
-                : FenceCommand.of(metadata.brokers().get(0).address(), spec.topics(), topics);
+        if (acls.failedAs(Reason.ACLS_DISABLED)) {
+            return "";
+        }
+        FenceCommand.firstWithoutAcl(topics, acls.isOk() ? acls.value() : List.of())
+                .ifPresent(topic -> warnings.add(
+                        "FENCE_MAY_BLOCK_READS",
+                        "",
+                        "the link sees no ACL for topic " + topic
+                                + " on the source; if that is Kafka with allow.everyone.if.no.acl.found=true, the ACL that"
+                                + " denies writes also locks out the link and the consumers",
+                        "before you deny writes, allow them Read and DescribeConfigs on every such topic"));
+        return FenceCommand.of(metadata.brokers().get(0).address(), spec.topics(), topics);
     }
 }

@@ -84,7 +84,7 @@ public final class KafkaSources {
                 ? SourceFile.ofBootstrap(name, bootstrap)
                 : Answer.failed(
                         Reason.INVALID_SOURCE_FILE,
-                        "--bootstrap needs mirror.allow.bootstrap=true on every node: set it, or put bootstrap.servers into "
+                        "--source needs mirror.allow.bootstrap=true on every node: set it, or put bootstrap.servers into "
                                 + directory.toAbsolutePath() + "/" + Failures.quote(name) + ".properties");
         return () -> fixed;
     }

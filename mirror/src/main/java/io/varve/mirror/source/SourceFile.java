@@ -36,7 +36,7 @@ final class SourceFile {
         this.link = link;
     }
 
-    /** Returns the settings of a source without credentials, which an operator gave with {@code --bootstrap}. */
+    /** Returns the settings of a source without credentials, which an operator gave with {@code --source}. */
     static Answer<SourceConfig> ofBootstrap(String link, String bootstrap) {
         try {
             return Answer.of(SourceConfig.parse(link, Map.of(SourceConfig.BOOTSTRAP_SERVERS, bootstrap), Path.of("")));

@@ -9,6 +9,7 @@ import io.varve.broker.peer.PeerCalls;
 import io.varve.metadata.image.LinkSpec.Selection;
 import io.varve.metadata.image.MetadataRecord.TopicModeRecord;
 import io.varve.metadata.image.TopicMode;
+import io.varve.mirror.api.SourceAcl;
 import io.varve.mirror.source.KafkaSources;
 import io.varve.mirror.source.MockBroker;
 import io.varve.proto.internal.v1.ProbeMirrorSourceRequest;
@@ -75,7 +76,9 @@ class LinkCheckTest {
                 ApiKeys.LIST_GROUPS,
                 request -> new ListGroupsResponseData()
                         .setGroups(List.of(new ListGroupsResponseData.ListedGroup().setGroupId("billing"))));
-        broker.on(ApiKeys.DESCRIBE_ACLS, request -> new DescribeAclsResponseData());
+        broker.on(
+                ApiKeys.DESCRIBE_ACLS,
+                request -> new DescribeAclsResponseData().setErrorCode(Errors.SECURITY_DISABLED.code()));
         ordersTake(GIB);
         for (int node : List.of(1, 2)) {
             Path files = Files.createDirectory(directory.resolve("node" + node));
@@ -101,9 +104,25 @@ class LinkCheckTest {
                         .addTopics("orders")
                         .setPartitions(2)
                         .addGroups("billing")
-                        .setFenceCommand("kafka-acls.sh --bootstrap-server '" + broker.address()
-                                + "' --add --deny-principal 'User:*' --operation Write --topic '*'")
                         .build());
+    }
+
+    @Test
+    void shouldPrintTheFenceAndWarnIfItWouldBeATopicsFirstAcl() throws Exception {
+        broker.on(ApiKeys.DESCRIBE_ACLS, request -> new DescribeAclsResponseData());
+        CheckMirrorResponse response = check();
+        assertThat(response.getFenceCommand()).contains(broker.address()).endsWith("--operation Write --topic '*'");
+        assertThat(only(response.getWarningsList(), "FENCE_MAY_BLOCK_READS")).contains("topic orders");
+
+        List<String> topics = List.of("a", "b.1", "c");
+        var acls = List.of(acl("TOPIC", "a", "LITERAL"), acl("TOPIC", "b.", "PREFIXED"), acl("GROUP", "c", "LITERAL"));
+        assertThat(FenceCommand.firstWithoutAcl(topics, acls)).contains("c");
+        assertThat(FenceCommand.firstWithoutAcl(topics, List.of(acl("TOPIC", "*", "LITERAL"))))
+                .isEmpty();
+    }
+
+    private static SourceAcl acl(String type, String name, String pattern) {
+        return new SourceAcl("User:link", "*", type, name, pattern, "READ", true);
     }
 
     @Test
@@ -232,7 +251,8 @@ class LinkCheckTest {
                         "HANGING_TRANSACTION",
                         "DISK_SPACE",
                         "SMALL_SEND_BUFFER",
-                        "ACLS_NOT_ENFORCED");
+                        "ACLS_NOT_ENFORCED",
+                        "FENCE_MAY_BLOCK_READS");
         assertThat(response.getWarnings(3).getMessage()).contains("producer 77", "orders:0 from offset 4");
     }
 
