@@ -70,6 +70,10 @@
     </dependency>
     <dependency>
       <groupId>io.varve</groupId>
+      <artifactId>varve-mirror</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.varve</groupId>
       <artifactId>varve-cluster-node</artifactId>
       <exclusions>
         <exclusion>

@@ -138,6 +138,7 @@ public final class Checker implements WorldEvents, ClientEvents {
     public void startDecided(int node, LogId id, long offset) {
         PartitionTruth partition = evidence.partition(id);
         partition.decidedStart = Math.max(partition.decidedStart, offset);
+        evidence.userLogs.startDecided(id, offset);
     }
 
     @Override
@@ -247,9 +248,7 @@ public final class Checker implements WorldEvents, ClientEvents {
                 }
             }
         }
-        for (Invariant i : invariants) {
-            i.started(node, incarnation, before);
-        }
+        invariants.forEach(i -> i.started(node, incarnation, before));
     }
 
     // ---- metadata
@@ -311,9 +310,7 @@ public final class Checker implements WorldEvents, ClientEvents {
 
     @Override
     public void applied(int node, MetadataImage image) {
-        for (Invariant i : invariants) {
-            i.applied(node, image);
-        }
+        invariants.forEach(i -> i.applied(node, image));
     }
 
     // ---- front door
@@ -356,6 +353,11 @@ public final class Checker implements WorldEvents, ClientEvents {
     @Override
     public MqttChecks mqtt() {
         return mqtt;
+    }
+
+    @Override
+    public UserLogs userLogs() {
+        return evidence.userLogs;
     }
 
     // ---- the loop
@@ -464,23 +466,17 @@ public final class Checker implements WorldEvents, ClientEvents {
 
     @Override
     public void read(int consumer, LogId id, List<BatchSeen> batches) {
-        for (Invariant i : invariants) {
-            i.read(consumer, evidence.partition(id), batches);
-        }
+        invariants.forEach(i -> i.read(consumer, evidence.partition(id), batches));
     }
 
     @Override
     public void diverged(int consumer, LogId id, long position, long endOffset) {
-        for (Invariant i : invariants) {
-            i.diverged(consumer, evidence.partition(id), position, endOffset);
-        }
+        invariants.forEach(i -> i.diverged(consumer, evidence.partition(id), position, endOffset));
     }
 
     @Override
     public void latestSeen(int consumer, LogId id, int leaderEpoch, long offset) {
-        for (Invariant i : invariants) {
-            i.latestSeen(consumer, evidence.partition(id), leaderEpoch, offset);
-        }
+        invariants.forEach(i -> i.latestSeen(consumer, evidence.partition(id), leaderEpoch, offset));
     }
 
     @Override

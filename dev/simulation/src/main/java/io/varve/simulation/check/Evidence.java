@@ -19,6 +19,7 @@ final class Evidence {
     final TransactionTruth transactions = new TransactionTruth(this::partition);
     final QueueTruth queues = new QueueTruth(this);
     final MqttTruth mqtt = new MqttTruth(this);
+    final UserLogs userLogs = new UserLogs(this);
     private final Map<LogId, PartitionTruth> partitions = new LinkedHashMap<>();
     private final List<Violation> violations = new ArrayList<>();
 

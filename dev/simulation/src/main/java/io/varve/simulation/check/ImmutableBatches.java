@@ -19,6 +19,7 @@ final class ImmutableBatches extends Invariant {
         for (int i = fromIndex; i < leader.partition.committed.size(); i++) {
             BatchSeen batch = leader.partition.committed.at(i);
             if (evidence.ledger.batch(batch.batchId()) == null
+                    && !evidence.userLogs.isObserved(leader.id()) // I57 and I60 cover the copies.
                     && !evidence.groups.wrote(batch.batchId())
                     && !evidence.transactions.isWrittenByNode(batch.batchId())
                     && !evidence.mqtt.batches.containsKey(batch.batchId())

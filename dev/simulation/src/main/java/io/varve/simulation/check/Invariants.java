@@ -40,6 +40,7 @@ final class Invariants {
                 new OneOwner(e),
                 new ReadersApart(e),
                 positions,
+                e.userLogs,
                 new MirrorFollowsLog(e),
                 new Bounds(e));
     }

@@ -52,11 +52,13 @@ final class ProducerStateIsFunctionOfLog extends Invariant {
             BatchSeen batch = replica.log.at(i);
             long millis = firstAppendedMillis.getOrDefault(batch.batchId(), 0L);
             Ledger.Sent sent = evidence.ledger.batch(batch.batchId());
-            ByteBuffer transactional = evidence.transactions.bytes(batch.batchId());
-            if (transactional != null) { // I36
-                transactional.putLong(BatchHeader.BASE_OFFSET_AT, batch.baseOffset());
-                replayed.replay(transactional, 0, millis);
-                firstSeenMillis.putIfAbsent(BatchHeader.producerId(transactional, 0), millis);
+            ByteBuffer whole = evidence.userLogs.isObserved(replica.id())
+                    ? evidence.userLogs.bytes(batch.batchId())
+                    : evidence.transactions.bytes(batch.batchId());
+            if (whole != null) { // I36, X7
+                whole.putLong(BatchHeader.BASE_OFFSET_AT, batch.baseOffset());
+                replayed.replay(whole, 0, millis);
+                firstSeenMillis.putIfAbsent(BatchHeader.producerId(whole, 0), millis);
                 continue;
             }
             if (evidence.groups.wrote(batch.batchId())) {

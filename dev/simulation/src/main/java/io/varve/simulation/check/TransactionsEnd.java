@@ -86,7 +86,7 @@ final class TransactionsEnd {
         PartitionImage image = partition.image;
         ReplicaView leader =
                 image == null || partition.deleted ? null : evidence.cluster.replica(image.leader(), partition.id);
-        if (leader == null) {
+        if (leader == null || evidence.userLogs.isObserved(partition.id)) { // L15 covers mirrors.
             return;
         }
         long firstOpen = truth.writes(partition.id)

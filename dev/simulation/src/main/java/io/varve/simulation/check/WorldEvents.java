@@ -93,6 +93,10 @@ public interface WorldEvents {
 
     MqttChecks mqtt();
 
+    // ---- mirroring
+
+    UserLogs userLogs();
+
     // ---- the loop
 
     /** An event of this replica has been handled, everything of it. */

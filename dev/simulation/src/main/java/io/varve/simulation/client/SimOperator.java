@@ -20,6 +20,7 @@ import io.varve.metadata.command.CommandBody.TopicToCreate;
 import io.varve.metadata.command.CommandBody.TopicToDelete;
 import io.varve.metadata.command.CommandBody.UncleanChoice;
 import io.varve.metadata.command.CommandBody.UnregisterBroker;
+import io.varve.metadata.command.MirrorCommand;
 import io.varve.metadata.image.BrokerImage;
 import io.varve.metadata.image.EntityType;
 import io.varve.metadata.image.MetadataImage;
@@ -227,6 +228,11 @@ public final class SimOperator {
 
     public void changeRoutes(CommandBody.OfMqtt change) {
         wish(change);
+    }
+
+    /** Makes one attempt, because a repetition could undo a later command. */
+    public void mirror(MirrorCommand command) {
+        ask(command, 1, () -> done++);
     }
 
     public void raiseFeatureLevel(int level) {

@@ -68,12 +68,21 @@ public final class FaultPlanner {
             FaultClass.PREFERRED_ELECTION,
             FaultClass.OPERATOR);
 
+    /** Runs with mirroring leave these out. The link and the scenario's operator own the topics, and a slow node outlasts the faults. */
+    private static final Set<FaultClass> NOT_WITH_MIRRORING = EnumSet.of(
+            FaultClass.SLOW_NODE,
+            FaultClass.TOPIC_CREATE,
+            FaultClass.TOPIC_DELETE,
+            FaultClass.TOPIC_RECREATE,
+            FaultClass.PARTITION_ADD);
+
     /** The plan of a seed: the same for ever, as long as nobody changes this class. */
     public static FaultPlan plan(long seed, Shape shape) {
         SimRandom random = new SimRandom(seed).stream("plan");
-        if (shape.healing()) {
+        if (shape.healing() || shape.mirroring()) {
             List<Fault> faults = new FaultPlanner(random, shape).draw();
-            faults.removeIf(fault -> NOT_WITH_HEALING.contains(fault.what()));
+            Set<FaultClass> leftOut = shape.healing() ? NOT_WITH_HEALING : NOT_WITH_MIRRORING;
+            faults.removeIf(fault -> leftOut.contains(fault.what()));
             return new FaultPlan(seed, shape, faults);
         }
         if (shape.mqtt()) {

@@ -25,6 +25,7 @@ public record Shape(
     private static final String QUEUES = " queues";
     private static final String WITH_MQTT = " mqtt";
     private static final String WITH_HEALING = " healing";
+    private static final String WITH_MIRRORING = " mirroring";
 
     /**
      * Five nodes, three voters, eight partitions; faults for half a minute, then more than the 37 s that the slowest rules need together: a connection that
@@ -37,14 +38,18 @@ public record Shape(
      * may notice only after a minute that a member is gone.
      */
     public static final Shape MQTT =
-            new Shape(4, 3, 2, 0, 0, 20 * SECOND, 150 * SECOND, new Extras(0, false, false, true, false));
+            new Shape(4, 3, 2, 0, 0, 20 * SECOND, 150 * SECOND, new Extras(0, false, false, true, false, false));
 
     /**
      * Four nodes, of which one is lost for good, and a fifth that joins. The scenario has its own topics and clients, and a run ends as soon as the
      * cluster has healed and stayed so.
      */
     public static final Shape HEALING =
-            new Shape(5, 3, 8, 0, 0, 16 * SECOND, 150 * SECOND, new Extras(0, false, false, false, true));
+            new Shape(5, 3, 8, 0, 0, 16 * SECOND, 150 * SECOND, new Extras(0, false, false, false, true, false));
+
+    /** Four nodes that mirror a model source. The scenario has its own topics and clients, and a run ends as soon as it has settled. */
+    public static final Shape MIRRORING =
+            new Shape(4, 3, 3, 0, 0, 16 * SECOND, 150 * SECOND, new Extras(0, false, false, false, false, true));
 
     /**
      * The clients that only some runs have.
@@ -54,8 +59,10 @@ public record Shape(
      * @param queues whether there are queues and their workers
      * @param mqtt whether MQTT devices and their topics replace the usual topics
      * @param healing whether the scenario of healing replaces the usual topics and clients
+     * @param mirroring whether the scenario of mirroring does
      */
-    public record Extras(int members, boolean transactions, boolean queues, boolean mqtt, boolean healing) {}
+    public record Extras(
+            int members, boolean transactions, boolean queues, boolean mqtt, boolean healing, boolean mirroring) {}
 
     /** Without groups, transactions and queues. */
     public Shape(
@@ -68,7 +75,7 @@ public record Shape(
                 consumers,
                 faultsEndNanos,
                 endNanos,
-                new Extras(0, false, false, false, false));
+                new Extras(0, false, false, false, false, false));
     }
 
     /**
@@ -99,16 +106,20 @@ public record Shape(
         return extras.healing();
     }
 
+    public boolean mirroring() {
+        return extras.mirroring();
+    }
+
     public Shape withMembers(int newMembers) {
-        return with(new Extras(newMembers, transactions(), queues(), mqtt(), healing()));
+        return with(new Extras(newMembers, transactions(), queues(), mqtt(), healing(), mirroring()));
     }
 
     public Shape withTransactions(boolean enabled) {
-        return with(new Extras(members(), enabled, queues(), mqtt(), healing()));
+        return with(new Extras(members(), enabled, queues(), mqtt(), healing(), mirroring()));
     }
 
     public Shape withQueues(boolean enabled) {
-        return with(new Extras(members(), transactions(), enabled, mqtt(), healing()));
+        return with(new Extras(members(), transactions(), enabled, mqtt(), healing(), mirroring()));
     }
 
     private Shape with(Extras changed) {
@@ -136,7 +147,8 @@ public record Shape(
                 + (transactions() ? TRANSACTIONS : "")
                 + (queues() ? QUEUES : "")
                 + (mqtt() ? WITH_MQTT : "")
-                + (healing() ? WITH_HEALING : "");
+                + (healing() ? WITH_HEALING : "")
+                + (mirroring() ? WITH_MIRRORING : "");
     }
 
     static Shape parse(String text) {
@@ -145,6 +157,7 @@ public record Shape(
                 .replace(QUEUES, "")
                 .replace(WITH_MQTT, "")
                 .replace(WITH_HEALING, "")
+                .replace(WITH_MIRRORING, "")
                 .trim()
                 .split(" +", -1);
         String[] names = {"nodes", "voters", "partitions", "producers", "consumers", "faultsEnd", "end", "members"};
@@ -169,6 +182,7 @@ public record Shape(
                         text.contains(TRANSACTIONS),
                         text.contains(QUEUES),
                         text.contains(WITH_MQTT),
-                        text.contains(WITH_HEALING)));
+                        text.contains(WITH_HEALING),
+                        text.contains(WITH_MIRRORING)));
     }
 }

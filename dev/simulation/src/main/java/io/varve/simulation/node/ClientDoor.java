@@ -7,6 +7,7 @@ import io.varve.simulation.client.QueueRequest;
 import io.varve.simulation.client.TransactionRequest;
 import io.varve.simulation.engine.NetStream;
 import io.varve.simulation.engine.StreamHandler;
+import io.varve.simulation.engine.StreamHandler.Closed;
 import org.jspecify.annotations.Nullable;
 
 /** The connections of clients to a node. */
@@ -16,6 +17,7 @@ final class ClientDoor {
 
     StreamHandler accept(NetStream stream, NodeLoop loop, NodeFront front, NodeGroups groups) {
         GroupVisit visit = new GroupVisit(groups);
+        NodeLinks links = groups.links();
         return new StreamHandler() {
             private boolean asksGroups;
             private @Nullable QueueVisit worker;
@@ -27,6 +29,8 @@ final class ClientDoor {
                 if (request.body() instanceof ClientRequest.OfGroup asked) {
                     asksGroups = true;
                     loop.run(() -> visit.handle(asked, reply));
+                } else if (links != null && request.body() instanceof TransactionRequest.Peer peer) {
+                    links.receive(stream, peer.request(), reply);
                 } else if (request.body() instanceof TransactionRequest asked) {
                     groups.transactions().receive(stream, asked, reply);
                 } else if (request.body() instanceof QueueRequest.State call) {

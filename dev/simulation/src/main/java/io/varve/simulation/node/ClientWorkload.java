@@ -55,6 +55,7 @@ final class ClientWorkload implements World.Administration {
     private final QueueTraffic queues;
     private final MqttTraffic devices;
     private final @Nullable HealingTraffic healing;
+    private final @Nullable MirroringTraffic mirroring;
     private int created;
     private boolean hasStopped;
 
@@ -84,6 +85,7 @@ final class ClientWorkload implements World.Administration {
         this.queues = new QueueTraffic(world, view, operator);
         this.devices = new MqttTraffic(world, view, operator);
         this.healing = world.plan().shape().healing() ? new HealingTraffic(world, view, operator, nodes()) : null;
+        this.mirroring = world.plan().shape().mirroring() ? new MirroringTraffic(world, view, operator, nodes()) : null;
     }
 
     private ProducerSetup setup(int number) {
@@ -116,8 +118,18 @@ final class ClientWorkload implements World.Administration {
         return healing;
     }
 
+    /** Returns the scenario of mirroring, if this run has it. */
+    @Nullable
+    MirroringTraffic mirroring() {
+        return mirroring;
+    }
+
     /** As soon as there is a cluster. */
     void begin() {
+        if (mirroring != null) {
+            mirroring.begin();
+            return;
+        }
         if (healing != null) {
             healing.begin();
             return;
@@ -170,7 +182,7 @@ final class ClientWorkload implements World.Administration {
 
     /** Until both topics are there: the first attempts may come before there are enough nodes. */
     private void createTopics() {
-        if (world.plan().shape().mqtt()) {
+        if (world.plan().shape().mqtt() || mirroring != null) {
             return;
         }
         MetadataImage image = view.committed();
@@ -197,11 +209,16 @@ final class ClientWorkload implements World.Administration {
         if (healing != null) {
             healing.stop();
         }
+        if (mirroring != null) {
+            mirroring.stop();
+        }
     }
 
     /** Batches of which nobody has heard yet what became of them. */
     int waiting() {
-        return producers.stream().mapToInt(SimProducer::waiting).sum() + (healing == null ? 0 : healing.waiting());
+        return producers.stream().mapToInt(SimProducer::waiting).sum()
+                + (healing == null ? 0 : healing.waiting())
+                + (mirroring == null ? 0 : mirroring.waiting());
     }
 
     /** Returns the number of calls to transaction coordinators that have no final answer. */
@@ -209,9 +226,9 @@ final class ClientWorkload implements World.Administration {
         return transactions.waiting();
     }
 
-    /** Returns what MQTT devices and their sessions still lack (L12). */
-    List<Violation> missingOfDevices() {
-        return devices.missing();
+    /** Returns what MQTT devices and their sessions (L12), or a mirror link (L15), still lack. */
+    List<Violation> missing() {
+        return mirroring == null ? devices.missing() : mirroring.missing();
     }
 
     // ---- the administrator

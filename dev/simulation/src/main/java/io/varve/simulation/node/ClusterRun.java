@@ -66,6 +66,7 @@ public final class ClusterRun implements SeedRun {
         private final SlowNodeCheck slowNodes;
         private final ClientWorkload traffic;
         private final @Nullable HealingCheck healing;
+        private final @Nullable MirroringTraffic mirroring;
         private final Map<LogId, Integer> epochs = new HashMap<>();
         private long elections;
         private SeedResult.@Nullable Failure failure;
@@ -82,6 +83,7 @@ public final class ClusterRun implements SeedRun {
             world.administration(traffic);
             HealingTraffic scenario = traffic.healing();
             this.healing = scenario == null ? null : scenario.check();
+            this.mirroring = traffic.mirroring();
         }
 
         SeedResult run() {
@@ -91,6 +93,8 @@ public final class ClusterRun implements SeedRun {
                 scheduler.at(START_NANOS, "traffic begins", traffic::begin);
                 if (healing != null) {
                     awaitHealing(healing);
+                } else if (mirroring != null) {
+                    until(plan.shape().endNanos() - QUIET_NANOS, mirroring::isDone);
                 } else if (plan.shape().mqtt()) {
                     until(plan.shape().faultsEndNanos() + 2 * SECOND);
                 } else {
@@ -149,11 +153,12 @@ public final class ClusterRun implements SeedRun {
             }
         }
 
-        /** A run with transactions, queues, MQTT or healing stops waiting in the first second in which the condition holds and no request can be in limbo. */
+        /** A run with transactions, queues, MQTT, healing or mirroring stops waiting in the first second in which the condition holds and no request can be in limbo. */
         private void until(long limitNanos, BooleanSupplier condition) {
-            long limboNanos = healing == null ? RequestLimbo.DELAY_MAX_NANOS : 0;
+            long limboNanos = healing == null && mirroring == null ? RequestLimbo.DELAY_MAX_NANOS : 0;
             long nanos = Math.max(plan.shape().faultsEndNanos() + limboNanos, scheduler.now() + SECOND);
             boolean endsEarly = healing != null
+                    || mirroring != null
                     || plan.shape().transactions()
                     || plan.shape().queues()
                     || plan.shape().mqtt();
@@ -170,7 +175,7 @@ public final class ClusterRun implements SeedRun {
             return traffic.waiting() == 0
                     && traffic.waitingForCoordinators() == 0
                     && checker.unhealed().isEmpty()
-                    && traffic.missingOfDevices().isEmpty();
+                    && traffic.missing().isEmpty();
         }
 
         private void until(long nanos) {
@@ -194,10 +199,7 @@ public final class ClusterRun implements SeedRun {
             } else if (traffic.waitingForCoordinators() > 0) {
                 fail("L10", traffic.waitingForCoordinators() + " calls to transaction coordinators have no answer");
             } else {
-                traffic.missingOfDevices().stream()
-                        .findFirst()
-                        .or(slowNodes::violation)
-                        .ifPresent(this::fail);
+                traffic.missing().stream().findFirst().or(slowNodes::violation).ifPresent(this::fail);
             }
         }
 
@@ -218,7 +220,8 @@ public final class ClusterRun implements SeedRun {
                             checker.transactionCounts(),
                             checker.queueCounts(),
                             checker.mqtt().counts(),
-                            healing == null ? Map.of() : healing.counts()),
+                            healing == null ? Map.of() : healing.counts(),
+                            mirroring == null ? Map.of() : mirroring.counts()),
                     elections,
                     world.truncations(),
                     world.pressure(),

@@ -14,7 +14,7 @@ import java.util.Objects;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** The group coordinator of a simulated process, on a loop in virtual time. It passes the node's events on to the coordinators of transactions, queues and MQTT, if it has them. */
+/** The group coordinator of a simulated process, on a loop in virtual time. It passes the node's events on to the coordinators of transactions, queues and MQTT, and to the mirror links, if it has them. */
 final class NodeGroups {
     private final NodeServices node;
     private final GroupCoordinator coordinator;
@@ -25,6 +25,7 @@ final class NodeGroups {
     private @Nullable NodeTransactions transactions;
     private @Nullable NodeQueues queues;
     private @Nullable SimMqtt devices;
+    private @Nullable NodeLinks links;
 
     /** @param image the newest that the process has heard of */
     NodeGroups(NodeServices node, Supplier<MetadataImage> image, Loop.Factory loops) {
@@ -56,6 +57,15 @@ final class NodeGroups {
     void attach(SimMqtt attached) {
         devices = attached;
         topics.add(attached.mqtt.topic());
+    }
+
+    void attach(NodeLinks attached) {
+        links = attached;
+    }
+
+    @Nullable
+    NodeLinks links() {
+        return links;
     }
 
     SimMqtt mqtt() {
@@ -114,6 +124,9 @@ final class NodeGroups {
         }
         if (devices != null) {
             devices.mqtt.imageChanged();
+        }
+        if (links != null) {
+            links.imageChanged();
         }
     }
 }

@@ -151,7 +151,7 @@ final class NodeReplicas implements NodeFacts, PartitionEvents {
                 long start = each.log().logStartOffset();
                 long length = Math.max(0, partition.highWatermark() - start);
                 var unused = partition
-                        .trim(start + random.nextInt((int) length + 1))
+                        .trim(start + random.nextLong(length + 1))
                         .thenAccept(answer -> watch.trimAnswered(partition.id(), answer));
             } else {
                 var unused = partition.maintain(nowMillis);

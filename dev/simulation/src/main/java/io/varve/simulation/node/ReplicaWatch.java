@@ -124,7 +124,9 @@ final class ReplicaWatch implements ReplicaProbe {
         if (replica != null) {
             events.mqtt().staged(id, replica.partition().name(), staging.batchId(), chunk.nioBuffer());
         }
-        if (chunk.isTransactional()) {
+        if (events.userLogs().isObserved(id)) {
+            events.userLogs().staged(staging.batchId(), chunk.nioBuffer());
+        } else if (chunk.isTransactional()) {
             events.transactions().staged(staging.batchId(), chunk.nioBuffer());
         } else if (replica != null && replica.partition().name().startsWith(TransactionSettings.TOPIC.name())) {
             events.transactions().stagedByCoordinator(staging.batchId(), chunk.nioBuffer());

@@ -168,6 +168,9 @@ final class RunningNode implements NodeServices, BrokerSession.Owner, PushDepend
         if (world.plan().shape().mqtt()) {
             groups.attach(new SimMqtt(host, world, this, this::openLoop));
         }
+        if (world.plan().shape().mirroring()) {
+            groups.attach(new NodeLinks(host, world, this, control, this::openLoop));
+        }
         directory.onOffline(cause -> loop.post("directory offline", this::directoryFailed));
         replicas.watch().tellAllRecovered();
         world.network().listen(host.nodeId(), this::accept);

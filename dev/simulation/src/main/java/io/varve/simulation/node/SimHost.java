@@ -11,6 +11,7 @@ import io.varve.replication.producer.ProducerMemory;
 import io.varve.simulation.check.Stop;
 import io.varve.simulation.engine.NodeProcess;
 import io.varve.simulation.engine.SimRandom;
+import io.varve.simulation.mirror.SourceCluster;
 import io.varve.storage.DataDirectory;
 import io.varve.storage.DirectoryIdentity;
 import io.varve.storage.LogException;
@@ -55,6 +56,7 @@ public final class SimHost {
     private long metadataDelayNanos;
     private boolean absent;
     private boolean nextRelease;
+    private @Nullable SourceCluster source;
 
     SimHost(int nodeId, NodeWorld world, NodeProcess process) {
         this.nodeId = nodeId;
@@ -65,6 +67,7 @@ public final class SimHost {
         this.disk = newDisk();
         this.upgraded = world.plan().shape().mqtt()
                 || world.plan().shape().healing()
+                || world.plan().shape().mirroring()
                 || world.random().stream("release").nextInt(4) > 0;
     }
 
@@ -103,6 +106,15 @@ public final class SimHost {
 
     SimRandom random() {
         return random;
+    }
+
+    /** Its processes can mirror this cluster. */
+    void connect(SourceCluster cluster) {
+        source = cluster;
+    }
+
+    SourceCluster source() {
+        return Objects.requireNonNull(source);
     }
 
     ClientDoor clientDoor() {

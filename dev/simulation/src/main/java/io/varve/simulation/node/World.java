@@ -214,6 +214,15 @@ public final class World implements FaultTarget {
         return host(node).running();
     }
 
+    /** Returns the replica that the committed metadata names as the leader, if it runs. */
+    @Nullable
+    ReplicaView leader(LogId id) {
+        return log.committed()
+                .partition(id.topicId(), id.partition())
+                .map(p -> views.replica(p.leader(), id))
+                .orElse(null);
+    }
+
     private long logSize(ReplicaId id) {
         RunningNode leader = log.committed()
                 .topics()

@@ -69,6 +69,9 @@ public final class SimMain implements Callable<Integer> {
     @Option(names = "--healing", description = "lose a node for good and add another, and let the cluster heal itself")
     private boolean healing;
 
+    @Option(names = "--mirroring", description = "mirror a model of a Kafka cluster, with promotions and failback")
+    private boolean mirroring;
+
     @Option(names = "--keep-going", description = "continue after a seed fails, and list all failed seeds")
     private boolean keepGoing;
 
@@ -93,6 +96,11 @@ public final class SimMain implements Callable<Integer> {
     @Override
     public Integer call() throws IOException, InterruptedException {
         boolean hasMoreClients = members > 0 || Boolean.TRUE.equals(transactions) || Boolean.TRUE.equals(queues);
+        if (mirroring && (healing || mqtt || hasMoreClients)) {
+            out.println(
+                    "error: --mirroring cannot be combined with --healing, --mqtt, --members, --transactions or --queues");
+            return 2;
+        }
         if (healing && (mqtt || hasMoreClients)) {
             out.println("error: --healing cannot be combined with --mqtt, --members, --transactions or --queues");
             return 2;
@@ -119,8 +127,8 @@ public final class SimMain implements Callable<Integer> {
     }
 
     private Shape shape(long ofSeed) {
-        if (healing) {
-            return Shape.HEALING;
+        if (healing || mirroring) {
+            return healing ? Shape.HEALING : Shape.MIRRORING;
         }
         Shape usual = mqtt ? Shape.MQTT : Shape.usual(ofSeed).withMembers(members);
         return usual.withTransactions(transactions == null ? usual.transactions() : transactions)
@@ -179,7 +187,7 @@ public final class SimMain implements Callable<Integer> {
         out.println("again with: dev/sim --seed " + found.plan().seed() + (members == 0 ? "" : " --members " + members)
                 + (transactions == null ? "" : transactions ? " --transactions" : " --no-transactions")
                 + (queues == null ? "" : queues ? " --queues" : " --no-queues") + (mqtt ? " --mqtt" : "")
-                + (healing ? " --healing" : ""));
+                + (healing ? " --healing" : "") + (mirroring ? " --mirroring" : ""));
     }
 
     private static String text(Campaign.Failed failed) {

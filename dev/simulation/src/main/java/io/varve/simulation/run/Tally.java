@@ -22,6 +22,7 @@ final class Tally {
     private final Map<String, Long> queues = new TreeMap<>(); // guarded by this
     private final Map<String, Long> mqtt = new TreeMap<>(); // guarded by this
     private final Map<String, Long> healing = new TreeMap<>(); // guarded by this
+    private final Map<String, Long> mirroring = new TreeMap<>(); // guarded by this
     private double virtualSeconds; // guarded by this
     private long events; // guarded by this
 
@@ -32,6 +33,7 @@ final class Tally {
         stats.traffic().queues().forEach((what, count) -> queues.merge(what, count, Long::sum));
         stats.traffic().mqtt().forEach((what, count) -> mqtt.merge(what, count, Long::sum));
         stats.traffic().healing().forEach((what, count) -> healing.merge(what, count, Long::sum));
+        stats.traffic().mirroring().forEach((what, count) -> mirroring.merge(what, count, Long::sum));
         virtualSeconds += stats.virtualNanos() / NANOS;
         events += stats.events();
     }
@@ -101,6 +103,7 @@ final class Tally {
         addCounts(lines, "queues", queues);
         addCounts(lines, "MQTT", mqtt);
         addCounts(lines, "healing", healing);
+        addCounts(lines, "mirroring", mirroring);
         lines.add("faults per 100 seeds: "
                 + faults.entrySet().stream()
                         .map(e -> String.format(Locale.ROOT, "%s %.0f", e.getKey(), 100.0 * e.getValue() / all.size()))

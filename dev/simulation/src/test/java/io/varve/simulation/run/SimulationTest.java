@@ -26,6 +26,7 @@ class SimulationTest {
     private static final long QUICK_SEEDS = 8;
     private static final long QUICK_MQTT_SEEDS = 4;
     private static final long QUICK_HEALING_SEEDS = 6;
+    private static final long QUICK_MIRRORING_SEEDS = 6;
     private static final int SEEDS_AT_A_TIME = 20;
     private static final int THREADS = 2;
 
@@ -44,6 +45,17 @@ class SimulationTest {
     @Test
     void shouldHealAfterALostAndAnAddedNodeWithTheFirstSeeds() throws InterruptedException {
         runSeeds(seed -> Shape.HEALING, 1, QUICK_HEALING_SEEDS);
+    }
+
+    @Test
+    void shouldKeepTheInvariantsOfMirroringWithTheFirstSeeds() throws InterruptedException {
+        runSeeds(seed -> Shape.MIRRORING, 1, QUICK_MIRRORING_SEEDS);
+    }
+
+    @Test
+    @Tag("slow")
+    void shouldKeepTheInvariantsOfMirroringWithFurtherSeeds() throws InterruptedException {
+        runSeeds(seed -> Shape.MIRRORING, QUICK_MIRRORING_SEEDS + 1, SEEDS_AT_A_TIME);
     }
 
     @Test
@@ -88,13 +100,13 @@ class SimulationTest {
     @Tag("slow")
     void shouldKeepWhatOnceFailedWithSomeSeed() throws IOException {
         for (String line : lines("seeds.txt")) {
-            Shape shape = line.endsWith(" healing")
-                    ? Shape.HEALING
-                    : line.endsWith(" mqtt")
-                            ? Shape.MQTT
-                            : Shape.USUAL
-                                    .withTransactions(line.contains(" transactions"))
-                                    .withQueues(line.endsWith(" queues"));
+            Shape shape = switch (line.substring(line.lastIndexOf(' ') + 1)) {
+                case "healing" -> Shape.HEALING;
+                case "mirroring" -> Shape.MIRRORING;
+                case "mqtt" -> Shape.MQTT;
+                default ->
+                    Shape.USUAL.withTransactions(line.contains(" transactions")).withQueues(line.endsWith(" queues"));
+            };
             check(FaultPlanner.plan(Long.parseLong(line.split(" ", 2)[0]), shape));
         }
     }

@@ -1,0 +1,137 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.simulation.check;
+
+import io.varve.group.machine.GroupRecord;
+import io.varve.metadata.image.MetadataImage;
+import io.varve.metadata.image.TopicImage;
+import io.varve.storage.LogId;
+import java.nio.ByteBuffer;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Shows the contents of the users' topics to an observer, which then answers for the batches that no simulated producer sent. Without an observer
+ * it keeps nothing.
+ */
+public final class UserLogs extends Invariant {
+    /** Judges the logs, and reports through {@link Checker#broken}. The bytes of a batch may have another offset and epoch, and must not be changed. */
+    public interface Observer {
+        void imageCommitted(MetadataImage image);
+
+        /** A leader appends a batch, which no replica has had before. */
+        void appended(LogId id, BatchSeen batch, ByteBuffer bytes, boolean isFromProducer);
+
+        void committed(LogId id, BatchSeen batch, ByteBuffer bytes);
+
+        /** An unclean election has given up the committed batches from this offset on. */
+        void cut(LogId id, long endOffset);
+
+        /** A leader deletes the records below this offset. */
+        void startDecided(LogId id, long offset);
+
+        /** The coordinator's log has committed this offset of a group. */
+        void offsetCommitted(GroupRecord.Position position);
+
+        /** Only these records of the group remain committed. */
+        void offsetsCut(String group, List<GroupRecord> remaining);
+    }
+
+    private record Place(LogId id, BatchSeen batch) {}
+
+    private final Map<Long, ByteBuffer> bytes = new HashMap<>(); // by batch id
+    private final Set<LogId> observed = new HashSet<>();
+    private final Set<Place> appended = new HashSet<>();
+    private @Nullable Observer observer;
+
+    UserLogs(Evidence evidence) {
+        super("I57", evidence);
+    }
+
+    public void observe(Observer by) {
+        observer = by;
+    }
+
+    /** Whether there is an observer, and this is a partition of a user's topic. */
+    public boolean isObserved(LogId id) {
+        return observed.contains(id);
+    }
+
+    /** A batch is about to be appended to an observed log. */
+    public void staged(long batchId, ByteBuffer batch) {
+        bytes.computeIfAbsent(
+                batchId,
+                absent -> ByteBuffer.allocate(batch.remaining())
+                        .put(batch.duplicate())
+                        .flip());
+    }
+
+    /** Returns a batch of an observed log, or null. */
+    @Nullable
+    ByteBuffer bytes(long batchId) {
+        return bytes.get(batchId);
+    }
+
+    @Override
+    void committed(MetadataImage now) {
+        if (observer != null) {
+            for (TopicImage topic : now.topics().all()) {
+                if (!topic.internal()) {
+                    topic.partitions().forEach(p -> observed.add(new LogId(topic.id(), p.partition())));
+                }
+            }
+            observer.imageCommitted(now);
+        }
+    }
+
+    @Override
+    void appending(ReplicaMirror replica, BatchSeen batch) {
+        if (observer != null && isObserved(replica.id()) && appended.add(new Place(replica.id(), batch))) {
+            boolean isFromProducer = evidence.ledger.batch(batch.batchId()) != null;
+            observer.appended(replica.id(), batch, Objects.requireNonNull(bytes(batch.batchId())), isFromProducer);
+        }
+    }
+
+    @Override
+    void advanced(ReplicaMirror leader, ReplicaView view, int fromIndex) {
+        for (int i = fromIndex;
+                observer != null && isObserved(leader.id()) && i < leader.partition.committed.size();
+                i++) {
+            BatchSeen batch = leader.partition.committed.at(i);
+            observer.committed(leader.id(), batch, Objects.requireNonNull(bytes(batch.batchId())));
+        }
+    }
+
+    @Override
+    void forgiven(PartitionTruth partition) {
+        if (observer != null && isObserved(partition.id)) {
+            observer.cut(partition.id, partition.committed.endOffset());
+        }
+    }
+
+    @Override
+    void groupCut(String group, List<GroupRecord> remaining) {
+        if (observer != null) {
+            observer.offsetsCut(group, remaining);
+        }
+    }
+
+    void startDecided(LogId id, long offset) {
+        if (observer != null && isObserved(id)) {
+            observer.startDecided(id, offset);
+        }
+    }
+
+    @Override
+    void grouped(PartitionTruth partition, List<GroupRecord> records) {
+        for (GroupRecord record : records) {
+            if (observer != null && record instanceof GroupRecord.Position position) {
+                observer.offsetCommitted(position);
+            }
+        }
+    }
+}

@@ -1,0 +1,121 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.simulation.mirror;
+
+import io.varve.record.BatchHeader;
+import io.varve.simulation.mirror.Batch.Item;
+import io.varve.simulation.mirror.Batch.Kind;
+import io.varve.simulation.mirror.SourceLog.Entry;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.TreeMap;
+
+/** Compares the records of a mirror with those of its source (I57, I58). Each method returns what is wrong, if anything is. */
+final class RecordChecks {
+    private RecordChecks() {}
+
+    /** I57: the batch is one that the source committed, or a filler or an abort marker where X9 and X12 allow one. */
+    static Optional<String> ofCopy(Batch copy, LocalLog local, SourceLog source) {
+        if (!copy.items().isEmpty()) {
+            Entry origin = source.originOf(copy);
+            if (origin == null && !(copy.kind() == Kind.ABORT && copy.baseOffset() < source.startOffset())) {
+                return Optional.of("has " + copy + ", which the source never committed: " + copy.items());
+            }
+            if (origin != null && BatchHeader.codec(origin.original.bytes(), 0) != BatchHeader.codec(copy.bytes(), 0)) {
+                return Optional.of("has " + copy + " with another codec than the source");
+            }
+        }
+        if (copy.endOffset() > source.endOffset() && !source.wasTruncated()) {
+            return Optional.of("has " + copy + ", but the source ends at offset " + source.endOffset());
+        }
+        for (Entry entry : source.from(copy.baseOffset())) {
+            for (Item item : entry.current.items()) {
+                // The source can only have lost records since the fetch, unless it was truncated and written again.
+                boolean isOwed = item.offset() >= Math.max(copy.baseOffset(), source.startOffset())
+                        && item.offset() < Math.min(copy.endOffset(), source.lowestCut());
+                if (isOwed && copy.itemAt(item.offset()) == null) {
+                    return Optional.of("has " + copy + ", which lacks the source's " + item);
+                }
+            }
+        }
+        return Optional.empty();
+    }
+
+    /** I57: no batch that the source wrote after a truncation follows a last batch in which X11 would have found a difference. */
+    static Optional<String> ofSuccessor(Batch copy, LocalLog local, SourceLog source) {
+        Batch last = local.lastNonEmpty();
+        Entry origin = copy.items().isEmpty() ? null : source.originOf(copy);
+        if (last == null || origin == null || origin.isCut()) {
+            return Optional.empty();
+        }
+        Entry before = source.originOf(last);
+        if (before == null
+                && local.isSealed
+                && local.endOffset() > source.startOffset()
+                && !last.kind().isMarker()) { // X23
+            return Optional.of("has copied " + copy + " although the source never had its last batch, " + last);
+        }
+        return before != null && before.cutInGeneration > origin.generation
+                ? Optional.empty()
+                : difference(last, source).map(text -> "has copied " + copy + " although " + text);
+    }
+
+    /** Returns a record of this batch that the source now serves differently. */
+    static Optional<String> difference(Batch last, SourceLog source) {
+        for (Item item : last.items()) {
+            Item there = source.itemAt(item.offset());
+            // A marker is re-encoded, so only its kind counts.
+            if (there != null
+                    && !(last.kind().isMarker() ? Objects.equals(item.value(), there.value()) : item.equals(there))) {
+                return Optional.of("its last batch has " + item + " and the source has " + there);
+            }
+        }
+        return Optional.empty();
+    }
+
+    /** Whether I58 holds for this mirror. */
+    static boolean isExact(LocalLog local, SourceLog source) {
+        return !source.wasTruncated() && !local.hasAcceptedLoss;
+    }
+
+    /** I58: a marker gives these batches the outcome that they have on the source. */
+    static Optional<String> ofOutcome(Batch marker, List<Batch> ended, SourceLog source) {
+        for (Batch data : ended) {
+            Entry origin = source.originOf(data);
+            Entry end = origin == null ? null : origin.marker;
+            if (data.endOffset() > source.startOffset() && (end == null || end.original.kind() != marker.kind())) {
+                return Optional.of("ends " + data + " with " + marker + ", but the source ends it with "
+                        + (end == null ? "nothing" : end.original));
+            }
+        }
+        return Optional.empty();
+    }
+
+    /** I58: a committed reader of the caught-up mirror gets the source's last value of each key. */
+    static Optional<String> ofLastValues(LocalLog local, SourceLog source) {
+        Map<String, String> here = new TreeMap<>();
+        Map<String, String> there = new TreeMap<>();
+        for (Batch batch : local.batches) {
+            if (!local.aborted.contains(batch.baseOffset())) {
+                read(batch, source.startOffset(), here);
+            }
+        }
+        for (Entry entry : source.from(source.startOffset())) {
+            if (!entry.isAborted()) {
+                read(entry.current, source.startOffset(), there);
+            }
+        }
+        return here.equals(there)
+                ? Optional.empty()
+                : Optional.of("has the last values " + here + ", but the source has " + there);
+    }
+
+    private static void read(Batch batch, long startOffset, Map<String, String> values) {
+        for (Item item : batch.kind().isData() ? batch.items() : List.<Item>of()) {
+            if (item.offset() >= startOffset) {
+                values.compute(item.key(), (key, before) -> item.value());
+            }
+        }
+    }
+}
