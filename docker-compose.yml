@@ -30,7 +30,7 @@ x-environment: &environment
   VARVE_DEFAULT_CONSOLE_CLIENTS: ${VARVE_CONSOLE_CLIENTS:-any}
   # Set it to false for a read-only console.
   VARVE_CONSOLE_ACTIONS: ${VARVE_CONSOLE_ACTIONS:-true}
-  # Allows varve mirror create --bootstrap. Set it to false to accept only source files.
+  # Allows varve mirror create --source. Set it to false to accept only source files.
   VARVE_MIRROR_BOOTSTRAP: ${VARVE_MIRROR_BOOTSTRAP:-true}
   # Set it to none to start a node as a non-voter although the list of voters above names it.
   VARVE_INITIAL_VOTERS: ${VARVE_INITIAL_VOTERS:-}

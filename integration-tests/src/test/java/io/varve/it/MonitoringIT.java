@@ -7,6 +7,8 @@ import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.varve.client.MirrorSettings;
+import io.varve.client.NewTopic;
 import io.varve.it.load.Sensor;
 import io.varve.it.load.Shop;
 import io.varve.it.process.Commands;
@@ -30,7 +32,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What is in {@code deploy}, with a real Prometheus that scrapes real nodes. {@code -Dupdate-golden} writes docs/reference/metrics.md. */
-@VarveCluster(brokers = 3)
+@VarveCluster(brokers = 3, settings = "mirror.allow.bootstrap=true")
 @Timeout(400)
 class MonitoringIT {
     private static final Path SOURCES = Path.of(System.getProperty("varve.sources"));
@@ -57,12 +59,13 @@ class MonitoringIT {
                 .matcher(Files.readString(PROMETHEUS.resolve("alarms.yaml")))
                 .results()
                 .filter(name -> !name.group().equals("varve_state_memory_holder_bytes")) // Healthy nodes lack it.
-                .filter(name -> !name.group().startsWith("varve_mirror_")) // They exist only for a link.
                 .forEach(name -> queries.add(name.group()));
 
-        try (Shop shop = new Shop(nodes.client());
+        try (VarveServer source = VarveServer.start();
+                Shop shop = new Shop(nodes.client());
                 Sensor sensor = new Sensor(nodes);
                 Daemon prometheus = prometheus(nodes, directory)) {
+            link(nodes, source);
             for (String query : queries) {
                 await(query)
                         .atMost(DEADLINE)
@@ -90,6 +93,13 @@ class MonitoringIT {
             assertThat(JSON.readTree(get("http://" + address + "/api/v1/rules")).findValuesAsText("health"))
                     .containsOnly("ok");
         }
+    }
+
+    /** The metrics of mirroring exist only for a link. */
+    private static void link(VarveServer nodes, VarveServer source) {
+        source.client().admin().createTopic(NewTopic.of("mirrored", 1)).join();
+        MirrorSettings settings = MirrorSettings.ofTopics("mirrored").withBootstrap(source.kafkaBootstrap());
+        nodes.client().admin().mirrors().create("old", settings).join();
     }
 
     private Daemon prometheus(VarveServer nodes, Path directory) throws IOException {

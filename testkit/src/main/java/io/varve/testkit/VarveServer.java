@@ -7,6 +7,7 @@ import io.varve.client.Admin;
 import io.varve.client.AdminQueues;
 import io.varve.client.GroupListing;
 import io.varve.client.Listed;
+import io.varve.client.MirrorLink;
 import io.varve.client.QueueListing;
 import io.varve.client.TopicListing;
 import io.varve.client.VarveClient;
@@ -202,8 +203,8 @@ public final class VarveServer implements AutoCloseable {
     }
 
     /**
-     * Starts all nodes that are not running, closes the {@link #client}, and deletes all queues, consumer groups and
-     * topics. It waits up to 60 seconds for the workers of a queue to go. Users, ACLs and quotas are kept.
+     * Starts all nodes that are not running, closes the {@link #client}, and deletes all queues, consumer groups,
+     * topics and mirror links. It waits up to 60 seconds for the workers of a queue to go. Users, ACLs and quotas are kept.
      *
      * <p>If MQTT was used, it also deletes all routes, sessions and retained messages, and leaves an empty topic
      * {@code mqtt} with the default route.
@@ -216,6 +217,9 @@ public final class VarveServer implements AutoCloseable {
         if (usedMqtt) {
             MqttReset.delete(admin.mqtt());
         }
+        List<MirrorLink> links = admin.mirrors().list().join();
+        links.forEach(
+                link -> admin.mirrors().pause(link.name(), List.of()).join()); // It would create its topics again.
         deleteQueues(admin.queues());
         for (GroupListing group : admin.groups().list().join().all()) {
             admin.groups().removeAllMembers(group.group()).join();
@@ -224,6 +228,7 @@ public final class VarveServer implements AutoCloseable {
         for (TopicListing topic : admin.listTopics().join()) {
             admin.deleteTopic(topic.name()).join();
         }
+        links.forEach(link -> admin.mirrors().delete(link.name()).join());
         if (usedMqtt) {
             MqttReset.restoreDefaultRoute(admin);
         }

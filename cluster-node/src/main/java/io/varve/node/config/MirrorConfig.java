@@ -19,7 +19,7 @@ public record MirrorConfig(Path sourcesDirectory, boolean allowsBootstrap) {
     static final SettingKey<Boolean> ALLOW_BOOTSTRAP = SettingKey.flag(
             "mirror.allow.bootstrap",
             false,
-            "Whether varve mirror create --bootstrap may name a source that has no source file. A super user can then"
+            "Whether varve mirror create --source may name a source that has no source file. A super user can then"
                     + " make this node connect to other hosts. Set it on every node of a development cluster.");
 
     static final List<SettingKey<?>> KEYS = List.of(SOURCES_DIRECTORY, ALLOW_BOOTSTRAP);

@@ -251,7 +251,7 @@ final class PlannedPromotion {
             if (refused != null) {
                 throw refusal(
                         "topic " + topic + " could keep other records than on the source, because " + refused,
-                        "choose a value with varve mirror alter --config, or add --accept-loss");
+                        "change the config on the source, set a retention with varve mirror alter --config, or add --accept-loss");
             }
         }
         List<String> moved = List.copyOf(round.link().promotedGroups());

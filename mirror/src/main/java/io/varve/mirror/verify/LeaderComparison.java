@@ -50,6 +50,7 @@ final class LeaderComparison {
     private final PartitionLookup.Replicas replicas;
     private final int maxBatchBytes;
     private final Findings findings = new Findings();
+    private boolean wasThrottled;
 
     LeaderComparison(SourceSession session, PartitionLookup.Replicas replicas, int maxBatchBytes) {
         this.session = session;
@@ -159,7 +160,8 @@ final class LeaderComparison {
                 end);
         int misses = 0;
         while (!comparison.isFinished() && misses < MISSES_MAX) {
-            misses = comparison.step() ? 0 : misses + 1;
+            wasThrottled = false;
+            misses = comparison.step() || wasThrottled ? 0 : misses + 1;
             if (misses == 0 && System.nanoTime() - deadlineNanos > 0) {
                 break;
             }
@@ -201,8 +203,8 @@ final class LeaderComparison {
                 .fetch(new Fetch(partition.leader(), 0, List.of(position), READ_BYTES, FETCH_WAIT_MILLIS, true))));
         try {
             Answer<Fetched.Partition> answer = response.partitions().get(0);
-            if (answer.failedAs(SourceFailure.Reason.OFFSET_OUT_OF_RANGE)
-                    || answer.failedAs(SourceFailure.Reason.THROTTLED)) {
+            wasThrottled = answer.failedAs(SourceFailure.Reason.THROTTLED);
+            if (wasThrottled || answer.failedAs(SourceFailure.Reason.OFFSET_OUT_OF_RANGE)) {
                 return Read.NOTHING;
             }
             ByteBuffer records = session.require(answer).records();

@@ -48,12 +48,19 @@ final class SourceSession {
         return future.join();
     }
 
-    /** A comparison that could not read the source has no result, so the whole call fails. */
+    /** A comparison that could not read the source has no result, so the page fails. */
     <T> T require(Answer<T> answer) {
-        if (!answer.isOk()) {
-            throw unavailable(answer.failure().message());
+        if (answer.isOk()) {
+            return answer.value();
         }
-        return answer.value();
+        SourceFailure failure = answer.failure();
+        throw switch (failure.reason()) {
+            // A retriable reason makes the client repeat this page, so that a restart on the source does not end a long
+            // comparison.
+            case NOT_LEADER, UNREACHABLE, DISCONNECTED, UNAVAILABLE, THROTTLED ->
+                refusal(ErrorReason.ERROR_REASON_LEADER_NOT_AVAILABLE, failure.message());
+            default -> unavailable(failure.message());
+        };
     }
 
     <K, T> T require(Map<K, Answer<T>> answers, K key) {
@@ -72,8 +79,12 @@ final class SourceSession {
     }
 
     BrokerException unavailable(String why) {
+        return refusal(ErrorReason.ERROR_REASON_SOURCE_UNAVAILABLE, why);
+    }
+
+    private BrokerException refusal(ErrorReason reason, String why) {
         return new BrokerException(
-                ErrorReason.ERROR_REASON_SOURCE_UNAVAILABLE,
+                reason,
                 "link " + link.name() + " cannot be verified: " + why,
                 "try again, or find the cause with varve mirror check " + link.name());
     }

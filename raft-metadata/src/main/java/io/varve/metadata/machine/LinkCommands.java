@@ -181,6 +181,15 @@ public final class LinkCommands {
             return Optional.of(
                     invalid(link + " has a negative throttle, " + spec.throttleBytesPerSecond(), "use 0 for no limit"));
         }
+        // X13 reads both from the mirror topic, and needs the source's values.
+        for (String name : List.of(TopicConfigCatalog.CLEANUP_POLICY, TopicConfigCatalog.DELETE_RETENTION_MS)) {
+            if (spec.configs().containsKey(name)) {
+                return Optional.of(invalid(
+                        link + " cannot set " + name
+                                + ", because a mirror needs the source's value to notice missed tombstones",
+                        "change it on the source, or on the topic after its promotion"));
+            }
+        }
         List<String> problems = TopicConfigCatalog.problems(image.featureLevel(), spec.configs());
         return problems.isEmpty()
                 ? Optional.empty()

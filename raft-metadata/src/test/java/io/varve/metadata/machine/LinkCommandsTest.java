@@ -91,6 +91,12 @@ class LinkCommandsTest extends MirrorWorld {
                         new SetLink("new", NEW_LINK, "c", withConfigs(Map.of("retention.mss", "1"))),
                         ERROR_REASON_INVALID_CONFIG))
                 .contains("the nearest is \"retention.ms\"");
+        refused(
+                new SetLink("new", NEW_LINK, "c", withConfigs(Map.of("delete.retention.ms", "1"))),
+                ERROR_REASON_INVALID_REQUEST);
+        refused(
+                new SetLink("new", NEW_LINK, "c", withConfigs(Map.of("cleanup.policy", "delete"))),
+                ERROR_REASON_INVALID_REQUEST);
 
         IntStream.range(1, MirrorLink.MAX_LINKS)
                 .forEach(i -> applyTwice(new SetLink("link" + i, NEW_LINK, "c", LinkSpec.of("*"))));

@@ -48,6 +48,7 @@ final class CopyRun {
     private long checkedOffset = NONE; // No local transaction that begins below it is open.
     private @Nullable Goal goal;
     private boolean isComparing = true;
+    private boolean hasEqualRecord;
     private boolean isListingOffsets;
     private boolean isTrimming;
     private boolean isCheckingTransactions;
@@ -176,7 +177,7 @@ final class CopyRun {
                 return false;
             }
         }
-        boolean isEqual = lastBatch == null || lastBatch.hasMatch();
+        boolean isEqual = lastBatch == null || hasEqualRecord;
         if (!isEqual && endOffset > sourceStartOffset && partition.topic.mode().mustMatch() && !partition.hasMatched) {
             partition.pause( // X14, X23
                     PauseReason.DIVERGED,
@@ -198,7 +199,7 @@ final class CopyRun {
     private void compareBatches(LastBatch last, ByteBuffer records) {
         BatchCopy theirs = new BatchCopy(last.baseOffset, core.settings.maxBatchBytes());
         RuntimeException unusable = addAll(theirs, records);
-        OptionalLong difference = last.compare(theirs.batches());
+        OptionalLong difference = last.compare(theirs.batches(), () -> hasEqualRecord = true);
         if (difference.isPresent()) {
             diverged(difference.getAsLong());
         } else if (unusable != null && theirs.endOffset() <= fetchOffset) {

@@ -12,7 +12,7 @@ import java.util.OptionalLong;
 
 /**
  * The last local batch that has records, which X11 compares with the source. Thousands of partitions can be waiting for their comparison, so it keeps
- * only digests of the batch's last records. <i>Confined to the link's thread.</i>
+ * only digests of the batch's last records. <i>Immutable.</i>
  */
 final class LastBatch {
     private static final int RECORDS_MAX = 64;
@@ -24,7 +24,6 @@ final class LastBatch {
     private final long[] offsets;
     private final int[] digests;
     private int count;
-    private boolean hasMatch;
 
     LastBatch(ByteBuffer batch) {
         baseOffset = BatchHeader.baseOffset(batch, batch.position());
@@ -47,18 +46,14 @@ final class LastBatch {
         }
     }
 
-    /** Whether a record was found on both sides. */
-    boolean hasMatch() {
-        return hasMatch;
-    }
-
     /**
      * Compares the records that both sides have.
      *
      * @param batches of the source, as {@code BatchCopy} returns them
+     * @param onMatch runs for each equal record
      * @return the first offset at which they differ
      */
-    OptionalLong compare(List<ByteBuffer> batches) {
+    OptionalLong compare(List<ByteBuffer> batches, Runnable onMatch) {
         RecordDigest digest = new RecordDigest();
         int next = 0;
         for (ByteBuffer batch : batches) {
@@ -76,7 +71,7 @@ final class LastBatch {
                         if (digests[next] != digest.of(record, reader)) {
                             return OptionalLong.of(record.offset());
                         }
-                        hasMatch = true;
+                        onMatch.run();
                     }
                 }
             } catch (InvalidBatchException | CodecMissingException unreadable) {

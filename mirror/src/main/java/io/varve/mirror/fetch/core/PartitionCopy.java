@@ -61,6 +61,11 @@ final class PartitionCopy {
     private int failures;
     private @Nullable SourceFailure sourceFailure;
 
+    // It is kept for later attempts at the same log end, so that a source that is down does not cause reads without
+    // end.
+    private @Nullable LastBatch lastBatch;
+    private long lastBatchReadAt;
+
     private @Nullable CopyRun run;
     private @Nullable SourcePartition source;
     private long olderEpochSinceMillis = NEVER;
@@ -103,12 +108,24 @@ final class PartitionCopy {
             restart("the local log waits for its in-sync replicas");
         } else {
             progress.committedEndOffset = state.logEndOffset();
-            core.readLastBatch(attempt(), batch -> onLastBatch(state, batch));
+            if (lastBatch != null
+                    && lastBatchReadAt == state.logEndOffset()
+                    && lastBatch.endOffset > state.logStartOffset()) {
+                begin(state);
+            } else {
+                core.readLastBatch(attempt(), batch -> onLastBatch(state, batch));
+            }
         }
     }
 
     private void onLastBatch(LeaderState state, Optional<ByteBuffer> batch) {
-        run = new CopyRun(this, state, batch.map(LastBatch::new).orElse(null));
+        lastBatch = batch.map(LastBatch::new).orElse(null);
+        lastBatchReadAt = state.logEndOffset();
+        begin(state);
+    }
+
+    private void begin(LeaderState state) {
+        run = new CopyRun(this, state, lastBatch);
         core.locate(attempt());
     }
 

@@ -177,6 +177,16 @@ class FetchCoreTest {
     }
 
     @Test
+    void shouldReadTheLastBatchOnlyOnceWhileTheSourceIsDown() {
+        copy("a");
+        int reads = orders.reads;
+
+        world.outage(30_000, () -> {});
+
+        assertThat(orders.reads).isEqualTo(reads + 1);
+    }
+
+    @Test
     void shouldPauseIfTheSourceRewroteTheLastBatchBehindASilentReconnect() {
         copy("a", "b");
 

@@ -51,6 +51,7 @@ final class FetchWorld implements FetchPort {
         final String name;
         UUID sourceId = new UUID(2, 2);
         int appends;
+        int reads;
 
         private Topic(String name) {
             this.name = name;
@@ -246,6 +247,7 @@ final class FetchWorld implements FetchPort {
 
     @Override
     public void lastBatch(LogId id, Consumer<Optional<ByteBuffer>> done, Consumer<String> failed) {
+        topicOf(id.topicId()).reads++;
         events.add(() -> done.accept(topicOf(id.topicId()).mirror.lastNonEmpty()));
     }
 
