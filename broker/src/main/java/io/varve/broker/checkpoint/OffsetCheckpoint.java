@@ -26,13 +26,21 @@ public final class OffsetCheckpoint {
      * @param source the source's offsets in the partitions of the checkpoint
      * @param copy what to write; null if nothing
      * @param skipped why the group will differ from the source's even after that write; empty if it will not
+     * @param isUnreadable whether it is skipped because a cluster did not return it, and not because it is in use here
      * @param isRefresh whether the write includes the unchanged offsets
+     * @param copied the local offsets that follow the source's after the write
      */
-    public record Plan(GroupOffsets source, @Nullable OffsetCopy copy, String skipped, boolean isRefresh) {}
+    public record Plan(
+            GroupOffsets source,
+            @Nullable OffsetCopy copy,
+            String skipped,
+            boolean isUnreadable,
+            boolean isRefresh,
+            SortedMap<NamedPartition, Long> copied) {}
 
-    /** What the completed checkpoints have seen of one group on the source. */
+    /** What the completed checkpoints have left in this cluster for one group. */
     private static final class Seen {
-        final SortedMap<NamedPartition, Offset> offsets = new TreeMap<>();
+        final SortedMap<NamedPartition, Long> copied = new TreeMap<>();
         long refreshDueMillis = Long.MIN_VALUE;
     }
 
@@ -49,12 +57,15 @@ public final class OffsetCheckpoint {
         GroupOffsets source = all.only(ends::containsKey);
         String skipped = obstacle(local, source);
         if (!skipped.isEmpty() || source.isEmpty()) {
-            return new Plan(source, null, skipped, false);
+            boolean isUnreadable = !skipped.isEmpty()
+                    && !(source.problem().isEmpty() && local.problem().isEmpty());
+            return new Plan(source, null, skipped, isUnreadable, false, new TreeMap<>());
         }
         Seen before = seen.getOrDefault(source.group(), new Seen());
         // The state of a queue does not expire.
         boolean isRefresh = !source.isQueue() && nowMillis >= before.refreshDueMillis;
         List<Change> changes = new ArrayList<>();
+        SortedMap<NamedPartition, Long> copied = new TreeMap<>();
         for (var entry : source.offsets().entrySet()) {
             NamedPartition partition = entry.getKey();
             Offset there = entry.getValue();
@@ -62,16 +73,17 @@ public final class OffsetCheckpoint {
             End end = Objects.requireNonNull(ends.get(partition));
             long target = Math.min(there.offset(), end.offset()); // X16
             if (target < here.offset() && (here.isLogStart() || there.offset() >= here.offset())) {
-                target =
-                        here
-                                .offset(); // The group has not moved back; only the log's start or the reported end
-                                           // differs.
+                // The group has not moved back; only the log's start or the reported end differs.
+                target = here.offset();
             }
-            Offset earlier = before.offsets.get(partition);
-            if (target < here.offset() && (earlier == null || earlier.offset() == there.offset())) { // X17
+            // X17: only an offset that a checkpoint has left here may move back. Any other is a local consumer's.
+            if (target < here.offset() && !Objects.equals(before.copied.get(partition), here.offset())) {
                 skipped = "its offset in " + partition + " is " + here.offset() + " here, but only " + there.offset()
                         + " on the source";
-            } else if (isRefresh || target != here.offset() || !there.metadata().equals(here.metadata())) {
+                continue;
+            }
+            copied.put(partition, target);
+            if (isRefresh || target != here.offset() || !there.metadata().equals(here.metadata())) {
                 changes.add(new Change(partition, end.topicId(), here.offset(), target, there.metadata()));
             }
         }
@@ -81,7 +93,7 @@ public final class OffsetCheckpoint {
         OffsetCopy copy = changes.isEmpty() && configs.isEmpty()
                 ? null
                 : new OffsetCopy(source.group(), source.isQueue(), changes, configs);
-        return new Plan(source, copy, skipped, isRefresh);
+        return new Plan(source, copy, skipped, false, isRefresh, copied);
     }
 
     private static String obstacle(GroupOffsets local, GroupOffsets source) {
@@ -97,13 +109,13 @@ public final class OffsetCheckpoint {
         return local.hasMembers() ? "it has members in this cluster" : ""; // X17
     }
 
-    /** Reports that a plan was carried out. After a failed write, the next plan still knows what had changed on the source. */
+    /** Reports that a plan was carried out. */
     public void done(Plan plan, long nowMillis) {
-        if (plan.source().offsets().isEmpty()) {
+        if (plan.copied().isEmpty()) {
             return;
         }
         Seen group = seen.computeIfAbsent(plan.source().group(), name -> new Seen());
-        group.offsets.putAll(plan.source().offsets());
+        group.copied.putAll(plan.copied());
         if (plan.isRefresh()) {
             group.refreshDueMillis = nowMillis + refreshMillis;
         }
@@ -112,6 +124,6 @@ public final class OffsetCheckpoint {
     /** Forgets all groups and topics but these. */
     public void retain(Collection<String> groups, Collection<String> topics) {
         seen.keySet().retainAll(groups);
-        seen.values().forEach(group -> group.offsets.keySet().removeIf(one -> !topics.contains(one.topic())));
+        seen.values().forEach(group -> group.copied.keySet().removeIf(one -> !topics.contains(one.topic())));
     }
 }

@@ -128,8 +128,8 @@ public final class LinkHealth {
         String cause = blocker.isEmpty() ? "" : ": " + blocker;
         String nextStep = blocker.isEmpty()
                 ? "`varve mirror check " + name + "` tests the source from every node"
-                : "end the blocking transaction on the source, or leave its topic out with `varve mirror pause " + name
-                        + " --topics TOPIC`";
+                : "remove that cause, such as an open transaction on the source, or leave its topic out with `varve mirror pause "
+                        + name + " --topics TOPIC`";
         if (ageMillis >= OLD_CHECKPOINT_MILLIS) {
             String message = "link %s last copied committed offsets %d minutes ago%s"
                     .formatted(name, Duration.ofMillis(ageMillis).toMinutes(), cause);

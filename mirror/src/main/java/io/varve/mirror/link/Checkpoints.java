@@ -21,10 +21,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.SortedMap;
+import java.util.SortedSet;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
@@ -43,7 +46,7 @@ final class Checkpoints {
             SortedMap<String, GroupOffsets> groups,
             SortedMap<String, String> skipped) {}
 
-    /** When the source's offsets were read for each topic's last checkpoint, by the local topic's id. */
+    /** When the source's offsets were read for each topic's last checkpoint in which no group failed, by the local topic's id. */
     final SortedMap<UUID, Long> takenMillis = new TreeMap<>();
 
     /** Whether each group of the last checkpoints is a queue. These are read even if a listing misses them. */
@@ -51,6 +54,9 @@ final class Checkpoints {
 
     /** Why a group was skipped in its last checkpoint, by name. */
     final SortedMap<String, String> skipped = new TreeMap<>();
+
+    /** The skipped groups that could not be read or written. The others are in use in this cluster. */
+    final SortedSet<String> failed = new TreeSet<>();
 
     private final Task task;
     private final OffsetCheckpoint offsets;
@@ -69,27 +75,47 @@ final class Checkpoints {
         if (mirrors.isEmpty()) {
             known.clear();
             skipped.clear();
+            failed.clear();
         }
         if (topics.isEmpty()) {
             return Run.done();
         }
-        return ofTopics(run, topics, false).thenAccept(taken -> {
+        return ofTopics(run, topics, topics, false).thenAccept(taken -> {
             known.keySet().retainAll(taken.groups().keySet());
             skipped.keySet().retainAll(taken.groups().keySet());
+            failed.retainAll(taken.groups().keySet());
             offsets.retain(taken.groups().keySet(), mirrors.keySet());
+            if (!failed.isEmpty()) {
+                throw TaskFailure.blocked(Objects.requireNonNull(skipped.get(failed.first())));
+            }
         });
     }
 
-    CompletableFuture<Taken> ofTopics(Run run, SortedMap<String, TopicImage> topics, boolean requireStable) {
+    /**
+     * Takes a checkpoint of the groups' offsets in these topics. The result has only their ends.
+     *
+     * @param outputs further topics to wait for, because they may hold a group's output (X16)
+     */
+    CompletableFuture<Taken> ofTopics(
+            Run run,
+            SortedMap<String, TopicImage> topics,
+            SortedMap<String, TopicImage> outputs,
+            boolean requireStable) {
         MirrorLink link = task.link();
         long startMillis = run.loop.nowMillis();
         var reading = link.spec().groups().include().isEmpty()
                 ? CompletableFuture.<SortedMap<String, Sides>>completedFuture(new TreeMap<>())
                 : new GroupReader(task, run, topics.keySet(), requireStable)
                         .read(link::copiesGroup, assumed(link.spec().groups().literals()));
-        return reading.thenCompose(groups -> complete(run, link, topics, groups))
+        SortedMap<String, TopicImage> awaited = new TreeMap<>(outputs);
+        awaited.putAll(topics);
+        return reading.thenCompose(groups -> complete(run, link, awaited, groups))
                 .thenApply(taken -> {
-                    topics.values().forEach(topic -> takenMillis.put(topic.id(), startMillis));
+                    taken.ends().keySet().removeIf(partition -> !topics.containsKey(partition.topic()));
+                    // The age must keep growing while any group's offsets do, so that the alert is raised.
+                    if (taken.skipped().keySet().stream().noneMatch(failed::contains)) {
+                        topics.values().forEach(topic -> takenMillis.put(topic.id(), startMillis));
+                    }
                     return taken;
                 });
     }
@@ -176,7 +202,9 @@ final class Checkpoints {
     private CompletableFuture<Void> awaitEnds(
             Run run, MirrorLink link, SortedMap<String, TopicImage> topics, SortedMap<NamedPartition, End> ends) {
         SortedMap<NamedPartition, End> waiting = new TreeMap<>(ends);
-        return run.until(task.settings().pollMillis(), () -> {
+        CompletableFuture<Void> lost = watchEnds(run, topics, waiting);
+        var reached = run.until(task.settings().pollMillis(), () -> {
+            lost.getNow(null); // This throws if the ends cannot be reached any more.
             requireRunning(link, topics);
             List<NamedPartition> asked = List.copyOf(waiting.keySet());
             return run.local(task.port().offsets(asked, Source.OffsetKind.LAST_STABLE))
@@ -205,9 +233,38 @@ final class Checkpoints {
                                 });
                     });
         });
+        return reached.whenComplete((done, failure) -> waiting.clear());
     }
 
-    private static String blocker(NamedPartition partition, long lastStable, long copied, long end) {
+    /** Fails if the source no longer reaches an end that is still awaited, as after an unclean election. It stops when nothing is awaited. */
+    private CompletableFuture<Void> watchEnds(
+            Run run, SortedMap<String, TopicImage> topics, SortedMap<NamedPartition, End> waiting) {
+        long pauseMillis = task.settings().syncMillis();
+        Supplier<CompletableFuture<Boolean>> look = () -> waiting.isEmpty()
+                ? CompletableFuture.completedFuture(true)
+                : sourceEnds(run, topics).handle((now, unreadable) -> {
+                    waiting.forEach((partition, end) -> {
+                        long offset = unreadable == null
+                                ? now.getOrDefault(partition, end).offset()
+                                : end.offset();
+                        if (offset < end.offset()) {
+                            throw TaskFailure.blocked("the source's end of " + partition + " has fallen from offset "
+                                    + end.offset() + " to " + offset);
+                        }
+                    });
+                    return false;
+                });
+        return run.sleep(pauseMillis).thenCompose(waited -> run.until(pauseMillis, look));
+    }
+
+    private String blocker(NamedPartition partition, long lastStable, long copied, long end) {
+        if (task.port()
+                .image()
+                .topic(partition.topic())
+                .flatMap(topic -> topic.partition(partition.partition()))
+                .isEmpty()) {
+            return "the source's partition " + partition + " has not been added to the mirror";
+        }
         if (lastStable == TaskPort.UNKNOWN || copied == TaskPort.UNKNOWN) {
             return "partition " + partition + " has no leader that answers in this cluster";
         }
@@ -281,6 +338,10 @@ final class Checkpoints {
         }
         String why = failure.isEmpty() ? plan.skipped() : failure;
         skipped.remove(name);
+        failed.remove(name);
+        if (plan.isUnreadable() || !failure.isEmpty()) {
+            failed.add(name);
+        }
         if (!why.isEmpty()) {
             String sentence =
                     "the offsets of " + (source.isQueue() ? "queue " : "group ") + name + " are not copied: " + why;

@@ -126,7 +126,7 @@ final class PlannedPromotion {
             topics.values().forEach(topic -> requireFollowed(topic, sync));
             var checkpoint = promotions.isOfGroup()
                     ? state.checkpoints.ofGroup(run, request.getGroup(), state.times.checkpointed())
-                    : state.checkpoints.ofTopics(run, topics, true);
+                    : state.checkpoints.ofTopics(run, topics, state.times.checkpointed(), true);
             return checkpoint.thenCompose(
                     taken -> requireStopped(taken).thenApply(stopped -> new Round(link, topics, sync, taken)));
         });

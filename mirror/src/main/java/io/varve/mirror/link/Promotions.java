@@ -152,7 +152,7 @@ record Promotions(TaskState state, PromoteMirrorRequest request) {
                         "NO_CHECKPOINT",
                         "topic=" + topic.name(),
                         "topic " + topic.name()
-                                + " has no checkpoint, so groups have no offsets in it and start where auto.offset.reset says",
+                                + " has no complete checkpoint, so groups without offsets in it start where auto.offset.reset says",
                         ""));
             }
         }

@@ -91,12 +91,19 @@ final class TaskState {
     List<MirrorFinding> skippedGroups(MirrorLink link) {
         return checkpoints.skipped.entrySet().stream()
                 .filter(group -> link.copiesGroup(group.getKey()))
-                .map(group -> Task.finding(
-                        "GROUP_SKIPPED",
-                        "group=" + group.getKey(),
-                        group.getValue(),
-                        "if it has moved to this cluster, run varve mirror promote " + link.name() + " --group "
-                                + group.getKey() + " --force"))
+                .map(group -> checkpoints.failed.contains(group.getKey())
+                        ? Task.finding(
+                                "GROUP_FAILED",
+                                "group=" + group.getKey(),
+                                group.getValue(),
+                                "if this lasts, remove the cause, or select other groups with varve mirror alter "
+                                        + link.name() + " --groups")
+                        : Task.finding(
+                                "GROUP_SKIPPED",
+                                "group=" + group.getKey(),
+                                group.getValue(),
+                                "if it has moved to this cluster, run varve mirror promote " + link.name() + " --group "
+                                        + group.getKey() + " --force"))
                 .toList();
     }
 

@@ -134,6 +134,46 @@ class CheckpointsTest {
     }
 
     @Test
+    void shouldNotRewindAMovedGroupToItsLastOffsetOnTheSource() {
+        world.offsets.put("app", new TreeMap<>(Map.of(IN, 95L)));
+        world.run(3);
+        world.source.commit("app", IN, 70);
+
+        world.run(3);
+
+        assertThat(world.offset("app", IN)).isEqualTo(95);
+    }
+
+    @Test
+    void shouldLetTheAgeGrowWhileAGroupCannotBeReadButNotWhileOneHasMoved() {
+        world.withMembers.add("app");
+        world.run(30);
+        assertThat(world.core.checkpointAgeMillis()).isLessThan(2_000);
+
+        world.source.denied.add("app");
+        world.source.unlisted.add("app");
+        world.run(30);
+
+        assertThat(world.core.checkpointAgeMillis()).isGreaterThanOrEqualTo(30_000);
+        assertThat(world.core.describe().getCheckpointBlocker()).contains("group app", "not authorized");
+        assertThat(world.core.describe().getSkipped(0).getReason()).isEqualTo("GROUP_FAILED");
+    }
+
+    @Test
+    void shouldStartAgainIfTheSourceLosesAnAwaitedEnd() {
+        process();
+        world.run(3);
+        world.source.ends.put(OUT, 120L);
+        world.source.commit("app", IN, 80);
+        world.copy();
+
+        world.run(12);
+
+        assertThat(world.offset("app", IN)).isEqualTo(80);
+        assertThat(world.commits).noneMatch(copy -> copy.changes().get(0).offset() == 100);
+    }
+
+    @Test
     void shouldForgetWhatItSawWhileAnotherNodeRanTheTask() {
         world.image.leader(GroupSettings.TOPIC.name(), 2);
         world.run(1);

@@ -113,11 +113,23 @@ class PromotionTest {
     void shouldPromoteSomeTopicsWhileTheGroupsOfOthersRun() {
         world.source.members.put("app", 2);
         world.source.unstable.add("app");
-        world.source.ends.put(IN, 500L);
+        world.source.beforeOffsets = () -> {
+            world.source.ends.merge(IN, 1L, Long::sum);
+            world.copy();
+        };
 
         promote(request().addTopics("o*"));
 
         assertThat(world.link().promotedTopics()).containsOnlyKeys("out");
+    }
+
+    @Test
+    void shouldNotCommitAheadOfOutputInATopicThatIsNotPromoted() {
+        world.source.ends.put(OUT, 140L);
+        world.source.commit("app", IN, 100);
+
+        assertThat(refusal(start(request().addTopics("in")))).contains("out:0 has been copied up to offset 100 of 140");
+        assertThat(world.offset("app", IN)).isEqualTo(60);
     }
 
     @Test
