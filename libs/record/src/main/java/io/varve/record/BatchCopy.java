@@ -21,6 +21,7 @@ public final class BatchCopy {
     private static final long COPIED_PRODUCER_BIT = 1L << 61;
 
     private static final long FILLER_OFFSETS_MAX = Integer.MAX_VALUE - 1;
+    private static final int CONVERTED_BYTES_MAX = 8 << 20;
     private static final int CONTROL_RECORDS_BYTES_MAX = 1 << 20;
 
     private final int maxBatchBytes;
@@ -51,7 +52,7 @@ public final class BatchCopy {
 
     /**
      * Adds the batches between the buffer's position and its limit, as a Fetch response has them: in format 0, 1 or 2, and possibly with an incomplete
-     * last batch, which is ignored. Batches below {@link #endOffset()} are skipped.
+     * last batch, which is ignored. Batches below {@link #endOffset()} are skipped. A conversion can enlarge a batch, so none follows once the copy has 8 MiB.
      *
      * <p>Unless the buffer is read-only, headers are rewritten in place and {@link #batches()} shares its memory. Its position does not move.
      *
@@ -78,6 +79,9 @@ public final class BatchCopy {
                 ByteBuffer converted = LegacyBatch.convert(batch, endOffset, maxBatchBytes); // X8
                 if (converted != null) {
                     addCurrent(converted);
+                    if (sizeBytes >= CONVERTED_BYTES_MAX) { // The next fetch continues here.
+                        return;
+                    }
                 }
             }
             at += size;

@@ -2,6 +2,7 @@
 package io.varve.record;
 
 import java.nio.ByteBuffer;
+import java.util.Arrays;
 import java.util.zip.CRC32;
 import org.jspecify.annotations.Nullable;
 
@@ -194,7 +195,7 @@ final class LegacyBatch {
         ByteBuffer header = BatchFilter.empty(baseOffset, lastOffset + 1, BatchHeader.NO_LEADER_EPOCH, newest);
         sink.write(header.array(), 0, BatchHeader.SIZE_BYTES);
         Compression.compress(codec, records.array(), 0, records.size(), sink);
-        ByteBuffer batch = ByteBuffer.wrap(sink.array(), 0, sink.size());
+        ByteBuffer batch = ByteBuffer.wrap(Arrays.copyOf(sink.array(), sink.size())); // The sink may be far larger.
         batch.putShort(BatchHeader.ATTRIBUTES_AT, (short) (codec.id() | timestampType));
         batch.putLong(BatchHeader.BASE_TIMESTAMP_AT, baseTimestamp);
         return BatchFilter.finished(batch, count);

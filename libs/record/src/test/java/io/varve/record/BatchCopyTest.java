@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
+import java.util.stream.LongStream;
 import java.util.zip.CRC32;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.record.TimestampType;
@@ -170,6 +171,15 @@ class BatchCopyTest {
             assertThat(layout(copy).get(0)).startsWith("101-");
             assertThat(copy.endOffset()).isEqualTo(112);
         }
+    }
+
+    @Test
+    void shouldKeepNoMoreMemoryThanAConvertedBatchNeeds() {
+        BatchCopy copy = new BatchCopy(0, LIMIT);
+
+        copy.addAll(batch(1, BatchCodec.GZIP, TimestampType.CREATE_TIME, LongStream.range(0, 2_000).toArray()));
+
+        assertThat(copy.batches().get(0).array()).hasSize((int) copy.sizeBytes());
     }
 
     @Test

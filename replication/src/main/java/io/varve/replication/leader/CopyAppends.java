@@ -17,6 +17,8 @@ import org.jspecify.annotations.Nullable;
 
 /** Appends the batches that a link has copied (X5), and ends their open transactions after a promotion (X22). <i>Confined to the partition loop.</i> */
 record CopyAppends(LedEpoch epoch, ProducerStates producers, InFlight uncommitted, PendingAppends pendingAppends) {
+    /** Each 2^31 offsets take a segment, even if a source claims them with a batch of a few bytes. */
+    private static final long LOG_OFFSETS_MAX = 2 * BatchCopy.GAP_OFFSETS_MAX;
 
     void append(CopyAppend copy, long nowNanos, long nowMillis) {
         AppendResult.Rejected refusal = refusal(copy, nowNanos, nowMillis);
@@ -77,6 +79,13 @@ record CopyAppends(LedEpoch epoch, ProducerStates producers, InFlight uncommitte
             if (newProducerId < 0 && chunk.isTransactional() && producers.openTransaction(chunk.producerId()) == null) {
                 newProducerId = chunk.producerId();
             }
+        }
+        long offsets = expected - epoch.log.logStartOffset();
+        if (offsets > LOG_OFFSETS_MAX) {
+            return epoch.rejection(
+                    RejectReason.INVALID_REQUEST,
+                    "the mirror would span " + offsets + " offsets, but the limit is " + LOG_OFFSETS_MAX
+                            + "; delete old records on the source");
         }
         // P57: an open transaction cannot be evicted, so a source must not be able to open them without a limit.
         String full = producers.refusal(newProducerId, copy.completion().client(), nowMillis);

@@ -167,7 +167,7 @@ public final class Leader {
      * @param decision the position of the coordinator's decision (T12), or null if an operator aborts an open transaction (T14)
      */
     public void appendMarker(Append append, @Nullable CoordinatorPosition decision, long nowNanos, long nowMillis) {
-        appender.appendMarker(append, decision, this::isCommitted, nowNanos, nowMillis);
+        appender.appendMarker(append, decision, this::areLocalRecordsCommitted, nowNanos, nowMillis);
     }
 
     /** Takes the batches that a link has copied, and with them their references (X5). */
@@ -302,8 +302,17 @@ public final class Leader {
 
     /** See {@link LeaderState#isCommitted}. A follower drops the further records of earlier epochs in its handshake (P9). */
     boolean isCommitted() {
+        return isCommittedTo(log.stagedEndOffset());
+    }
+
+    /** A mirror's own epoch has only copied batches, of which some are always uncommitted under load. */
+    private boolean areLocalRecordsCommitted() {
+        return epoch.mode == WriteMode.MIRROR ? isCommittedTo(epoch.startOffset) : isCommitted();
+    }
+
+    private boolean isCommittedTo(long offset) {
         List<Integer> members = isrChanges.maximalIsr();
-        return highWatermark == log.stagedEndOffset()
+        return highWatermark >= offset
                 && acks.hasEnoughReplicas()
                 && !epoch.mayBeDeposed()
                 && followers.all().stream().allMatch(one -> one.isStreaming() || !members.contains(one.node));

@@ -74,7 +74,7 @@ final class LeaderAppends {
         }
     }
 
-    /** @param isCommitted see {@link Leader#isCommitted} */
+    /** @param isCommitted whether every batch that could open a local transaction is committed */
     void appendMarker(
             Append append,
             @Nullable CoordinatorPosition decision,

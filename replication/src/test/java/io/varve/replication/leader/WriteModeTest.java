@@ -4,8 +4,10 @@ package io.varve.replication.leader;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.netty.buffer.UnpooledByteBufAllocator;
 import io.varve.memory.StateMemory;
 import io.varve.record.BatchCopy;
+import io.varve.record.BatchFilter;
 import io.varve.record.CoordinatorPosition;
 import io.varve.replication.AckLevel;
 import io.varve.replication.Append;
@@ -21,8 +23,10 @@ import io.varve.replication.producer.ProducerMemory;
 import io.varve.replication.producer.ProducerStates;
 import io.varve.storage.Chunk;
 import io.varve.storage.Durability;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -109,6 +113,30 @@ class WriteModeTest {
 
         assertThat(outcomes()).containsExactly("appended", "THROTTLING_QUOTA_EXCEEDED", "appended");
         assertThat(producers.size()).isZero();
+    }
+
+    @Test
+    void shouldAcknowledgeALocalMarkerWhileACopyIsUncommitted() {
+        lead(WriteMode.MIRROR, 1);
+        copy(TestBatches.of(1));
+
+        sendMarker();
+
+        assertThat(outcomes()).containsExactly("appended");
+        assertThat(log.chunks).hasSize(1);
+    }
+
+    @Test
+    void shouldRefuseBatchesThatSpanMoreOffsetsThanItsSegmentsShould() {
+        lead(WriteMode.MIRROR, 1);
+        ByteBuffer wide = BatchFilter.empty(0, Integer.MAX_VALUE - 1, 0, 0);
+
+        copy(Stream.generate(() -> Chunk.copyOf(wide, UnpooledByteBufAllocator.DEFAULT))
+                .limit(4_097)
+                .toArray(Chunk[]::new));
+
+        assertThat(outcomes()).containsExactly("INVALID_REQUEST");
+        assertThat(log.chunks).isEmpty();
     }
 
     @Test
