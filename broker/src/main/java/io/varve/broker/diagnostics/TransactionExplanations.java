@@ -24,6 +24,7 @@ import io.varve.proto.v1.Resource;
 import io.varve.proto.v1.TransactionDescription;
 import io.varve.proto.v1.TransactionPartition;
 import io.varve.proto.v1.TransactionState;
+import io.varve.record.BatchCopy;
 import io.varve.transaction.machine.TransactionSettings;
 import java.time.Duration;
 import java.util.Comparator;
@@ -173,6 +174,14 @@ final class TransactionExplanations {
 
         /** The partition is asked again at the end, because a transaction that ended meanwhile would look hanging. */
         private CompletableFuture<Optional<ClusterProblem>> explain(OpenTransaction open) {
+            if (BatchCopy.isCopiedProducer(open.getProducerId())) {
+                return CompletableFuture.completedFuture(Optional.of(problem(
+                        OPEN,
+                        open,
+                        "a copied transaction",
+                        "it ends when the link copies its marker",
+                        "check the link with `varve mirror status`, and end the transaction on the source")));
+            }
             var request = ListTransactionsRequest.newBuilder().addProducerIds(open.getProducerId());
             return transactions
                     .listTransactions(node(), request.build())

@@ -82,11 +82,19 @@ final class TransactionsFeature implements Feature.WithTopic {
         Map<String, Long> startMillis = new HashMap<>();
         for (HostedPartition hosted : node.replicas()) {
             long oldest = hosted.partition().oldestTransactionMillis();
-            if (oldest >= 0 && hosted.partition().status().state() == Role.LEADING) {
+            if (oldest >= 0 && hosted.partition().status().state() == Role.LEADING && !isMirror(hosted)) {
                 startMillis.put(hosted.topic() + ":" + hosted.number(), oldest);
             }
         }
         return startMillis;
+    }
+
+    /** A mirror's transactions end on its source, and the link reports one that blocks a checkpoint (X16). */
+    private boolean isMirror(HostedPartition hosted) {
+        return node.image()
+                .topic(hosted.topic())
+                .filter(topic -> topic.mode().isMirror())
+                .isPresent();
     }
 
     NodeTransactions transactions() {

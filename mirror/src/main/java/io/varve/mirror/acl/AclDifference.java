@@ -56,8 +56,11 @@ final class AclDifference {
 
     private void compare(SourceAcl acl) {
         if (isFence(acl)) {
-            skipped.add(
-                    finding("FENCING_ACL", acl, "it fences the source's producers, and would do the same here", ""));
+            skipped.add(finding(
+                    "FENCING_ACL",
+                    acl,
+                    "it fences the source's producers, and would do the same here",
+                    "if it is meant to last, add it with varve acl deny before the promotion"));
             return;
         }
         if (ABSENT_FEATURES.contains(acl.resourceType()) || ABSENT_FEATURES.contains(acl.operation())) {
