@@ -23,6 +23,7 @@ import io.varve.proto.v1.DescribeTopicsResponse;
 import io.varve.proto.v1.ErrorReason;
 import io.varve.proto.v1.ListTopicsResponse;
 import io.varve.proto.v1.MirrorDescription;
+import io.varve.proto.v1.MirrorFinding;
 import io.varve.proto.v1.MirrorSettings;
 import io.varve.proto.v1.MirrorTopicDescription;
 import io.varve.proto.v1.MirrorTopicState;
@@ -176,14 +177,20 @@ class MirrorCommandsTest {
                 .setCheckpointAgeMs(9_000)
                 .addPartitionsBuilder()
                 .setEndOffset(960);
-        node.respond(preview, preview, preview);
+        preview.addWarningsBuilder().setMessage("billing has no checkpoint");
+        node.respond(
+                preview,
+                preview,
+                preview.clone().addWarnings(MirrorFinding.newBuilder().setMessage("node 2 is silent")));
 
         CommandRun unconfirmed = varve("mirror", "promote", "old", "--force");
         CommandRun confirmed = varve("mirror", "promote", "old", "--force", "-y");
 
         assertThat(unconfirmed.exitCode()).isEqualTo(2);
         assertThat(unconfirmed.out()).containsSubsequence("orders", "40  9s ago", "are lost");
-        assertThat(confirmed.out()).containsSubsequence("are lost", "orders:0", "960", "promoted 1 topic (orders)");
+        assertThat(confirmed.out())
+                .containsSubsequence("are lost", "orders:0", "960", "node 2 is silent", "promoted 1 topic (orders)")
+                .containsOnlyOnce("billing has no checkpoint");
         assertThat(node.requests)
                 .extracting(request -> ((PromoteMirrorRequest) request).getPreview())
                 .containsExactly(true, true, false);

@@ -8,7 +8,8 @@ import java.util.concurrent.CompletableFuture;
  * Administrative operations for links, which copy topics and committed offsets from another cluster. Obtain an instance from
  * {@link Admin#mirrors}. {@link Admin} describes failures and threads. {@link #list} and {@link #describe} need DESCRIBE on the cluster,
  * and the others need a super user. Every operation can be repeated. Topics are selected by patterns, in which {@code *} stands for any
- * characters. <i>Thread-safe.</i>
+ * characters. Checking, creating, promoting and demoting may take 70 seconds, even if the client's request timeout is shorter.
+ * <i>Thread-safe.</i>
  */
 public interface AdminMirrors {
     /** Connects from every node to the source, and changes nothing. The link need not exist. */
@@ -41,7 +42,7 @@ public interface AdminMirrors {
 
     /**
      * Compares the configs, committed offsets and records of these topics, or of all if there are none, with the source's. Each difference
-     * is a problem of the report. The request timeout applies to each step, not to the whole comparison.
+     * is a problem of the report. Each step may take 70 seconds, and the whole comparison has no timeout.
      *
      * @param full whether to compare all committed records, instead of the last MiB of each partition
      */

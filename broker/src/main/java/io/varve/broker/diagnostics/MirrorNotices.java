@@ -71,7 +71,9 @@ final class MirrorNotices {
             List<MirrorPartitionDescription> partitions = topic.getPartitionsList().stream()
                     .filter(one -> partition.isEmpty() || one.getPartition() == partition.getAsInt())
                     .toList();
-            String lag = partition.isPresent() && !partitions.isEmpty() ? lag(partitions.get(0)) : lag(topic);
+            String lag = partition.isPresent() && !partitions.isEmpty() && topic.getLag() >= 0
+                    ? lag(partitions.get(0))
+                    : lag(topic);
             String remark =
                     topic.getMessage().isEmpty() || !topic.getPauseReason().isEmpty() ? "" : "; " + topic.getMessage();
             response.addNotices(notice(
@@ -79,7 +81,9 @@ final class MirrorNotices {
                     name,
                     "topic %s is a mirror of link %s, so it refuses producers; %s%s"
                             .formatted(name, link.getName(), lag, remark),
-                    "`varve mirror promote " + link.getName() + " --topics " + name + "` makes it writable"));
+                    topic.getLag() < 0
+                            ? ""
+                            : "`varve mirror promote " + link.getName() + " --topics " + name + "` makes it writable"));
             partitions.stream()
                     .filter(one -> !one.getBlocker().isEmpty()
                             && topic.getPauseReason().isEmpty())

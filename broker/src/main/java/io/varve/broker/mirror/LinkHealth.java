@@ -98,7 +98,7 @@ public final class LinkHealth {
         for (String message : messages(isLocal.getOrDefault(false, List.of()))) {
             assessed.addProblems(finding(
                     "MIRROR_SOURCE_UNAVAILABLE",
-                    "link " + name + " cannot read its source: " + message,
+                    "link " + name + ": " + message,
                     "`varve mirror check " + name + "` tests the source from every node"));
         }
         for (String message : messages(isLocal.getOrDefault(true, List.of()))) {

@@ -11,7 +11,9 @@ import io.varve.proto.v1.DescribeMirrorsResponse;
 import io.varve.proto.v1.ErrorReason;
 import io.varve.proto.v1.MirrorDescription;
 import io.varve.proto.v1.MirrorFinding;
+import io.varve.proto.v1.MirrorSettings;
 import io.varve.proto.v1.MirrorTopicDescription;
+import io.varve.proto.v1.MirrorTopicState;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -20,6 +22,8 @@ import org.jspecify.annotations.Nullable;
 
 /** Authorizes the calls of {@code mirror.proto}, and passes them to the {@link MirrorOperations} of the node. <i>Thread-safe.</i> */
 public final class MirrorAdmin {
+    private static final String HIDDEN = "the details need the permission to describe all topics and groups";
+
     private final AccessControl access;
     private volatile @Nullable MirrorOperations operations; // volatile: set during the node's start
 
@@ -63,10 +67,42 @@ public final class MirrorAdmin {
                 .addAllSkipped(only(link.getSkippedList(), finding -> sees(caller, finding)))
                 .clearErrors()
                 .addAllErrors(only(link.getErrorsList(), finding -> sees(caller, finding)));
-        if (topics.size() < link.getTopicsCount()) {
-            visible.clearCheckpointBlocker(); // It may name a hidden topic.
+        MirrorSettings settings = link.getSettings();
+        visible.getSettingsBuilder()
+                .clearTopics()
+                .addAllTopics(patterns(settings.getTopicsList(), caller::seesTopic))
+                .clearExcludedTopics()
+                .addAllExcludedTopics(patterns(settings.getExcludedTopicsList(), caller::seesTopic))
+                .clearGroups()
+                .addAllGroups(patterns(settings.getGroupsList(), caller::seesGroup));
+        if (!visible.build().equals(link.toBuilder().setSettings(settings).build())
+                || !caller.seesTopic("*")
+                || !caller.seesGroup("*")) {
+            // These sentences may name any topic or group of the source.
+            if (!link.getCheckpointBlocker().isEmpty()) {
+                visible.setCheckpointBlocker(HIDDEN);
+            }
+            visible.getErrorsBuilderList()
+                    .forEach(error ->
+                            error.setMessage(error.getReason() + "; " + HIDDEN).clearNextStep());
         }
-        return LinkHealth.assess(visible.build());
+        return LinkHealth.assess(withoutStaleLag(visible));
+    }
+
+    /** While a topic is not being fetched, the source's last known end says nothing about its lag. */
+    private static MirrorDescription withoutStaleLag(MirrorDescription.Builder link) {
+        boolean isStopped = !link.getPauseReason().isEmpty()
+                || link.getErrorsList().stream()
+                        .anyMatch(error -> error.getSubject().startsWith("node="));
+        link.getTopicsBuilderList().stream()
+                .filter(topic -> topic.getState() != MirrorTopicState.MIRROR_TOPIC_STATE_PROMOTED)
+                .filter(topic -> isStopped || !topic.getPauseReason().isEmpty())
+                .forEach(topic -> topic.setLag(-1));
+        return link.build();
+    }
+
+    private static List<String> patterns(List<String> all, Predicate<String> sees) {
+        return only(all, pattern -> pattern.contains("*") || sees.test(pattern));
     }
 
     private static boolean sees(Caller caller, MirrorFinding finding) {

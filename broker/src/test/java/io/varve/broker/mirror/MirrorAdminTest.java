@@ -24,6 +24,7 @@ import io.varve.proto.v1.MirrorTopicState;
 import io.varve.proto.v1.Operation;
 import io.varve.proto.v1.Resource;
 import java.lang.reflect.Proxy;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
@@ -79,13 +80,36 @@ class MirrorAdminTest {
         link.setCheckpointBlocker("prices:0 is behind").addPromotedGroups("payroll");
         link.addSkippedBuilder().setSubject("group=payroll");
         link.addErrorsBuilder().setSubject("partition=prices:0").setMessage("prices:0 is denied");
+        link.addErrorsBuilder().setReason("DENIED").setMessage("cannot describe the source topic secret");
+        link.getSettingsBuilder().addTopics("secret").addGroups("payroll");
 
         DescribeMirrorsResponse seen = node.broker
                 .mirrors()
                 .describeMirrors(node.security.user("viewer"), DescribeMirrorsRequest.getDefaultInstance())
                 .join();
 
-        assertThat(seen.toString()).contains("orders").doesNotContain("prices", "payroll");
+        assertThat(seen.toString()).contains("orders", "DENIED").doesNotContain("prices", "payroll", "secret");
+    }
+
+    @Test
+    void shouldReportNoLagForATopicThatIsNotBeingFetched() {
+        orders.setLag(4);
+        prices.setPauseReason("DIVERGED");
+        assertThat(lags()).containsExactly(4L, -1L);
+
+        link.addErrorsBuilder().setReason("UNREACHABLE").setSubject("node=1");
+
+        assertThat(lags()).containsExactly(-1L, -1L);
+    }
+
+    private List<Long> lags() {
+        var all = node.broker
+                .mirrors()
+                .describe(Caller.cluster(), DescribeMirrorsRequest.getDefaultInstance())
+                .join();
+        return all.getLinks(0).getTopicsList().stream()
+                .map(MirrorTopicDescription::getLag)
+                .toList();
     }
 
     @Test
@@ -109,7 +133,7 @@ class MirrorAdminTest {
                 .extracting(ClusterProblem::getMessage)
                 .contains(
                         "link old paused topic prices as STALE: it may have missed tombstones",
-                        "link old cannot read its source: kafka:9092 said  [2J ok",
+                        "link old: kafka:9092 said  [2J ok",
                         "link old last copied committed offsets 5 minutes ago: orders:1 has an open transaction",
                         "since the promotion of topic orders, the source of link old has gained 3 offsets that are not copied");
     }

@@ -7,10 +7,13 @@ import io.varve.cli.Confirmation;
 import io.varve.cli.ExitStatus;
 import io.varve.cli.Table;
 import io.varve.cli.WaitIndicator;
+import io.varve.proto.v1.MirrorFinding;
 import io.varve.proto.v1.MirrorTopicDescription;
 import io.varve.proto.v1.PromoteMirrorRequest;
 import io.varve.proto.v1.PromoteMirrorResponse;
 import java.io.IOException;
+import java.util.HashSet;
+import java.util.Set;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -79,6 +82,7 @@ final class MirrorPromote extends LinkCommand {
                 .setAcceptLoss(acceptLoss)
                 .build();
         AdminCalls calls = connect();
+        Set<MirrorFinding> shown = new HashSet<>();
         if (force) {
             PromoteMirrorResponse preview = calls.mirrors(mirrors ->
                     mirrors.promote(request.toBuilder().setPreview(true).build()));
@@ -87,6 +91,7 @@ final class MirrorPromote extends LinkCommand {
             } else if (console().canAsk()) {
                 console().err().print(MirrorReport.preview(preview));
             }
+            shown.addAll(preview.getWarningsList());
             if (dryRun) {
                 return ExitStatus.OK.code();
             }
@@ -102,7 +107,7 @@ final class MirrorPromote extends LinkCommand {
         try (WaitIndicator wait = calls.waitFor(force ? "the promotion" : "the last records and committed offsets")) {
             promoted = wait.join(calls.messages().mirrorMessages().promote(request));
         }
-        print(promoted, () -> render(promoted));
+        print(promoted, () -> render(promoted, shown));
         return ExitStatus.OK.code();
     }
 
@@ -116,9 +121,12 @@ final class MirrorPromote extends LinkCommand {
                 : "group " + Table.printable(group);
     }
 
-    private String render(PromoteMirrorResponse promoted) {
-        // The preview has shown the warnings of a forced promotion.
-        String warnings = force ? "" : MirrorReport.findings("warning", promoted.getWarningsList());
+    private String render(PromoteMirrorResponse promoted, Set<MirrorFinding> shown) {
+        String warnings = MirrorReport.findings(
+                "warning",
+                promoted.getWarningsList().stream()
+                        .filter(one -> !shown.contains(one))
+                        .toList());
         if (!group.isEmpty()) {
             return warnings + "promoted " + selection(promoted) + "; start its consumers on this cluster\n";
         }

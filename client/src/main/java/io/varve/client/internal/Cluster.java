@@ -184,23 +184,24 @@ public final class Cluster {
      * @param repeatable whether asking again does no harm if the first question was answered but the answer was lost
      */
     public <Q, R> CompletableFuture<R> askAny(MethodDescriptor<Q, R> method, Q question, boolean repeatable) {
-        if (repeatable || routes.areKnown()) {
-            return inquire(method, question, repeatable);
-        }
-        // Nobody can be asked beside a node that is silent: so who answers is found out by something that does no harm.
-        return metadata(List.of()).thenCompose(nodes -> inquire(method, question, false));
+        return askAny(method, question, repeatable, settings.requestTimeout());
     }
 
-    private <Q, R> CompletableFuture<R> inquire(MethodDescriptor<Q, R> method, Q question, boolean repeatable) {
-        return untilClosed(new RetryingCall<>(
-                        connections,
-                        choice,
-                        timer,
-                        method,
-                        question,
-                        repeatable,
-                        settings.requestTimeout().toNanos())
-                .start());
+    /** As {@link #askAny(MethodDescriptor, Object, boolean)}, with another timeout. */
+    public <Q, R> CompletableFuture<R> askAny(
+            MethodDescriptor<Q, R> method, Q question, boolean repeatable, Duration timeout) {
+        if (repeatable || routes.areKnown()) {
+            return inquire(method, question, repeatable, timeout);
+        }
+        // Nobody can be asked beside a node that is silent: so who answers is found out by something that does no harm.
+        return metadata(List.of()).thenCompose(nodes -> inquire(method, question, false, timeout));
+    }
+
+    private <Q, R> CompletableFuture<R> inquire(
+            MethodDescriptor<Q, R> method, Q question, boolean repeatable, Duration timeout) {
+        return untilClosed(
+                new RetryingCall<>(connections, choice, timer, method, question, repeatable, timeout.toNanos())
+                        .start());
     }
 
     /** Asks a given node, once. */

@@ -101,7 +101,7 @@ public final class GrpcAdmin implements Admin, AdminMessages {
 
     @Override
     public MirrorMessages mirrorMessages() {
-        return new MirrorMessages(context);
+        return new MirrorMessages(context, context.settings().requestTimeout());
     }
 
     @Override

@@ -23,6 +23,7 @@ import io.varve.proto.v1.PauseMirrorRequest;
 import io.varve.proto.v1.PromoteMirrorRequest;
 import io.varve.proto.v1.ResumeMirrorRequest;
 import io.varve.proto.v1.VerifyMirrorRequest;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -30,12 +31,16 @@ import java.util.stream.Collectors;
 
 /** {@link AdminMirrors} over the mirror service. <i>Thread-safe.</i> */
 final class GrpcMirrors implements AdminMirrors {
+    /** A node waits for up to a minute, and then needs time to name the blocker. */
+    private static final Duration LONG_TIMEOUT = Duration.ofSeconds(70);
+
     private final ClientContext context;
     private final MirrorMessages messages;
 
     GrpcMirrors(ClientContext context) {
         this.context = context;
-        this.messages = new MirrorMessages(context);
+        Duration requested = context.settings().requestTimeout();
+        this.messages = new MirrorMessages(context, requested.compareTo(LONG_TIMEOUT) > 0 ? requested : LONG_TIMEOUT);
     }
 
     @Override

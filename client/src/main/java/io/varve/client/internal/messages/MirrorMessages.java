@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.client.internal.messages;
 
+import io.grpc.MethodDescriptor;
 import io.varve.client.internal.ClientContext;
 import io.varve.proto.v1.AlterMirrorRequest;
 import io.varve.proto.v1.AlterMirrorResponse;
@@ -25,6 +26,7 @@ import io.varve.proto.v1.ResumeMirrorRequest;
 import io.varve.proto.v1.ResumeMirrorResponse;
 import io.varve.proto.v1.VerifyMirrorRequest;
 import io.varve.proto.v1.VerifyMirrorResponse;
+import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
@@ -37,9 +39,18 @@ public final class MirrorMessages {
     private static final int ATTEMPTS_PER_PAGE = 3;
 
     private final MessageCalls calls;
+    private final ClientContext context;
+    private final Duration longTimeout;
 
-    public MirrorMessages(ClientContext context) {
+    /** @param longTimeout the timeout of the calls that wait for the source or for transactions */
+    public MirrorMessages(ClientContext context, Duration longTimeout) {
         this.calls = new MessageCalls(context);
+        this.context = context;
+        this.longTimeout = longTimeout;
+    }
+
+    private <Q, R> CompletableFuture<R> longCall(MethodDescriptor<Q, R> method, Q request) {
+        return calls.toUser(context.cluster().askAny(method, request, false, longTimeout));
     }
 
     /** @param name empty for all links */
@@ -49,11 +60,11 @@ public final class MirrorMessages {
     }
 
     public CompletableFuture<CheckMirrorResponse> check(CheckMirrorRequest request) {
-        return calls.change(MirrorServiceGrpc.getCheckMirrorMethod(), request);
+        return longCall(MirrorServiceGrpc.getCheckMirrorMethod(), request);
     }
 
     public CompletableFuture<CreateMirrorResponse> create(CreateMirrorRequest request) {
-        return calls.change(MirrorServiceGrpc.getCreateMirrorMethod(), request);
+        return longCall(MirrorServiceGrpc.getCreateMirrorMethod(), request);
     }
 
     public CompletableFuture<AlterMirrorResponse> alter(AlterMirrorRequest request) {
@@ -73,15 +84,15 @@ public final class MirrorMessages {
     }
 
     public CompletableFuture<CopyMirrorAclsResponse> copyAcls(CopyMirrorAclsRequest request) {
-        return calls.change(MirrorServiceGrpc.getCopyMirrorAclsMethod(), request);
+        return longCall(MirrorServiceGrpc.getCopyMirrorAclsMethod(), request);
     }
 
     public CompletableFuture<PromoteMirrorResponse> promote(PromoteMirrorRequest request) {
-        return calls.change(MirrorServiceGrpc.getPromoteMirrorMethod(), request);
+        return longCall(MirrorServiceGrpc.getPromoteMirrorMethod(), request);
     }
 
     public CompletableFuture<DemoteTopicsResponse> demote(DemoteTopicsRequest request) {
-        return calls.change(MirrorServiceGrpc.getDemoteTopicsMethod(), request);
+        return longCall(MirrorServiceGrpc.getDemoteTopicsMethod(), request);
     }
 
     /**
@@ -107,7 +118,7 @@ public final class MirrorMessages {
         }
 
         void ask(VerifyMirrorRequest request, int attempt) {
-            var unused = calls.change(MirrorServiceGrpc.getVerifyMirrorMethod(), request)
+            var unused = longCall(MirrorServiceGrpc.getVerifyMirrorMethod(), request)
                     .handle((page, failure) -> {
                         if (failure == null) {
                             add(request, page);
