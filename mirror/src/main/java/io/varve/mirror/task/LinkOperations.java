@@ -79,7 +79,7 @@ public final class LinkOperations implements MirrorOperations {
                 ? image.links().values()
                 : List.of(LinkDescriptions.require(image, request.getName()));
         return Futures.all(links.stream()
-                        .map(link -> new LinkStatus(calls)
+                        .map(link -> new LinkStatus(calls, false)
                                 .describe(link, request.getIncludePartitions())
                                 .thenApply(LinkStatus.Described::link))
                         .toList())

@@ -21,8 +21,12 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 
-/** Combines what a link's task knows with the figures of the partitions' leaders. <i>Thread-safe.</i> */
-record LinkStatus(TaskCalls calls) {
+/**
+ * Combines what a link's task knows with the figures of the partitions' leaders. <i>Thread-safe.</i>
+ *
+ * @param keepsLastLag whether a topic that is not being copied has its last known lag, instead of an unknown one
+ */
+record LinkStatus(TaskCalls calls, boolean keepsLastLag) {
     static final String NODE_UNAVAILABLE = "NODE_UNAVAILABLE";
 
     private static final Duration TIMEOUT = Duration.ofSeconds(2);
@@ -55,7 +59,7 @@ record LinkStatus(TaskCalls calls) {
                 node.calls());
     }
 
-    static MirrorDescription withProgress(
+    private MirrorDescription withProgress(
             MirrorDescription link,
             Map<Integer, ReadMirrorProgressResponse> nodes,
             MetadataImage image,
@@ -65,6 +69,11 @@ record LinkStatus(TaskCalls calls) {
         for (MirrorTopicDescription.Builder topic : all.getTopicsBuilderList()) {
             if (topic.getState() != MirrorTopicState.MIRROR_TOPIC_STATE_PROMOTED) {
                 addProgress(topic, reports, withPartitions);
+                if (!keepsLastLag
+                        && !(link.getPauseReason().isEmpty()
+                                && topic.getPauseReason().isEmpty())) {
+                    topic.setLag(UNKNOWN);
+                }
             }
         }
         Set<String> sentences = new HashSet<>();
@@ -90,7 +99,7 @@ record LinkStatus(TaskCalls calls) {
         return all.build();
     }
 
-    private static void addProgress(
+    private void addProgress(
             MirrorTopicDescription.Builder topic,
             Map<NamedPartition, MirrorPartitionProgress> reports,
             boolean withPartitions) {
@@ -106,8 +115,10 @@ record LinkStatus(TaskCalls calls) {
             // The offsets below the source's log start need no copying, so they are neither lag nor progress.
             long start = Math.max(0, one.getSourceStartOffset());
             long reached = Math.max(start, one.getEndOffset());
-            boolean isKnown =
-                    topic.getLag() != UNKNOWN && one.getEndOffset() != UNKNOWN && one.getSourceEndOffset() != UNKNOWN;
+            boolean isKnown = topic.getLag() != UNKNOWN
+                    && (keepsLastLag || one.getBlocker().isEmpty())
+                    && one.getEndOffset() != UNKNOWN
+                    && one.getSourceEndOffset() != UNKNOWN;
             topic.setLag(isKnown ? topic.getLag() + Math.max(0, one.getSourceEndOffset() - reached) : UNKNOWN)
                     .setCopied(topic.getCopied() + reached - start)
                     .setRecordsPerSecond(topic.getRecordsPerSecond() + one.getOffsetsPerSecond())

@@ -46,7 +46,7 @@ record ModeChanges(TaskCalls calls) {
 
     CompletableFuture<PromoteMirrorResponse> promote(Caller caller, MirrorLink link, PromoteMirrorRequest request) {
         var promoted = request.getForce()
-                ? new LinkStatus(calls)
+                ? new LinkStatus(calls, true)
                         .describe(link, true)
                         .thenCompose(before -> calls.promote(request, within(caller, TIMEOUT), !before.hasTask())
                                 .thenApply(response -> withLag(response, before.link())))

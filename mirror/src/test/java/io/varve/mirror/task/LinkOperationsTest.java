@@ -111,6 +111,12 @@ class LinkOperationsTest {
                 2, ReadMirrorProgressResponse.newBuilder().addPartitions(orders).build());
     }
 
+    private void loseSource() {
+        var report = progress.get(2).toBuilder();
+        report.getPartitionsBuilder(0).setBlocker("connection refused");
+        progress.put(2, report.build());
+    }
+
     private TopicMode mode() {
         return image.get().topic("orders").orElseThrow().mode();
     }
@@ -222,6 +228,8 @@ class LinkOperationsTest {
         assertThat(describe().getErrorsList())
                 .extracting(MirrorFinding::getReason)
                 .containsExactly("NODE_UNAVAILABLE");
+        loseSource();
+        assertThat(describe().getTopics(0).getLag()).isEqualTo(-1);
         progress.clear();
         assertThat(describe().getTopics(0).getLag()).isEqualTo(-1);
     }
@@ -253,6 +261,7 @@ class LinkOperationsTest {
     void shouldForceAPromotionHereWhileTheTasksNodeIsDown() {
         mirrorOrders();
         leaderIs(leader().setIsWritable(true));
+        loseSource();
         Source unused = (Source) Proxy.newProxyInstance(
                 getClass().getClassLoader(), new Class<?>[] {Source.class}, (self, method, arguments) -> {
                     throw new AssertionError("a forced promotion called the source");
