@@ -80,10 +80,12 @@ public final class FaultPlanner {
     public static FaultPlan plan(long seed, Shape shape) {
         SimRandom random = new SimRandom(seed).stream("plan");
         if (shape.healing() || shape.mirroring()) {
-            List<Fault> faults = new FaultPlanner(random, shape).draw();
+            // A further node lets replicas move and does not vote, but it nearly doubles the cost of a run.
+            Shape sized = shape.mirroring() && seed % 4 == 0 ? shape.withNodes(shape.nodes() + 1) : shape;
+            List<Fault> faults = new FaultPlanner(random, sized).draw();
             Set<FaultClass> leftOut = shape.healing() ? NOT_WITH_HEALING : NOT_WITH_MIRRORING;
             faults.removeIf(fault -> leftOut.contains(fault.what()));
-            return new FaultPlan(seed, shape, faults);
+            return new FaultPlan(seed, sized, faults);
         }
         if (shape.mqtt()) {
             // The seeds without faults show that connections survive a rolling restart of the other nodes (M12).

@@ -47,9 +47,12 @@ public record Shape(
     public static final Shape HEALING =
             new Shape(5, 3, 8, 0, 0, 16 * SECOND, 150 * SECOND, new Extras(0, false, false, false, true, false));
 
-    /** Four nodes that mirror a model source. The scenario has its own topics and clients, and a run ends as soon as it has settled. */
+    /**
+     * Three nodes that mirror a model source; the plans of some seeds add a fourth. The scenario has its own topics and clients, and a run ends as
+     * soon as it has settled.
+     */
     public static final Shape MIRRORING =
-            new Shape(4, 3, 3, 0, 0, 16 * SECOND, 150 * SECOND, new Extras(0, false, false, false, false, true));
+            new Shape(3, 3, 3, 0, 0, 16 * SECOND, 150 * SECOND, new Extras(0, false, false, false, false, true));
 
     /**
      * The clients that only some runs have.
@@ -124,6 +127,10 @@ public record Shape(
 
     private Shape with(Extras changed) {
         return new Shape(nodes, voters, partitions, producers, consumers, faultsEndNanos, endNanos, changed);
+    }
+
+    Shape withNodes(int newNodes) {
+        return new Shape(newNodes, voters, partitions, producers, consumers, faultsEndNanos, endNanos, extras);
     }
 
     public Shape withLoad(int newPartitions, int newProducers, int newConsumers) {

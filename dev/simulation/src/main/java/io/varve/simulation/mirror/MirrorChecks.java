@@ -246,7 +246,9 @@ public final class MirrorChecks implements UserLogs.Observer {
         RecordChecks.ofSuccessor(batch, local, copied).ifPresent(text -> fail("I57", local, text));
         List<Batch> ended = local.add(batch);
         if (RecordChecks.isExact(local, copied)) {
-            RecordChecks.ofOutcome(batch, ended, copied).ifPresent(text -> fail("I58", local, text));
+            RecordChecks.ofOutcome(batch, ended, copied)
+                    .or(() -> RecordChecks.ofSkipped(batch, local, copied))
+                    .ifPresent(text -> fail("I58", local, text));
         }
     }
 

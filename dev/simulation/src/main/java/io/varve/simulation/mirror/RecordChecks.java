@@ -92,17 +92,46 @@ final class RecordChecks {
         return Optional.empty();
     }
 
-    /** I58: a committed reader of the caught-up mirror gets the source's last value of each key. */
-    static Optional<String> ofLastValues(LocalLog local, SourceLog source) {
-        Map<String, String> here = new TreeMap<>();
-        Map<String, String> there = new TreeMap<>();
-        for (Batch batch : local.batches) {
-            if (!local.aborted.contains(batch.baseOffset())) {
-                read(batch, source.startOffset(), here);
+    /** I58: the mirror has not skipped the marker of a transaction that it has begun, or the tombstone of a value that it has (X12, X13). */
+    static Optional<String> ofSkipped(Batch copy, LocalLog local, SourceLog source) {
+        for (List<Batch> transaction : copy.kind().isMarker() ? List.<List<Batch>>of() : local.open.values()) {
+            Entry origin = source.originOf(transaction.get(0));
+            if (origin != null && origin.marker != null && origin.marker.original.endOffset() <= copy.endOffset()) {
+                return Optional.of("has skipped the source's " + origin.marker.original + ", and " + origin.original
+                        + " is still open");
             }
         }
+        for (Map.Entry<Long, String> tombstone : source.expiredTombstones()
+                .subMap(copy.baseOffset(), copy.endOffset())
+                .entrySet()) {
+            if (copy.itemAt(tombstone.getKey()) == null
+                    && lastValues(local, source, tombstone.getKey()).containsKey(tombstone.getValue())) {
+                return Optional.of("has skipped the tombstone of key " + tombstone.getValue() + " at offset "
+                        + tombstone.getKey());
+            }
+        }
+        return Optional.empty();
+    }
+
+    /** Returns what the batches of the mirror that end at or below this offset leave of each key. */
+    private static Map<String, String> lastValues(LocalLog local, SourceLog source, long endOffset) {
+        Map<String, String> values = new TreeMap<>();
+        for (Batch batch : local.batches) {
+            boolean isOpen =
+                    local.open.getOrDefault(batch.producerId(), List.of()).contains(batch);
+            if (batch.endOffset() <= endOffset && !isOpen && !local.aborted.contains(batch.baseOffset())) {
+                read(batch, source.startOffset(), values);
+            }
+        }
+        return values;
+    }
+
+    /** I58: a committed reader of the caught-up mirror gets the source's last value of each key. */
+    static Optional<String> ofLastValues(LocalLog local, SourceLog source) {
+        Map<String, String> here = lastValues(local, source, Long.MAX_VALUE);
+        Map<String, String> there = new TreeMap<>();
         for (Entry entry : source.from(source.startOffset())) {
-            if (!entry.isAborted()) {
+            if (!entry.isAborted() && !entry.isOpen()) {
                 read(entry.current, source.startOffset(), there);
             }
         }

@@ -231,11 +231,12 @@ public final class SimSource implements Source {
     }
 
     /** As in Kafka, the limit cuts the last batch off, and only the response's first batch may exceed it. */
-    private static Answer<Fetched.Partition> read(SourceLog log, long offset, int maxBytes, boolean isFirst) {
+    private Answer<Fetched.Partition> read(SourceLog log, long offset, int maxBytes, boolean isFirst) {
         if (offset < log.startOffset() || offset > log.endOffset()) {
             return Answer.failed(Reason.OFFSET_OUT_OF_RANGE, "offset " + offset + " is out of range");
         }
-        List<Batch> batches = log.read(offset, maxBytes);
+        // A broker may serve nothing although it has records, for example while it reads from remote storage (X9).
+        List<Batch> batches = random.nextInt(40) == 0 ? List.of() : log.read(offset, maxBytes);
         ByteBuffer records = ByteBuffer.allocate(
                 batches.stream().mapToInt(batch -> batch.bytes().remaining()).sum());
         batches.forEach(batch -> records.put(batch.bytes().duplicate()));

@@ -172,7 +172,8 @@ public final class SourceClients {
         BatchBuilder builder = new BatchBuilder(codec, BATCH_BYTES_MAX, BATCH_BYTES_MAX);
         int count = 1 + random.nextInt(3);
         for (int i = 0; i < count; i++) {
-            byte[] key = ("k" + random.nextInt(KEYS * (1 + random.nextInt(3)))).getBytes(StandardCharsets.UTF_8);
+            // The keys drift, so that some tombstones stay the last records of their keys (X13).
+            byte[] key = ("k" + (values / KEYS + random.nextInt(2 * KEYS))).getBytes(StandardCharsets.UTF_8);
             byte[] value = random.nextInt(4) == 0 ? null : ("v" + values++).getBytes(StandardCharsets.UTF_8);
             builder.tryAppend(wallMillis.getAsLong(), key, value, List.of());
         }

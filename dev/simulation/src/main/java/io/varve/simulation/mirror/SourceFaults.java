@@ -91,7 +91,15 @@ public final class SourceFaults {
                 random.nextBoolean() ? SourceCluster.BROKERS : List.of(random.pick(SourceCluster.BROKERS));
         brokers.forEach(broker -> source.setReachable(broker, false));
         long at = Math.min(endNanos, scheduler.now() + random.between(100, 9_000) * MILLI);
-        scheduler.at(at, "a source outage ends", () -> brokers.forEach(broker -> source.setReachable(broker, true)));
+        scheduler.at(at, "a source outage ends", () -> {
+            brokers.forEach(broker -> source.setReachable(broker, true));
+            SourceLog output = source.log(new Place(SourceClients.OUTPUT, 0));
+            if (output != null
+                    && random.nextInt(3)
+                            == 0) { // The log start overtakes the mirror, which may have open transactions (X12).
+                output.trim(Math.min(output.highWatermark(), output.offsetBefore(random.nextInt(3))));
+            }
+        });
     }
 
     private void loseResponses() {

@@ -64,6 +64,7 @@ public final class SourceLog {
     private final NavigableMap<Long, Entry> log = new TreeMap<>(); // by base offset
     private final Map<Long, List<Entry>> history = new HashMap<>(); // by base offset
     private final List<Entry> open = new ArrayList<>();
+    private final NavigableMap<Long, String> expiredTombstones = new TreeMap<>(); // keys by offset
     private long startOffset;
     private long endOffset;
     private int generation;
@@ -102,6 +103,13 @@ public final class SourceLog {
 
     public long lastStableOffset() {
         long firstOpen = open.isEmpty() ? NEVER : open.get(0).original.baseOffset();
+        if (isCatchingUp()) { // As in Kafka, a transaction is undecided until its marker is below the high watermark.
+            for (Entry entry : log.values()) {
+                if (entry.marker != null && entry.marker.original.endOffset() > highWatermark()) {
+                    firstOpen = Math.min(firstOpen, entry.original.baseOffset());
+                }
+            }
+        }
         return Math.max(startOffset, Math.min(highWatermark(), firstOpen));
     }
 
@@ -170,6 +178,11 @@ public final class SourceLog {
 
     boolean wasTruncated() {
         return lowestCut != NEVER;
+    }
+
+    /** Returns the keys of the tombstones that compaction removed although no later record had replaced them, by offset. */
+    NavigableMap<Long, String> expiredTombstones() {
+        return expiredTombstones;
     }
 
     /** Whether compaction has removed any record. */
@@ -275,6 +288,10 @@ public final class SourceLog {
                                     && Objects.equals(newest.get(item.key()), item.offset())
                                     && (item.value() != null || !hasExpired))
                     .toList();
+            before.items().stream()
+                    .filter(item ->
+                            hasExpired && item.value() == null && Objects.equals(newest.get(item.key()), item.offset()))
+                    .forEach(item -> expiredTombstones.put(item.offset(), item.key()));
             hasRemoved |= kept.size() < before.items().size() || kept.isEmpty();
             if (kept.isEmpty() && entry != clean.get(clean.size() - 1) && random.nextInt(5) > 0) {
                 log.remove(before.baseOffset());

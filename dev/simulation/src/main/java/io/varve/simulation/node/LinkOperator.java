@@ -106,7 +106,9 @@ final class LinkOperator {
         MetadataImage image = view.committed();
         return image.link(link).filter(known -> !known.paused()).isPresent()
                 && image.topic(GroupCoordinator.TOPIC).isPresent()
-                && image.mirrorTopics(link).stream().noneMatch(topic -> isPausedAs(topic, PauseReason.OPERATOR));
+                && image.mirrorTopics(link).stream()
+                        .noneMatch(topic ->
+                                isPausedAs(topic, PauseReason.OPERATOR) || promotedTopics.contains(topic.name()));
     }
 
     String lastRefusal() {
@@ -138,7 +140,11 @@ final class LinkOperator {
             return;
         }
         if (image.mirrorTopics(link).stream().anyMatch(topic -> promotedTopics.contains(topic.name()))) {
-            promote(link, true); // X14: a quorum recovery has forgotten the promotion.
+            if (random.nextInt(6)
+                    == 0) { // X14: a quorum recovery has forgotten the promotion, which takes the operator a while to
+                            // notice.
+                promote(link, true);
+            }
         } else if (known.paused()) {
             operator.mirror(new MirrorCommand.PauseLink(link, false));
         } else {

@@ -12,6 +12,7 @@ import io.varve.simulation.client.ProducerSetup;
 import io.varve.simulation.client.SimConsumer;
 import io.varve.simulation.client.SimOperator;
 import io.varve.simulation.client.SimProducer;
+import io.varve.simulation.engine.Fault;
 import io.varve.simulation.engine.FaultClass;
 import io.varve.simulation.engine.SimRandom;
 import io.varve.simulation.mirror.Batch;
@@ -117,18 +118,26 @@ final class MirroringTraffic {
         }
         links.disturb();
         int goal = random.nextInt(10);
-        if (goal < 4) {
+        Optional<Fault> recovery = world.plan().faults().stream()
+                .filter(fault -> fault.what() == FaultClass.QUORUM_LOSS)
+                .findFirst();
+        if (recovery.isPresent() && random.nextBoolean()) { // The surviving voter misses this promotion (X14).
+            step = "the forced promotion";
+            world.scheduler()
+                    .at(Math.max(world.scheduler().now(), recovery.get().atNanos()), step, this::promoteByForce);
+        } else if (goal < 4) {
             after(14_000, "the planned promotion", this::promoteAsPlanned);
         } else if (goal < 7) {
-            after(
-                    14_000,
-                    "the forced promotion",
-                    () -> until(
-                            "the forced promotion",
-                            this::isPromoted,
-                            () -> links.promote(FIRST, true),
-                            () -> promoted(false)));
+            after(14_000, "the forced promotion", this::promoteByForce);
         }
+    }
+
+    private void promoteByForce() {
+        until(
+                "the forced promotion",
+                () -> !checks.promotedTopics(FIRST).isEmpty() || isPromoted(),
+                () -> links.promote(FIRST, true),
+                () -> promoted(false));
     }
 
     private boolean isPromoted() {
