@@ -7,7 +7,7 @@ import sys
 import time
 import urllib.request
 
-from confluent_kafka import Producer
+from confluent_kafka import KafkaException, Producer
 
 
 def token(_: str) -> tuple[str, float]:
@@ -24,8 +24,13 @@ def report(error: object, _: object) -> None:
     print("librdkafka", f"failed {error}" if error else "ok", flush=True)
 
 
-settings = {"security.protocol": "SASL_PLAINTEXT", "sasl.mechanism": "OAUTHBEARER", "oauth_cb": token}
-producer = Producer({"bootstrap.servers": sys.argv[1], **settings})
+settings = {"bootstrap.servers": sys.argv[1], "security.protocol": "SASL_PLAINTEXT", "sasl.mechanism": "OAUTHBEARER"}
+oidc = {"method": "oidc", "token.endpoint.url": sys.argv[2], "client.id": "app", "client.secret": "secret"}
+try:
+    producer = Producer({**settings, **{f"sasl.oauthbearer.{key}": value for key, value in oidc.items()}})
+except KafkaException as refusal:
+    print("using a callback:", refusal, file=sys.stderr)
+    producer = Producer({**settings, "oauth_cb": token})
 while True:
     producer.produce("sso", b"v", on_delivery=report)
     try:
