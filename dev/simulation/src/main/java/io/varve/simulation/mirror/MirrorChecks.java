@@ -414,15 +414,16 @@ public final class MirrorChecks implements UserLogs.Observer {
             TopicImage topic = image.topic(there.name()).orElse(null);
             boolean isComplete = topic != null
                     && (!isRunning(topic.mode())
-                            || (topic.partitions().size() == there.partitions().size()
-                                    && topic.configs()
-                                            .entrySet()
-                                            .containsAll(there.configs().entrySet())));
+                            || (topic.partitions().size() == there.partitions().size() && hasConfigs(topic, there)));
             if (link != null && link.copiesTopic(there.name()) && !isComplete) {
                 missing.add(new Violation(
                         "L15",
                         null,
-                        "topic " + there.name() + ", or one of its partitions or configs, is not mirrored"));
+                        "topic " + there.name() + " has " + there.partitions().size() + " partitions and the configs "
+                                + there.configs() + " on the source, but here "
+                                + (topic == null
+                                        ? "it is missing"
+                                        : topic.partitions().size() + " and " + topic.configs())));
             }
         }
         for (LocalLog local : logs.values()) {
@@ -438,6 +439,13 @@ public final class MirrorChecks implements UserLogs.Observer {
             }
         }
         return missing;
+    }
+
+    /** X15: each cluster has its own min ISR. */
+    private static boolean hasConfigs(TopicImage topic, Topic there) {
+        return there.configs().entrySet().stream()
+                .allMatch(config -> config.getKey().equals("min.insync.replicas")
+                        || config.getValue().equals(topic.configs().get(config.getKey())));
     }
 
     private static boolean isRunning(TopicMode mode) {
