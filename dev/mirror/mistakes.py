@@ -45,7 +45,7 @@ def make_mistakes(run: Run, options: argparse.Namespace) -> None:
 
     run.say("--- a wrong password")
     log_in("mirror", "a-wrong-password")
-    refused_link("password", "old.properties")
+    refused_link("password", "source file")
 
     run.say("--- a missing permission")
     log_in("visitor", PASSWORD)
