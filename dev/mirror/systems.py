@@ -10,6 +10,7 @@ import shlex
 import subprocess
 import sys
 import time
+import urllib.error
 import urllib.request
 from collections.abc import Callable
 from pathlib import Path
@@ -276,8 +277,11 @@ class MirrorMaker(Cluster):
     def call(self, method: str, path: str, body: object = None) -> int:
         data = None if body is None else json.dumps(body).encode()
         request = urllib.request.Request(self.url + path, data, {"Content-Type": "application/json"}, method=method)
-        with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request, timeout=120) as response:
-            return response.status
+        try:
+            with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request, timeout=120) as response:
+                return response.status
+        except urllib.error.HTTPError as error:
+            raise Refused(f"MirrorMaker 2 answered {method} {path} with {error.read().decode()}") from error
 
     def add(self, name: str, connector: str, source: str, settings: dict[str, object]) -> None:
         """Starts a connector that keeps the topics' names, and writes nothing to the source."""
