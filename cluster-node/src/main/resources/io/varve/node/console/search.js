@@ -109,11 +109,15 @@ export class Search {
 
   async fill(cursor, signal) {
     try {
+      const scannedBefore = this.reader.scannedRecords;
       const hasOverflowed = await (this.isBackwards ? this.stepBack(cursor, signal) : this.stepOn(cursor, signal));
       const kept = cursor.records.length;
       cursor.hasMissed = kept === 0;
+      // A mirror's gap can have billions of offsets, so the steps across one have no limit.
+      const isInGap = this.isBackwards && this.reader.scannedRecords === scannedBefore;
       // Records that do not match, and gaps that compaction has left, are crossed in longer steps.
-      if (hasOverflowed) cursor.step = Math.max(kept, cursor.step >> 2);
+      if (hasOverflowed) cursor.step = Math.max(kept, Math.floor(cursor.step / 4));
+      else if (isInGap) cursor.step *= 4;
       else if (2 * kept <= this.pageSize) cursor.step = Math.min((kept ? 2 : 4) * cursor.step, READ_RECORDS);
       cursor.step = Math.min(cursor.step, cursor.maxStep);
     } catch (error) {
