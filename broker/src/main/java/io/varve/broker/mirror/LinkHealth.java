@@ -129,7 +129,7 @@ public final class LinkHealth {
         String nextStep = blocker.isEmpty()
                 ? "`varve mirror check " + name + "` tests the source from every node"
                 : "remove that cause, such as an open transaction on the source, or leave its topic out with `varve mirror pause "
-                        + name + " --topics TOPIC`";
+                        + name + " --topics TOPIC`, or its group with `varve mirror alter " + name + " --groups`";
         if (ageMillis >= OLD_CHECKPOINT_MILLIS) {
             String message = "link %s last copied committed offsets %d minutes ago%s"
                     .formatted(name, Duration.ofMillis(ageMillis).toMinutes(), cause);

@@ -13,7 +13,6 @@ import io.varve.proto.v1.MirrorDescription;
 import io.varve.proto.v1.MirrorFinding;
 import io.varve.proto.v1.MirrorSettings;
 import io.varve.proto.v1.MirrorTopicDescription;
-import io.varve.proto.v1.MirrorTopicState;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -86,19 +85,7 @@ public final class MirrorAdmin {
                     .forEach(error ->
                             error.setMessage(error.getReason() + "; " + HIDDEN).clearNextStep());
         }
-        return LinkHealth.assess(withoutStaleLag(visible));
-    }
-
-    /** While a topic is not being fetched, the source's last known end says nothing about its lag. */
-    private static MirrorDescription withoutStaleLag(MirrorDescription.Builder link) {
-        boolean isStopped = !link.getPauseReason().isEmpty()
-                || link.getErrorsList().stream()
-                        .anyMatch(error -> error.getSubject().startsWith("node="));
-        link.getTopicsBuilderList().stream()
-                .filter(topic -> topic.getState() != MirrorTopicState.MIRROR_TOPIC_STATE_PROMOTED)
-                .filter(topic -> isStopped || !topic.getPauseReason().isEmpty())
-                .forEach(topic -> topic.setLag(-1));
-        return link.build();
+        return LinkHealth.assess(visible.build());
     }
 
     private static List<String> patterns(List<String> all, Predicate<String> sees) {

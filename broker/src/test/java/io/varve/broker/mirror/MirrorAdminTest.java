@@ -92,14 +92,12 @@ class MirrorAdminTest {
     }
 
     @Test
-    void shouldReportNoLagForATopicThatIsNotBeingFetched() {
+    void shouldKeepTheLagOfOtherTopicsWhileANodeReportsAnError() {
         orders.setLag(4);
-        prices.setPauseReason("DIVERGED");
+        prices.setLag(-1);
+        link.addErrorsBuilder().setReason("NOT_AUTHORIZED").setSubject("node=1");
+
         assertThat(lags()).containsExactly(4L, -1L);
-
-        link.addErrorsBuilder().setReason("UNREACHABLE").setSubject("node=1");
-
-        assertThat(lags()).containsExactly(-1L, -1L);
     }
 
     private List<Long> lags() {
