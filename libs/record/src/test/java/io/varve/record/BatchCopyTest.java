@@ -177,7 +177,11 @@ class BatchCopyTest {
     void shouldKeepNoMoreMemoryThanAConvertedBatchNeeds() {
         BatchCopy copy = new BatchCopy(0, LIMIT);
 
-        copy.addAll(batch(1, BatchCodec.GZIP, TimestampType.CREATE_TIME, LongStream.range(0, 2_000).toArray()));
+        copy.addAll(batch(
+                1,
+                BatchCodec.GZIP,
+                TimestampType.CREATE_TIME,
+                LongStream.range(0, 2_000).toArray()));
 
         assertThat(copy.batches().get(0).array()).hasSize((int) copy.sizeBytes());
     }

@@ -142,7 +142,7 @@ final class LinkOperator {
         if (image.mirrorTopics(link).stream().anyMatch(topic -> promotedTopics.contains(topic.name()))) {
             if (random.nextInt(6)
                     == 0) { // X14: a quorum recovery has forgotten the promotion, which takes the operator a while to
-                            // notice.
+                // notice.
                 promote(link, true);
             }
         } else if (known.paused()) {
