@@ -35,6 +35,7 @@
     <module>listeners/kafka</module>
     <module>listeners/mqtt</module>
     <module>mirror</module>
+    <module>tiering</module>
     <module>client</module>
     <module>cluster-node</module>
     <module>dev/simulation</module>
@@ -68,6 +69,7 @@
     <!-- The path of its file has it, too: ConsoleFiles. -->
     <preact.version>10.28.0</preact.version>
     <nimbus.version>10.10</nimbus.version>
+    <aws.version>2.59.7</aws.version>
     <jctools.version>4.0.7</jctools.version>
     <pcollections.version>4.0.2</pcollections.version>
     <zstd.version>1.5.7-28</zstd.version>
@@ -202,6 +204,11 @@
       </dependency>
       <dependency>
         <groupId>io.varve</groupId>
+        <artifactId>varve-tiering</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.varve</groupId>
         <artifactId>varve-proto</artifactId>
         <version>${project.version}</version>
       </dependency>
@@ -316,6 +323,41 @@
         <groupId>com.nimbusds</groupId>
         <artifactId>nimbus-jose-jwt</artifactId>
         <version>${nimbus.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>software.amazon.awssdk</groupId>
+        <artifactId>s3</artifactId>
+        <version>${aws.version}</version>
+        <exclusions>
+          <exclusion>
+            <groupId>software.amazon.awssdk</groupId>
+            <artifactId>netty-nio-client</artifactId>
+          </exclusion>
+          <exclusion>
+            <groupId>software.amazon.awssdk</groupId>
+            <artifactId>apache-client</artifactId>
+          </exclusion>
+        </exclusions>
+      </dependency>
+      <dependency>
+        <groupId>software.amazon.awssdk</groupId>
+        <artifactId>sts</artifactId>
+        <version>${aws.version}</version>
+        <exclusions>
+          <exclusion>
+            <groupId>software.amazon.awssdk</groupId>
+            <artifactId>netty-nio-client</artifactId>
+          </exclusion>
+          <exclusion>
+            <groupId>software.amazon.awssdk</groupId>
+            <artifactId>apache-client</artifactId>
+          </exclusion>
+        </exclusions>
+      </dependency>
+      <dependency>
+        <groupId>software.amazon.awssdk</groupId>
+        <artifactId>apache5-client</artifactId>
+        <version>${aws.version}</version>
       </dependency>
       <dependency>
         <groupId>info.picocli</groupId>

@@ -74,6 +74,10 @@
     </dependency>
     <dependency>
       <groupId>io.varve</groupId>
+      <artifactId>varve-tiering</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.varve</groupId>
       <artifactId>varve-cluster-node</artifactId>
       <exclusions>
         <exclusion>
