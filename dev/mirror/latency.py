@@ -45,6 +45,8 @@ def start_distance(round_trip_seconds: float) -> multiprocessing.Process:
         subprocess.run(["ip", *command.split()], check=True)
     for name in ("tcp_rmem", "tcp_wmem"):
         Path(f"/proc/sys/net/ipv4/{name}").write_text(f"4096 131072 {32 << 20}")
+    # Machines differ in their default. BBR paces a response over a second round trip; Reno, like CUBIC, does not.
+    Path("/proc/sys/net/ipv4/tcp_congestion_control").write_text("reno")
     process = multiprocessing.get_context("fork").Process(target=reflect, args=(device, round_trip_seconds / 2))
     process.start()
     return process
