@@ -176,13 +176,15 @@ public record BrokerTaskPort(TaskContext node, String link) implements TaskPort 
 
     @Override
     public CompletableFuture<List<GroupOffsets>> readQueues(List<String> queues) {
-        return Futures.all(
-                queues.stream().map(new QueueCopies(node.broker())::read).toList());
+        return Futures.all(queues.stream()
+                .map(node.broker().queues().admin().copies()::read)
+                .toList());
     }
 
     @Override
     public CompletableFuture<List<String>> commitQueues(List<OffsetCopy> copies) {
-        return bounded(Futures.all(
-                copies.stream().map(new QueueCopies(node.broker())::commit).toList()));
+        return bounded(Futures.all(copies.stream()
+                .map(node.broker().queues().admin().copies()::commit)
+                .toList()));
     }
 }

@@ -71,6 +71,11 @@ public final class QueueAdmin {
         this.resets = new QueueResets(cluster, descriptions, configs);
     }
 
+    /** Returns the access of checkpoints to queues. It authorizes no caller, so a listener must not use it. */
+    public QueueCopies copies() {
+        return new QueueCopies(this, cluster, configs);
+    }
+
     /**
      * Precedes a native worker's use of a queue on this node. It stores the native defaults for a queue without configs, unless Kafka's clients
      * have used it, and refuses the name of a consumer group (Q22). If the queue has configs, the future is complete at once.

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.varve.mirror.task;
+package io.varve.broker.queue.admin;
 
-import io.varve.broker.Broker;
+import io.varve.broker.admin.GroupConfigAdmin;
 import io.varve.broker.checkpoint.GroupOffsets;
 import io.varve.broker.checkpoint.NamedPartition;
 import io.varve.broker.checkpoint.OffsetCopy;
@@ -23,21 +23,29 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 
 /** Reads and writes the queues of a checkpoint through their administration, as the node itself (X18). Futures never fail. <i>Thread-safe.</i> */
-record QueueCopies(Broker broker) {
+public final class QueueCopies {
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
+
+    private final QueueAdmin admin;
+    private final QueueCluster cluster;
+    private final GroupConfigAdmin groupConfigs;
+
+    QueueCopies(QueueAdmin admin, QueueCluster cluster, GroupConfigAdmin groupConfigs) {
+        this.admin = admin;
+        this.cluster = cluster;
+        this.groupConfigs = groupConfigs;
+    }
 
     private static Caller node() {
         return Caller.cluster().during("MirrorCheckpoint", "", TIMEOUT);
     }
 
-    CompletableFuture<GroupOffsets> read(String queue) {
+    public CompletableFuture<GroupOffsets> read(String queue) {
         var request = DescribeQueuesRequest.newBuilder()
                 .addQueues(queue)
                 .setSkipAge(true)
                 .build();
-        return broker.queues()
-                .admin()
-                .describeQueues(node(), request)
+        return admin.describeQueues(node(), request)
                 .thenApply(response -> offsets(response.getQueues(0)))
                 .exceptionally(failure -> GroupOffsets.unreadable(
                         queue, true, BrokerException.errorOf(failure).getMessage()));
@@ -62,7 +70,7 @@ record QueueCopies(Broker broker) {
                         new GroupOffsets.Offset(start, "", start <= one.getLogStartOffset()));
             }
         }
-        GroupConfig config = broker.image().get().groupConfig(name);
+        GroupConfig config = cluster.image().groupConfig(name);
         SortedMap<String, String> configs = new TreeMap<>();
         GroupConfigCatalog.all().keySet().forEach(key -> configs.put(key, config.value(key)));
         return new GroupOffsets(name, true, hasWorkers, starts, configs, "");
@@ -72,7 +80,7 @@ record QueueCopies(Broker broker) {
      * X17: workers may have run while the checkpoint waited. A reset has no condition, so this reads the queue again just before it. A rewind in between
      * would deliver records again, and lose none.
      */
-    CompletableFuture<String> commit(OffsetCopy copy) {
+    public CompletableFuture<String> commit(OffsetCopy copy) {
         return read(copy.group()).thenCompose(now -> {
             if (!now.problem().isEmpty()) {
                 return CompletableFuture.completedFuture(now.problem());
@@ -92,8 +100,8 @@ record QueueCopies(Broker broker) {
     private CompletableFuture<String> write(OffsetCopy copy) {
         String queue = copy.group();
         CompletableFuture<?> configured = copy.configs().isEmpty()
-                ? broker.groups().requireNoConsumerGroup(queue)
-                : broker.admin().groupConfigs().alter(node(), queue, copy.configs(), List.of(), false);
+                ? cluster.groups().requireNoConsumerGroup(queue)
+                : groupConfigs.alter(node(), queue, copy.configs(), List.of(), false);
         return configured
                 .thenCompose(done -> copy.changes().isEmpty() ? CompletableFuture.completedFuture("") : start(copy))
                 .exceptionally(failure -> BrokerException.errorOf(failure).getMessage());
@@ -107,9 +115,7 @@ record QueueCopies(Broker broker) {
                         .setTopic(change.partition().topic())
                         .setPartition(change.partition().partition())
                         .setOffset(change.offset())));
-        return broker.queues()
-                .admin()
-                .resetOrCreateQueue(node(), request.build())
+        return admin.resetOrCreateQueue(node(), request.build())
                 .thenApply(response -> response.getResultsList().stream()
                         .filter(OffsetResetResult::hasError)
                         .map(refused -> refused.getError().getMessage())
