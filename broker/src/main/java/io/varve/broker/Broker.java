@@ -5,6 +5,7 @@ import io.varve.broker.admin.AdminContext;
 import io.varve.broker.admin.AdminOperations;
 import io.varve.broker.admin.MetadataWatchers;
 import io.varve.broker.admin.NodeProfile;
+import io.varve.broker.backup.BackupAdmin;
 import io.varve.broker.coordinator.InternalTopicCreator;
 import io.varve.broker.data.DataPlane;
 import io.varve.broker.data.PartitionLookup;
@@ -46,7 +47,8 @@ public record Broker(
             TransactionOperations transactions,
             QueueOperations queues,
             MqttAdmin mqtt,
-            MirrorAdmin mirrors) {}
+            MirrorAdmin mirrors,
+            BackupAdmin backups) {}
 
     public GroupOperations groups() {
         return coordinators.groups();
@@ -66,6 +68,10 @@ public record Broker(
 
     public MirrorAdmin mirrors() {
         return coordinators.mirrors();
+    }
+
+    public BackupAdmin backups() {
+        return coordinators.backups();
     }
 
     /** Assembles the control side around the data plane. Closing {@link #watchers} stops the one thread that this starts. */
@@ -100,7 +106,13 @@ public record Broker(
                 data,
                 admin,
                 watchers,
-                new Coordinators(groups, transactions, new QueueOperations(queues, queueAdmin), mqtt, mirrors),
+                new Coordinators(
+                        groups,
+                        transactions,
+                        new QueueOperations(queues, queueAdmin),
+                        mqtt,
+                        mirrors,
+                        new BackupAdmin(access)),
                 new Diagnostics(context, groups, transactions, queueAdmin, mqtt, mirrors, access, data.queries()));
     }
 

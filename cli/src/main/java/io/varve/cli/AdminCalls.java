@@ -12,6 +12,7 @@ import io.varve.client.internal.messages.MirrorMessages;
 import io.varve.client.internal.messages.MqttMessages;
 import io.varve.client.internal.messages.PlacementMessages;
 import io.varve.client.internal.messages.QueueMessages;
+import io.varve.client.internal.messages.RemoteMessages;
 import io.varve.client.internal.messages.TopicMessages;
 import io.varve.client.internal.messages.TransactionMessages;
 import java.util.concurrent.CompletableFuture;
@@ -67,6 +68,13 @@ public record AdminCalls(Console console, ConnectionOptions connection, VarveCli
 
     public <T> T queues(Function<QueueMessages, CompletableFuture<T>> call) {
         return ask(messages().queueMessages(), call);
+    }
+
+    /** These calls can take longer than the request timeout. */
+    public <T> T remote(String what, Function<RemoteMessages, CompletableFuture<T>> call) {
+        try (WaitIndicator wait = waitFor(what)) {
+            return wait.join(call.apply(messages().remoteMessages()));
+        }
     }
 
     public <T> T security(Function<AccessMessages, CompletableFuture<T>> call) {

@@ -24,6 +24,7 @@ import io.varve.cli.queue.QueueCommand;
 import io.varve.cli.reassign.ReassignCommand;
 import io.varve.cli.records.ConsumeCommand;
 import io.varve.cli.records.ProduceCommand;
+import io.varve.cli.remote.RemoteCommand;
 import io.varve.cli.topic.TopicCommand;
 import io.varve.cli.transaction.TransactionCommand;
 import java.io.PrintWriter;
@@ -77,6 +78,7 @@ public final class VarveCommand implements Runnable {
             QuorumCommand.class,
             BrokerCommand.class,
             ReassignCommand.class,
+            RemoteCommand.class,
             MirrorCommand.class,
             WhyCommand.class,
             CertCommand.class,

@@ -16,6 +16,7 @@ import io.varve.proto.v1.GetServerInfoRequest;
 import io.varve.proto.v1.GetServerInfoResponse;
 import io.varve.proto.v1.MetadataServiceGrpc;
 import io.varve.proto.v1.MirrorServiceGrpc;
+import io.varve.proto.v1.RemoteServiceGrpc;
 import io.varve.proto.v1.TopicServiceGrpc;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -26,7 +27,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Stream;
 
-/** A node on loopback that gives prepared responses to the mirror and topic services, and records their requests. <i>Thread-safe.</i> */
+/** A node on loopback that gives prepared responses to the mirror, remote and topic services, and records their requests. <i>Thread-safe.</i> */
 final class ScriptedNode implements AutoCloseable {
     final List<Message> requests = new CopyOnWriteArrayList<>();
     private final Queue<Message> responses = new ConcurrentLinkedQueue<>();
@@ -35,6 +36,7 @@ final class ScriptedNode implements AutoCloseable {
     ScriptedNode() throws IOException {
         server = NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
                 .addService(scripted(MirrorServiceGrpc.getServiceDescriptor()))
+                .addService(scripted(RemoteServiceGrpc.getServiceDescriptor()))
                 .addService(scripted(TopicServiceGrpc.getServiceDescriptor()))
                 .addService(new MetadataServiceGrpc.MetadataServiceImplBase() {
                     @Override

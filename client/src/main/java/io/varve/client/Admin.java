@@ -117,6 +117,12 @@ public interface Admin {
                 "mirrors is not supported by this implementation of Admin: use VarveClient.admin()");
     }
 
+    /** Returns the operations for the backups in the remote store. */
+    default AdminBackups backups() {
+        throw new UnsupportedOperationException(
+                "backups is not supported by this implementation of Admin: use VarveClient.admin()");
+    }
+
     /** Returns the version, features and limits of the node that answers the request. */
     CompletableFuture<ServerInfo> serverInfo();
 

@@ -93,6 +93,26 @@ public final class LeaderRouter {
                 .keySet();
     }
 
+    /** Runs {@code local} if this node is the active controller, and otherwise forwards a request that can be repeated. It fails if another takes over. */
+    public <Q extends Message, R extends Message> CompletableFuture<R> callController(
+            Q request, Class<R> responseType, Duration timeout, Function<Q, CompletableFuture<R>> local) {
+        int controller = image.get().controller().nodeId();
+        if (controller == peers.self()) {
+            return local.apply(request);
+        }
+        CompletableFuture<R> call = peers.forward(controller, request, responseType, timeout, Effect.CHANGE.ifLost());
+        during(
+                call,
+                now -> now.controller().nodeId() == controller,
+                () -> call.completeExceptionally(new BrokerException(ErrorReasons.error(
+                        ErrorReason.ERROR_REASON_NOT_CONTROLLER,
+                        "node " + controller + " was replaced as the active controller before it answered",
+                        "try again",
+                        Effect.CHANGE.ifLost(),
+                        Map.of()))));
+        return call;
+    }
+
     private Route route(Optional<TopicImage> topic, int partition, boolean isShard) {
         return topic.flatMap(found -> found.partition(partition)
                         .map(known -> new Route(known.leader(), List.of(new LogId(found.id(), partition)), isShard)))

@@ -5,6 +5,7 @@ import io.varve.cli.AdminCalls;
 import io.varve.cli.CommandFailure;
 import io.varve.cli.ExitStatus;
 import io.varve.cli.Failures;
+import io.varve.cli.ProgressLine;
 import io.varve.proto.v1.CreateMirrorRequest;
 import io.varve.proto.v1.CreateMirrorResponse;
 import io.varve.proto.v1.MirrorDescription;

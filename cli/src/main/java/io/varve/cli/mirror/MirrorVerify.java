@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.mirror;
 
+import io.varve.cli.ProgressLine;
 import io.varve.cli.Units;
 import io.varve.client.internal.messages.MirrorMessages;
 import io.varve.proto.v1.VerifyMirrorRequest;

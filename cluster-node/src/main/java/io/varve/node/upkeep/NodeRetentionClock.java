@@ -15,7 +15,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The node's {@link RetentionClock}, kept in the file {@code retention-clock} of its data directory. A lost or damaged file counts as absent: then the
- * wall clock is believed once. <i>Confined to the thread of the upkeep.</i>
+ * wall clock is believed once. <i>Confined to one thread.</i>
  */
 public final class NodeRetentionClock {
 
@@ -61,6 +61,11 @@ public final class NodeRetentionClock {
             keep(clock.ceilingMillis());
         }
         return now;
+    }
+
+    /** For a second instance, which continues from the stored time and leaves the file to the upkeep. */
+    public long readWithoutStoring() {
+        return clock.read(wallMillis.getAsLong(), monotonicNanos.getAsLong());
     }
 
     private void warn(long wall, long now) {

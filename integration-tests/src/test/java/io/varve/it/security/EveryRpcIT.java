@@ -164,7 +164,8 @@ class EveryRpcIT {
                             .isEqualTo(Status.Code.PERMISSION_DENIED);
                     Runnable takeBack = allowExactly(declared, THING);
                     Status status = calls.call(name, NOBODY, request).status();
-                    if (name.endsWith("/RevokeCertificate") || name.matches(".*MirrorService/(?!Describe).*")) {
+                    if (name.endsWith("/RevokeCertificate")
+                            || name.matches(".*(MirrorService/(?!Describe)|RemoteService/).*")) {
                         assertThat(status.getDescription()).contains("only super users may");
                     } else if (name.endsWith("/DelegateOwner")) {
                         assertThat(status.getDescription()).contains("only the reader of this node's owner file may");

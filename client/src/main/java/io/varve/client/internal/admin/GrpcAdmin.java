@@ -3,6 +3,7 @@ package io.varve.client.internal.admin;
 
 import io.grpc.MethodDescriptor;
 import io.varve.client.Admin;
+import io.varve.client.AdminBackups;
 import io.varve.client.AdminCluster;
 import io.varve.client.AdminConfigs;
 import io.varve.client.AdminGroups;
@@ -34,6 +35,7 @@ import io.varve.client.internal.messages.MirrorMessages;
 import io.varve.client.internal.messages.MqttMessages;
 import io.varve.client.internal.messages.PlacementMessages;
 import io.varve.client.internal.messages.QueueMessages;
+import io.varve.client.internal.messages.RemoteMessages;
 import io.varve.client.internal.messages.TopicMessages;
 import io.varve.client.internal.messages.TransactionMessages;
 import io.varve.proto.v1.CreatePartitionsRequest;
@@ -97,6 +99,16 @@ public final class GrpcAdmin implements Admin, AdminMessages {
     @Override
     public AdminMirrors mirrors() {
         return new GrpcMirrors(context);
+    }
+
+    @Override
+    public AdminBackups backups() {
+        return new GrpcBackups(context);
+    }
+
+    @Override
+    public RemoteMessages remoteMessages() {
+        return new RemoteMessages(context);
     }
 
     @Override

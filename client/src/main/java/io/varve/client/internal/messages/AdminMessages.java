@@ -24,6 +24,8 @@ public interface AdminMessages {
 
     PlacementMessages placementMessages();
 
+    RemoteMessages remoteMessages();
+
     QueueMessages queueMessages();
 
     AccessMessages securityMessages();

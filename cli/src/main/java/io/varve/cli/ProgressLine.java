@@ -1,15 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.varve.cli.mirror;
+package io.varve.cli;
 
-import io.varve.cli.Console;
-import io.varve.cli.Table;
 import java.time.Duration;
 
 /**
  * A line of progress on standard error. On a screen it overwrites itself. Elsewhere it is printed every ten seconds, unless a program reads
  * the output. <i>Thread-safe.</i>
  */
-final class ProgressLine implements AutoCloseable {
+public final class ProgressLine implements AutoCloseable {
     private static final long LOG_INTERVAL_NANOS = Duration.ofSeconds(10).toNanos();
     private static final String ERASE = "\r\u001b[K";
 
@@ -20,12 +18,12 @@ final class ProgressLine implements AutoCloseable {
     private final boolean forPrograms;
     private long nextLogNanos = System.nanoTime();
 
-    ProgressLine(Console console, boolean forPrograms) {
+    public ProgressLine(Console console, boolean forPrograms) {
         this.console = console;
         this.forPrograms = forPrograms;
     }
 
-    synchronized void show(String text) {
+    public synchronized void show(String text) {
         if (console.showsProgress()) {
             console.err().print(ERASE + UNWRAPPED.formatted(Table.printable(text)));
             console.err().flush();

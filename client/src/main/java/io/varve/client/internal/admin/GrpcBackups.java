@@ -1,0 +1,104 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.client.internal.admin;
+
+import io.varve.client.AdminBackups;
+import io.varve.client.internal.ClientContext;
+import io.varve.client.internal.Errors;
+import io.varve.client.internal.Exceptions;
+import io.varve.client.internal.messages.RemoteMessages;
+import io.varve.proto.v1.PurgeRemotePrefixRequest;
+import io.varve.proto.v1.RestoreProgress;
+import io.varve.proto.v1.RestoreTopicsRequest;
+import io.varve.proto.v1.RestoreTopicsResponse;
+import io.varve.proto.v1.TopicRestorePlan;
+import java.time.Instant;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
+
+/** {@link AdminBackups} over the remote service. <i>Thread-safe.</i> */
+final class GrpcBackups implements AdminBackups {
+    private final ClientContext context;
+    private final RemoteMessages messages;
+
+    GrpcBackups(ClientContext context) {
+        this.context = context;
+        this.messages = new RemoteMessages(context);
+    }
+
+    @Override
+    public CompletableFuture<List<Prefix>> list() {
+        return context.toUser(
+                messages.list(""),
+                answer -> answer.getPrefixesList().stream()
+                        .map(one -> new Prefix(
+                                one.getId(),
+                                one.getTopic(),
+                                Answers.constant(State.class, "REMOTE_PREFIX_STATE_", one.getState()),
+                                one.getPartitions(),
+                                one.getSizeBytes(),
+                                instant(one.getRestorePointMs()),
+                                one.hasError() ? Optional.of(one.getError().getMessage()) : Optional.empty()))
+                        .toList());
+    }
+
+    @Override
+    public CompletableFuture<Plan> plan(Restore restore) {
+        return context.toUser(messages.restore(request(restore, false)), GrpcBackups::plan);
+    }
+
+    @Override
+    public CompletableFuture<Restored> restore(Restore restore) {
+        return context.toUser(messages.restore(request(restore, true))
+                .thenCompose(
+                        plan -> messages.await(plan, progress -> {}).thenApply(results -> restored(plan, results))));
+    }
+
+    private static Restored restored(RestoreTopicsResponse plan, List<RestoreProgress> results) {
+        Map<String, String> skipped = new TreeMap<>();
+        for (RestoreProgress topic : results) {
+            if (topic.hasError()) {
+                throw Exceptions.of(Errors.of(topic.getError()));
+            }
+            topic.getSkippedGroupsList().forEach(group -> skipped.putIfAbsent(group.getGroup(), group.getReason()));
+        }
+        return new Restored(plan(plan), Collections.unmodifiableMap(skipped));
+    }
+
+    @Override
+    public CompletableFuture<Void> purge(String id) {
+        return context.toUser(
+                messages.purge(PurgeRemotePrefixRequest.newBuilder().setId(id).build(), progress -> {}),
+                answer -> null);
+    }
+
+    private static RestoreTopicsRequest request(Restore restore, boolean execute) {
+        return RestoreTopicsRequest.newBuilder()
+                .addAllTopics(restore.topics())
+                .setAll(restore.all())
+                .addAllIds(restore.ids())
+                .setNewName(restore.newName())
+                .setReplicationFactor(restore.replicationFactor())
+                .setForce(restore.force())
+                .setExecute(execute)
+                .build();
+    }
+
+    private static Plan plan(RestoreTopicsResponse plan) {
+        return new Plan(
+                plan.getTopicsList().stream()
+                        .collect(Collectors.toUnmodifiableMap(TopicRestorePlan::getTopic, TopicRestorePlan::getId)),
+                plan.getTopicsList().stream()
+                        .mapToLong(TopicRestorePlan::getSizeBytes)
+                        .sum(),
+                instant(plan.getRestorePointMs()));
+    }
+
+    private static Optional<Instant> instant(long millis) {
+        return millis == 0 ? Optional.empty() : Optional.of(Instant.ofEpochMilli(millis));
+    }
+}
