@@ -16,6 +16,7 @@ import io.varve.client.errors.SerializationException;
 import io.varve.client.errors.UnknownTopicOrPartitionException;
 import io.varve.client.errors.WakeupException;
 import io.varve.client.fake.FakeLog;
+import io.varve.client.internal.messages.StorageErrors;
 import io.varve.record.BatchBuilder;
 import io.varve.record.BatchCodec;
 import java.nio.ByteBuffer;
@@ -71,6 +72,18 @@ class ConsumerTest extends NodeFixture {
             }
         }
         return log;
+    }
+
+    @Test
+    void shouldRetryAStorageErrorAndReportItOnce() { // O9
+        fill(0, 1, 1).storageErrors = 3;
+        try (Consumer<String, String> consumer = consumer().build()) {
+            consumer.assign(List.of(T0));
+
+            assertThat(consumer.poll(LONG)).hasSize(1);
+            assertThat(((StorageErrors) consumer).takeStorageError()).hasValue("an object is missing");
+            assertThat(((StorageErrors) consumer).takeStorageError()).isEmpty();
+        }
     }
 
     @Test

@@ -199,7 +199,7 @@ final class AbortedIndex {
      * A range can outlive its marker in a compacted log. A Kafka consumer that is told of such a range would drop the producer's later records, so
      * only ranges with records or with their marker are listed. Some clients fail at an abort marker that ends no listed range.
      */
-    private static List<AbortedRange> withRecords(ByteBuf batches, List<AbortedRange> byMarkerOffset) {
+    static List<AbortedRange> withRecords(ByteBuf batches, List<AbortedRange> byMarkerOffset) {
         if (byMarkerOffset.isEmpty()) {
             return List.of();
         }

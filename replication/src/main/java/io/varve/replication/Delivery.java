@@ -6,7 +6,8 @@ import io.varve.storage.AbortedRange;
 import java.util.List;
 
 /**
- * Whole committed batches, as they are stored, and the partition's offsets. The first delivery of a reader may have no batches.
+ * Whole committed batches, as they are stored, and the partition's offsets. The first delivery of a reader may have no batches, even if there
+ * are records to read.
  *
  * @param batches the receiver owns the buffer and must release it
  * @param nextOffset the reader's position after these batches

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.replication;
 
+import io.varve.replication.leader.Leader;
 import io.varve.replication.replica.Replica;
 import io.varve.storage.LogException;
 import io.varve.storage.PartitionLog;
@@ -8,15 +9,20 @@ import java.util.concurrent.CompletableFuture;
 
 /** The maintenance of a partition's log: retention, trims and producer snapshots. <i>Confined to the partition loop.</i> */
 final class LogUpkeep {
+    private static final int REMOTE_TRIMS_MAX = 1024;
+
     private final Replica replica;
+    private final Tiers tiers;
     private final PartitionLog log;
     private final PartitionLoop loop;
     private final ProducerSnapshotter snapshots;
     private final Runnable touch;
+    private int remoteTrims; // that wait for the store
 
-    LogUpkeep(Replica replica, PartitionLog log, PartitionLoop loop, ProducerSnapshotter snapshots, Runnable touch) {
+    LogUpkeep(Replica replica, Tiers tiers, PartitionLoop loop, ProducerSnapshotter snapshots, Runnable touch) {
         this.replica = replica;
-        this.log = log;
+        this.tiers = tiers;
+        this.log = tiers.log();
         this.loop = loop;
         this.snapshots = snapshots;
         this.touch = touch;
@@ -47,6 +53,10 @@ final class LogUpkeep {
             start.complete(log.logStartOffset());
             return;
         }
+        LeaderTier tier = tiers.leader();
+        if (tier != null) {
+            tier.maintain(nowMillis, replica.highWatermark());
+        }
         replica.retain(nowMillis, new StartMoved() {
             @Override
             public void moved(long logStartOffset) {
@@ -70,18 +80,59 @@ final class LogUpkeep {
     /** Trims the log. The caller has checked that this replica is the leader. */
     void trim(long offset, int linkEpoch, CompletableFuture<OffsetAnswer> answer) {
         int epoch = replica.leaderEpoch();
-        replica.trim(offset, linkEpoch, new StartMoved() {
+        StartMoved moved = new StartMoved() {
             @Override
-            public void moved(long logStartOffset) {
-                answer.complete(new OffsetAnswer.Found(logStartOffset, OffsetAnswer.NO_TIMESTAMP, epoch));
+            public void moved(long localStartOffset) {
+                long start = tiers.spansStore() ? Math.min(localStartOffset, tiers.logStartOffset()) : localStartOffset;
+                answer.complete(new OffsetAnswer.Found(start, OffsetAnswer.NO_TIMESTAMP, epoch));
             }
 
             @Override
             public void refused(RejectReason reason, String message) {
                 answer.complete(new OffsetAnswer.Refused(reason, message));
             }
-        });
+        };
+        Leader leader = replica.leader();
+        LeaderTier tier = tiers.leader();
+        if (leader == null || !tiers.spansStore()) {
+            replica.trim(offset, linkEpoch, moved);
+        } else if (tier == null) { // Tiering was enabled, and its leader epoch is about to begin (O1).
+            answer.complete(tiers.whyManifestUnknown(RemoteLog.Status.UNKNOWN));
+        } else if (remoteTrims >= REMOTE_TRIMS_MAX) {
+            moved.refused(
+                    RejectReason.THROTTLING_QUOTA_EXCEEDED,
+                    "partition " + tier.name() + ": " + remoteTrims
+                            + " trims are already waiting for the object store");
+        } else if (leader.mayTrim(offset, linkEpoch, moved)) {
+            trimBothTiers(
+                    tier,
+                    offset < 0 ? leader.highWatermark() : Math.min(offset, leader.highWatermark()),
+                    linkEpoch,
+                    moved);
+        }
         touch.run();
+    }
+
+    /** O7: the manifest has the new log start before any replica deletes a record. */
+    private void trimBothTiers(LeaderTier tier, long offset, int linkEpoch, StartMoved moved) {
+        remoteTrims++;
+        var unused = tier.remote()
+                .trim(offset)
+                .whenComplete((none, failure) -> loop.post(() -> {
+                    remoteTrims--;
+                    if (tiers.leader() != tier) {
+                        moved.refused(
+                                RejectReason.NOT_LEADER_OR_FOLLOWER,
+                                "partition " + tier.name() + ": leader epoch " + tier.leaderEpoch()
+                                        + " ended during the trim");
+                    } else if (failure != null) {
+                        OffsetAnswer.Refused refused = tiers.refusal(failure);
+                        moved.refused(refused.reason(), refused.message());
+                    } else {
+                        replica.trim(offset, linkEpoch, moved);
+                        touch.run();
+                    }
+                }));
     }
 
     /** Takes a producer snapshot. {@code done} completes normally even if that fails. */

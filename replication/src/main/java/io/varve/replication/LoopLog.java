@@ -22,6 +22,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class LoopLog implements ReplicaLog {
     private final PartitionLog log;
+    private final Tiers tiers;
     private final LogTail tail;
     private final ProducerOwner producers;
     private final PartitionLoop loop;
@@ -34,7 +35,7 @@ final class LoopLog implements ReplicaLog {
     /** @param afterCompletion runs after each completion, in the same event */
     LoopLog(
             ProducerOwner producers,
-            PartitionLog log,
+            Tiers tiers,
             LogTail tail,
             PartitionLoop loop,
             PartitionRuntime runtime,
@@ -42,7 +43,8 @@ final class LoopLog implements ReplicaLog {
             Runnable afterCompletion,
             BooleanSupplier hasOtherCopy) {
         this.hasOtherCopy = hasOtherCopy;
-        this.log = log;
+        this.log = tiers.log();
+        this.tiers = tiers;
         this.tail = tail;
         this.producers = producers;
         this.loop = loop;
@@ -111,6 +113,11 @@ final class LoopLog implements ReplicaLog {
     @Override
     public long logStartOffset() {
         return log.logStartOffset();
+    }
+
+    @Override
+    public boolean spansStore() {
+        return tiers.spansStore();
     }
 
     @Override
@@ -188,7 +195,7 @@ final class LoopLog implements ReplicaLog {
         complete(
                 snapshots.moveLogStart(
                         () -> {
-                            long to = log.retentionStart(nowMillis, highWatermark);
+                            long to = tiers.retentionStart(nowMillis, highWatermark);
                             runtime.probe().startDecided(log.id(), to);
                             LogStarts.keepProducers(log, producers, to, nowMillis, checked);
                             return to;

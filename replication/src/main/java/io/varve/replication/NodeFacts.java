@@ -18,4 +18,9 @@ public interface NodeFacts {
     default ProducerMemory producerMemory() {
         return ProducerMemory.unbounded();
     }
+
+    /** Returns the opener of the remote logs. It is called only for a tiered partition. */
+    default RemoteLog.Opener remoteLogs() {
+        throw new IllegalStateException("this node cannot lead tiered partitions");
+    }
 }

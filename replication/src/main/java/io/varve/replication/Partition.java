@@ -12,15 +12,14 @@ import io.varve.replication.protocol.PartitionState;
 import io.varve.replication.replica.Replica;
 import io.varve.storage.Chunk;
 import io.varve.storage.EpochEntry;
-import io.varve.storage.LogException;
 import io.varve.storage.LogId;
 import io.varve.storage.PartitionLog;
-import io.varve.storage.TimestampOffset;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -79,6 +78,10 @@ public final class Partition {
         return shell;
     }
 
+    ReplicaSettings settings() {
+        return settings;
+    }
+
     public LogId id() {
         return log.id();
     }
@@ -91,7 +94,7 @@ public final class Partition {
     /** Applies changed topic settings. The durability and the node id must not change. */
     public void configure(ReplicaSettings changed) {
         settings = changed;
-        event(() -> replica.configure(changed));
+        event(() -> shell.configure(changed));
     }
 
     /**
@@ -199,9 +202,24 @@ public final class Partition {
         return reader;
     }
 
-    /** Looks up the log start offset. */
+    /** Looks up the first offset that can be read from either tier. */
     public CompletableFuture<OffsetAnswer> beginning() {
         return ask(shell.readers()::firstOffset);
+    }
+
+    /** Looks up the first offset on the leader's disk. */
+    public CompletableFuture<OffsetAnswer> localBeginning() {
+        return ask(shell.readers()::firstLocalOffset);
+    }
+
+    /** Looks up the last offset in the object store, which is -1 if there is none. */
+    public CompletableFuture<OffsetAnswer> lastUploaded() {
+        return ask(() -> shell.readers().uploadBoundary(true));
+    }
+
+    /** Looks up the offset at which the next upload begins, which is -1 for an untiered partition. */
+    public CompletableFuture<OffsetAnswer> firstPendingUpload() {
+        return ask(() -> shell.readers().uploadBoundary(false));
     }
 
     /** Looks up the high watermark. */
@@ -216,52 +234,27 @@ public final class Partition {
 
     /** Looks up the first record with this timestamp or a later one below {@link #end(ReadIsolation)}. If there is none, the result is that end, without a timestamp. */
     public CompletableFuture<OffsetAnswer> at(long timestampMillis, ReadIsolation isolation) {
-        return end(isolation)
-                .thenApplyAsync(
-                        end -> end instanceof OffsetAnswer.Found found ? lookUp(timestampMillis, found) : end,
-                        runtime.coldReads());
+        return search(isolation, search -> search.first(timestampMillis));
     }
 
     /** Looks up the first record with the highest timestamp below {@link #end(ReadIsolation)}. If there is none, the result is that end, without a timestamp. */
     public CompletableFuture<OffsetAnswer> atNewestTime(ReadIsolation isolation) {
+        return search(isolation, TimeSearch::newest);
+    }
+
+    private CompletableFuture<OffsetAnswer> search(
+            ReadIsolation isolation, Function<TimeSearch, CompletableFuture<OffsetAnswer>> search) {
         return end(isolation)
-                .thenApplyAsync(
-                        end -> end instanceof OffsetAnswer.Found found ? newest(found) : end, runtime.coldReads());
+                .thenComposeAsync(
+                        end -> end instanceof OffsetAnswer.Found found
+                                ? search.apply(new TimeSearch(name, shell.tiers, runtime.coldReads(), found))
+                                : CompletableFuture.completedFuture(end),
+                        runtime.coldReads());
     }
 
-    /** A binary search over timestamps, because the log can only find the first record at or after a given time. */
-    private OffsetAnswer newest(OffsetAnswer.Found end) {
-        OffsetAnswer newest = end;
-        long from = 0;
-        long to = Long.MAX_VALUE;
-        while (from <= to) {
-            long middle = from + (to - from) / 2;
-            OffsetAnswer answer = lookUp(middle, end);
-            if (!(answer instanceof OffsetAnswer.Found found)) {
-                return answer;
-            }
-            if (found.timestampMillis() == OffsetAnswer.NO_TIMESTAMP) {
-                to = middle - 1;
-            } else {
-                newest = found;
-                from = found.timestampMillis() + 1;
-            }
-        }
-        return newest;
-    }
-
-    private OffsetAnswer lookUp(long timestampMillis, OffsetAnswer.Found end) {
-        try {
-            Optional<TimestampOffset> found = log.offsetForTimestamp(timestampMillis, end.offset());
-            if (found.isEmpty()) {
-                return end;
-            }
-            TimestampOffset record = found.get();
-            return new OffsetAnswer.Found(record.offset(), record.timestampMillis(), record.leaderEpoch());
-        } catch (LogException e) {
-            return new OffsetAnswer.Refused(
-                    RejectReason.KAFKA_STORAGE_ERROR, "partition " + name + ": " + e.getMessage());
-        }
+    /** Looks up where the records of this leader epoch and of older ones end. The result has the newest of those epochs. */
+    public CompletableFuture<OffsetAnswer> endOfEpoch(int leaderEpoch) {
+        return ask(() -> shell.readers().endOfEpoch(leaderEpoch));
     }
 
     /**
@@ -281,21 +274,22 @@ public final class Partition {
 
     /** Returns the state of the log, or empty unless this replica is the leader. */
     public CompletableFuture<Optional<LeaderState>> leaderState() {
-        return ask(() -> Optional.ofNullable(replica.leader()).map(leader -> leader.state(replica.lastStableOffset())));
+        return ask(() -> Optional.ofNullable(replica.leader())
+                .map(leader -> leader.state(logStartOffset(), replica.lastStableOffset())));
     }
 
     /**
      * Returns a heap copy of the last batch below the high watermark that has a record or a marker (X11), or empty if the log has none. The batch
-     * may begin below the log start offset. The future fails with a {@link LogException} if the log cannot be read.
+     * may begin below the log start offset. The future fails if the log or the object store cannot be read.
      */
     public CompletableFuture<Optional<ByteBuffer>> lastNonEmptyBatch() {
         return ask(replica::highWatermark)
-                .thenApplyAsync(end -> LastBatch.below(log, end, runtime.allocator()), runtime.coldReads());
+                .thenComposeAsync(end -> LastBatch.below(shell.tiers, end, runtime), runtime.coldReads());
     }
 
     /**
      * Runs the periodic maintenance. It rolls an old segment, expires the producers that have been idle for a week, and takes a producer
-     * snapshot. A leader also applies retention below the high watermark. The result is the log start offset.
+     * snapshot. A leader also applies retention below the high watermark. The result is the first offset on disk.
      *
      * @param nowMillis the time of a {@link io.varve.storage.RetentionClock}
      */
@@ -318,8 +312,14 @@ public final class Partition {
         });
     }
 
+    /** See {@link PartitionStatus.Positions#logStartOffset}. */
     public long logStartOffset() {
-        return log.logStartOffset();
+        return shell.tiers.logStartOffset();
+    }
+
+    /** Returns the state of both tiers if this replica leads a tiered partition, or waits for the object store to do so (O5). */
+    public Optional<TierStatus> tierStatus() {
+        return Optional.ofNullable(shell.tiers.leader()).map(LeaderTier::status);
     }
 
     /** The log end offset as the loop last published it. */
@@ -373,14 +373,15 @@ public final class Partition {
                 seen.leaderEpoch(),
                 seen.partitionEpoch(),
                 new PartitionStatus.Positions(
-                        log.logStartOffset(),
+                        logStartOffset(),
                         highWatermark(),
                         shell.publishedLogEndOffset(),
                         log.flushedEndOffset(),
-                        log.sizeBytes()));
+                        log.sizeBytes(),
+                        log.localStartOffset()));
     }
 
-    /** Returns the leader epochs of the log, oldest first. */
+    /** Returns the leader epochs of the local log, oldest first. */
     public CompletableFuture<List<EpochEntry>> epochs() {
         CompletableFuture<List<EpochEntry>> answer = new CompletableFuture<>();
         loop.post(() -> answer.complete(log.epochChain()));

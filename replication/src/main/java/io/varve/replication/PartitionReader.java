@@ -4,17 +4,15 @@ package io.varve.replication;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.CompositeByteBuf;
 import io.netty.buffer.Unpooled;
-import io.varve.record.BatchHeader;
 import io.varve.replication.port.ReplicationCounters.Reader;
 import io.varve.replication.producer.AbortedRanges;
 import io.varve.storage.AbortedRange;
 import io.varve.storage.Chunk;
-import io.varve.storage.EpochEntry;
 import io.varve.storage.LogException;
-import io.varve.storage.PartitionLog;
-import java.nio.ByteBuffer;
+import io.varve.storage.ReadCache;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.IntPredicate;
@@ -22,8 +20,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Reads the committed batches of one partition continuously and in order, from an offset on. Batches in the tail cache are read on the
- * loop. Older ones are read from the files on another thread (a cold read), one read at a time. The position changes only on the loop, so a
- * switch between the two sources neither repeats nor skips a batch.
+ * loop. Older ones are read from the files or the object store on another thread (a cold read), one read at a time. The position changes only
+ * on the loop, so a switch between the sources neither repeats nor skips a batch.
  *
  * <p>Three limits apply: the consumer's credit, the window of bytes that were delivered but not yet {@link #consumed}, and the listener's
  * {@link ReadListener#permit permit}. Each allows one whole batch as long as it is not exhausted.
@@ -35,6 +33,9 @@ public final class PartitionReader {
     static final int DELIVERY_BYTES_MAX = 1 << 20;
 
     private static final int CHUNKS_MAX = 256; // components of one delivery
+
+    /** A reader that has waited this long for the object store lets other readers go first, and reports the partition's offsets. */
+    private static final long STORE_WAIT_NANOS = 100_000_000;
 
     private final ReadSource source;
     private final ReadRequest request;
@@ -55,6 +56,7 @@ public final class PartitionReader {
     private boolean ended;
     private boolean reading; // whether a cold read, or the pause before one, is in progress
     private boolean paused; // The last read was not permitted, or its permit is still pending.
+    private boolean wasRemote; // whether the last cold read was from the object store
     private long readStartNanos;
 
     PartitionReader(ReadSource source, ReadRequest request, ReadListener listener) {
@@ -161,7 +163,8 @@ public final class PartitionReader {
 
     /** Whether the listener has sent its consumer to a follower; then the reader has ended (P56). */
     private boolean isRedirected() {
-        int follower = source.isLeader() ? listener.redirect(position, canFollowerServe) : 0;
+        boolean isLocal = position >= source.log().localStartOffset(); // O10: followers serve no remote records.
+        int follower = isLocal && source.isLeader() ? listener.redirect(position, canFollowerServe) : 0;
         if (follower != 0) {
             ended = true;
             source.remove(this);
@@ -193,17 +196,19 @@ public final class PartitionReader {
             return false;
         }
         epochChecked = true;
-        PartitionLog log = source.log();
-        long start = log.logStartOffset();
-        boolean same = position <= start || (position <= log.stagedEndOffset() && log.epochAt(position - 1) == epoch);
-        if (same) {
+        OffsetAnswer divergence = source.tiers().divergence(position, epoch);
+        if (divergence == null) {
             return false;
         }
         if (!source.isLeader()) {
             deferToLeader();
             return true;
         }
-        long end = Math.max(start, Math.min(position, endOfEpoch(log, epoch)));
+        if (divergence instanceof OffsetAnswer.Refused unknown) { // O9
+            end(unknown.reason(), unknown.message());
+            return true;
+        }
+        long end = ((OffsetAnswer.Found) divergence).offset();
         ended = true;
         source.remove(this);
         listener.onTruncated(
@@ -214,18 +219,10 @@ public final class PartitionReader {
         return true;
     }
 
-    /** Returns the offset at which the records of this epoch and of older ones end. */
-    private static long endOfEpoch(PartitionLog log, int epoch) {
-        for (EpochEntry entry : log.epochChain()) {
-            if (entry.leaderEpoch() > epoch) {
-                return entry.startOffset();
-            }
-        }
-        return log.stagedEndOffset();
-    }
-
     private OffsetAnswer.@Nullable Refused outOfRange() {
-        long start = source.log().logStartOffset();
+        long start = source.isLeader()
+                ? source.tiers().logStartOffset()
+                : source.log().localStartOffset(); // O9
         long end = source.log().stagedEndOffset();
         if (position >= start && position <= end) {
             return null;
@@ -251,6 +248,15 @@ public final class PartitionReader {
     }
 
     private void deliverUpTo(int wantedBytes) {
+        if (position < source.log().localStartOffset() && source.isLeader()) {
+            OffsetAnswer.Refused unknown = source.tiers().whyStartUnknown();
+            if (unknown != null) { // O9
+                end(unknown.reason(), unknown.message());
+            } else if (!pausesForPace()) {
+                readRemote(wantedBytes);
+            }
+            return;
+        }
         long visibleEnd = visibleEnd();
         AbortedRanges.View ranges = request.isolation() == ReadIsolation.COMMITTED
                 ? source.aborted().view()
@@ -319,7 +325,7 @@ public final class PartitionReader {
                 batches,
                 position,
                 source.highWatermark(),
-                source.log().logStartOffset(),
+                source.tiers().logStartOffset(),
                 source.leaderEpoch(),
                 readNanos,
                 source.lastStableOffset(),
@@ -340,81 +346,116 @@ public final class PartitionReader {
     }
 
     private void readCold(int wantedBytes, long visibleEnd, AbortedRanges.@Nullable View ranges) {
+        beginCold(false);
+        long from = position;
+        ReadCache cache = source.runtime().backlog().cache();
+        threads()
+                .execute(() -> runCold(
+                        wantedBytes, maxBytes -> ColdRead.ofFiles(source, from, maxBytes, visibleEnd, ranges, cache)));
+    }
+
+    /** O10: the permit comes after the block, so a slow store holds no memory of the read budget. */
+    private void readRemote(int wantedBytes) {
+        long from = position;
+        long localStart = source.log().localStartOffset();
+        CompletableFuture<RemoteLog.Block> loading = source.tiers().read(from, wasRemote);
+        beginCold(true);
+        if (!loading.isDone()) {
+            source.loop().schedule(STORE_WAIT_NANOS, () -> {
+                if (!loading.isDone() && !closed && !ended) {
+                    listener.onStoreWait();
+                    announce();
+                }
+            });
+        }
+        var unused = loading.whenCompleteAsync(
+                (block, failure) -> {
+                    if (failure != null) {
+                        source.loop().post(() -> finishColdGuarded(null, failure));
+                        return;
+                    }
+                    try {
+                        runCold(
+                                wantedBytes,
+                                maxBytes -> ColdRead.ofBlock(
+                                        block,
+                                        from,
+                                        maxBytes,
+                                        localStart,
+                                        request.isolation(),
+                                        source.runtime().allocator()));
+                    } finally {
+                        block.release();
+                    }
+                },
+                threads());
+    }
+
+    private void beginCold(boolean isRemote) {
         reading = true;
         paused = true; // Set in advance, so that a resume that overtakes the refusal is not lost.
+        wasRemote = isRemote;
         readStartNanos = System.nanoTime();
-        long from = position;
-        BacklogReads backlog = source.runtime().backlog();
-        Executor threads = listener.isUrgent() ? source.runtime().coldReads() : backlog.threads();
-        threads.execute(() -> {
-            ByteBuf batches = null;
-            List<AbortedRange> aborted = List.of();
-            Throwable failure = null;
-            try {
-                int maxBytes = closed ? 0 : listener.permit(wantedBytes);
-                if (maxBytes > 0) {
-                    int rebuilds = source.aborted().rebuilds();
-                    batches = source.log()
-                            .read(from, maxBytes, visibleEnd, source.runtime().allocator(), backlog.cache());
-                    if (ranges != null) {
-                        long end = endOffsetOf(batches);
-                        aborted = source.aborted().among(batches, from, end, ranges);
-                        if (source.aborted().rebuilds() != rebuilds) { // I33: the ranges cover what is in the log now.
-                            ByteBuf stale = batches;
-                            batches = readAgain(from, end, maxBytes);
-                            stale.release();
-                        }
-                    }
-                    listener.onRead(batches.capacity());
-                    source.loop().push().counters().missedTail(Reader.CONSUMER, batches.readableBytes());
-                }
-            } catch (Throwable t) {
-                failure = t;
-                if (batches != null) {
-                    batches.release();
-                    batches = null;
-                }
-            }
-            ByteBuf read = batches;
-            List<AbortedRange> found = aborted;
-            Throwable cause = failure;
-            source.loop().post(() -> finishColdGuarded(read, found, cause));
-        });
     }
 
-    /** Reads the batches that begin below {@code end}. Only an empty batch that compaction has made can reach beyond it. */
-    private ByteBuf readAgain(long from, long end, int maxBytes) throws LogException {
-        ByteBuf batches = source.log()
-                .read(from, maxBytes, Long.MAX_VALUE, source.runtime().allocator());
-        ByteBuffer bytes = batches.nioBuffer();
-        int at = 0;
-        while (at < bytes.limit() && BatchHeader.baseOffset(bytes, at) < end) {
-            at += BatchHeader.sizeInBytes(bytes, at);
-        }
-        return batches.writerIndex(batches.readerIndex() + at);
+    private Executor threads() {
+        return listener.isUrgent()
+                ? source.runtime().coldReads()
+                : source.runtime().backlog().threads();
     }
 
-    private void finishColdGuarded(@Nullable ByteBuf batches, List<AbortedRange> aborted, @Nullable Throwable failure) {
+    private interface PermittedRead {
+        ColdRead upTo(int maxBytes) throws LogException;
+    }
+
+    /** Runs on one of the {@link #threads}. */
+    private void runCold(int wantedBytes, PermittedRead permitted) {
+        ColdRead read = null;
+        Throwable failure = null;
         try {
-            finishCold(batches, aborted, failure);
+            int maxBytes = closed ? 0 : listener.permit(wantedBytes);
+            if (maxBytes > 0) {
+                read = permitted.upTo(maxBytes);
+                listener.onRead(read.buffer().capacity());
+                source.loop()
+                        .push()
+                        .counters()
+                        .missedTail(Reader.CONSUMER, read.buffer().readableBytes());
+            }
+        } catch (Throwable t) {
+            failure = t;
+            if (read != null) {
+                read.release();
+                read = null;
+            }
+        }
+        ColdRead result = read;
+        Throwable cause = failure;
+        source.loop().post(() -> finishColdGuarded(result, cause));
+    }
+
+    private void finishColdGuarded(@Nullable ColdRead read, @Nullable Throwable failure) {
+        try {
+            finishCold(read, failure);
         } catch (Throwable t) {
             source.failed(t);
         }
     }
 
-    private void finishCold(@Nullable ByteBuf batches, List<AbortedRange> aborted, @Nullable Throwable failure) {
+    private void finishCold(@Nullable ColdRead read, @Nullable Throwable failure) {
         reading = false;
-        if (closed || ended || batches == null) {
-            if (batches != null) {
-                batches.release();
+        if (closed || ended || read == null) {
+            if (read != null) {
+                read.release();
             } else if (failure != null && !closed && !ended) {
-                endByColdFailure(failure);
+                onColdFailure(failure);
             } else {
                 pump();
             }
             return;
         }
-        long end = endOffsetOf(batches);
+        ByteBuf batches = read.buffer();
+        long end = read.endOffset();
         if (end <= position) {
             batches.release();
             if (!source.isLeader()) { // After a restart, its high watermark can lie inside a compacted batch.
@@ -429,13 +470,26 @@ public final class PartitionReader {
         if (!listener.isUrgent()) {
             pace.read(batches.readableBytes(), visibleEnd() - end, source.loop().nowNanos());
         }
-        deliver(batches, aborted, System.nanoTime() - readStartNanos);
+        deliver(batches, read.aborted(), System.nanoTime() - readStartNanos);
         pump();
     }
 
-    private void endByColdFailure(Throwable failure) {
+    private void onColdFailure(Throwable failure) {
         if (!source.isLeader()) {
             deferToLeader();
+            return;
+        }
+        Tiers tiers = source.tiers();
+        if (wasRemote
+                ? position < tiers.logStartOffset()
+                : tiers.spansStore() && position < source.log().localStartOffset()) {
+            paused = false; // O10: retention has overtaken the read, which continues remotely or is out of range.
+            pump();
+            return;
+        }
+        if (wasRemote) {
+            OffsetAnswer.Refused refused = tiers.refusal(failure); // O9
+            end(refused.reason(), refused.message());
             return;
         }
         if (!(failure instanceof LogException storage)) {
@@ -453,15 +507,6 @@ public final class PartitionReader {
 
     private String message(LogException cause) {
         return "partition " + source.name() + ": " + cause.getMessage();
-    }
-
-    private static long endOffsetOf(ByteBuf batches) {
-        ByteBuffer bytes = batches.nioBuffer();
-        long end = Long.MIN_VALUE;
-        for (int at = 0; at < bytes.limit(); at += BatchHeader.sizeInBytes(bytes, at)) {
-            end = BatchHeader.nextOffset(bytes, at);
-        }
-        return end;
     }
 
     /** Ends the reader, and tells the listener why. */

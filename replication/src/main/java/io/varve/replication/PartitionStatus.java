@@ -11,14 +11,26 @@ public record PartitionStatus(Role state, String detail, int leaderEpoch, int pa
     /**
      * The offsets and the size of the log. The end offsets are exclusive.
      *
-     * @param logStartOffset the first offset that still exists
+     * @param logStartOffset the first offset that can be read from either tier; 0 on a replica that does not know the remote records (O9)
      * @param highWatermark the end of the committed records
      * @param logEndOffset the end of the log, including batches that are not written yet
      * @param flushedEndOffset the end of the flushed records
      * @param sizeBytes the size of the log on disk
+     * @param localStartOffset the first offset on disk
      */
     public record Positions(
-            long logStartOffset, long highWatermark, long logEndOffset, long flushedEndOffset, long sizeBytes) {}
+            long logStartOffset,
+            long highWatermark,
+            long logEndOffset,
+            long flushedEndOffset,
+            long sizeBytes,
+            long localStartOffset) {
+        /** Creates the positions of a log without remote records. */
+        public Positions(
+                long logStartOffset, long highWatermark, long logEndOffset, long flushedEndOffset, long sizeBytes) {
+            this(logStartOffset, highWatermark, logEndOffset, flushedEndOffset, sizeBytes, logStartOffset);
+        }
+    }
 
     public boolean isHealthy() {
         return detail.isEmpty() && state != Role.FAILED && state != Role.RESIGNED;

@@ -21,6 +21,9 @@ public interface ReadListener {
         return wantedBytes;
     }
 
+    /** Called when the object store keeps the reader waiting. It should lose any turn that a resume gave it, and will ask for a permit again (O10). */
+    default void onStoreWait() {}
+
     /** Reports the {@link Delivery#memoryBytes} of a permitted read, directly after it and on the same thread. */
     default void onRead(int memoryBytes) {}
 

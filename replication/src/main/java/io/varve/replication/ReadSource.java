@@ -5,7 +5,7 @@ import io.varve.storage.LogTail;
 import io.varve.storage.PartitionLog;
 import org.jspecify.annotations.Nullable;
 
-/** The partition as its readers see it. Confined to the partition loop, except for {@link #log()}, {@link #runtime()} and {@link #loop()}. */
+/** The partition as its readers see it. Confined to the partition loop, except for {@link #log()}, {@link #tiers()}, {@link #runtime()} and {@link #loop()}. */
 interface ReadSource {
     String name();
 
@@ -14,6 +14,8 @@ interface ReadSource {
     PartitionRuntime runtime();
 
     PartitionLog log();
+
+    Tiers tiers();
 
     LogTail tail();
 

@@ -5,6 +5,7 @@ import io.varve.replication.leader.FollowerView;
 import io.varve.replication.leader.Leader;
 import io.varve.replication.port.ReplicaStatus;
 import io.varve.replication.replica.Replica;
+import io.varve.storage.EpochEntry;
 import io.varve.storage.LogTail;
 import io.varve.storage.PartitionLog;
 import java.util.Collections;
@@ -23,6 +24,7 @@ final class Readers implements ReadSource {
     private final Partition partition;
     private final Replica replica;
     private final PartitionLog log;
+    private final Tiers tiers;
     private final LogTail tail;
     private final PartitionRuntime runtime;
     private final AbortedIndex aborted;
@@ -37,14 +39,15 @@ final class Readers implements ReadSource {
     Readers(
             Partition partition,
             Replica replica,
-            PartitionLog log,
+            Tiers tiers,
             LogTail tail,
             PartitionRuntime runtime,
             AbortedIndex aborted,
             Consumer<Throwable> onFailure) {
         this.partition = partition;
         this.replica = replica;
-        this.log = log;
+        this.log = tiers.log();
+        this.tiers = tiers;
         this.tail = tail;
         this.runtime = runtime;
         this.aborted = aborted;
@@ -110,7 +113,41 @@ final class Readers implements ReadSource {
 
     OffsetAnswer firstOffset() {
         OffsetAnswer.Refused refused = whyNotReadable(Append.ANY_EPOCH, false);
-        return refused != null ? refused : found(log.logStartOffset());
+        if (refused == null) {
+            refused = tiers.whyStartUnknown(); // O9
+        }
+        return refused != null ? refused : found(tiers.logStartOffset());
+    }
+
+    OffsetAnswer firstLocalOffset() {
+        OffsetAnswer.Refused refused = whyNotReadable(Append.ANY_EPOCH, false);
+        return refused != null ? refused : found(log.localStartOffset());
+    }
+
+    /** Returns the last remote record, or else the first one that waits for its upload, with its own leader epoch. */
+    OffsetAnswer uploadBoundary(boolean isLastRemote) {
+        OffsetAnswer.Refused refused = whyNotReadable(Append.ANY_EPOCH, false);
+        RemoteLog.Status remote = tiers.status();
+        if (refused == null && tiers.leader() != null) {
+            refused = tiers.whyManifestUnknown(remote); // O9
+        }
+        if (refused != null) {
+            return refused;
+        }
+        if (!remote.isKnown() || (isLastRemote && remote.endOffset() <= remote.logStartOffset())) {
+            return new OffsetAnswer.Found(-1, OffsetAnswer.NO_TIMESTAMP, -1);
+        }
+        long offset = isLastRemote ? remote.endOffset() - 1 : Math.max(remote.endOffset(), tiers.logStartOffset());
+        return new OffsetAnswer.Found(offset, OffsetAnswer.NO_TIMESTAMP, EpochEntry.epochAt(tiers.epochs(), offset));
+    }
+
+    /** Returns where the records of this epoch and of older ones end, with the newest of those epochs (P32, O11). */
+    OffsetAnswer endOfEpoch(int epoch) {
+        OffsetAnswer.Refused refused = whyNotReadable(Append.ANY_EPOCH, false);
+        if (refused == null && log.epochChain().stream().allMatch(entry -> entry.leaderEpoch() > epoch)) {
+            refused = tiers.whyStartUnknown(); // O9
+        }
+        return refused != null ? refused : tiers.endOfEpoch(epoch);
     }
 
     OffsetAnswer latestOffset(ReadIsolation isolation) {
@@ -223,6 +260,11 @@ final class Readers implements ReadSource {
     @Override
     public PartitionLog log() {
         return log;
+    }
+
+    @Override
+    public Tiers tiers() {
+        return tiers;
     }
 
     @Override

@@ -2,6 +2,7 @@
 package io.varve.replication;
 
 import io.varve.storage.Durability;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The settings of a replica's topic and node. All except the first two may change while the replica runs. <i>Immutable.</i>
@@ -12,6 +13,7 @@ import io.varve.storage.Durability;
  * @param timestamps the allowed range of producers' timestamps, which is ignored with {@code logAppendTime}
  * @param maxBatchBytes the topic's {@code max.message.bytes}
  * @param stagedBytesMax appends are rejected while this many bytes wait to be written
+ * @param tiering null unless the topic is tiered
  */
 public record ReplicaSettings(
         int nodeId,
@@ -19,13 +21,29 @@ public record ReplicaSettings(
         boolean logAppendTime,
         TimestampBounds timestamps,
         int maxBatchBytes,
-        long stagedBytesMax) {
+        long stagedBytesMax,
+        @Nullable TierSettings tiering) {
     /** Enough for half a second of a fast disk; beyond it a queue only adds latency. */
     public static final long DEFAULT_STAGED_BYTES_MAX = 64L << 20;
 
-    /** Creates the settings of a topic that accepts any timestamp. */
+    /** Creates the settings of an untiered topic. */
+    public ReplicaSettings(
+            int nodeId,
+            Durability durability,
+            boolean logAppendTime,
+            TimestampBounds timestamps,
+            int maxBatchBytes,
+            long stagedBytesMax) {
+        this(nodeId, durability, logAppendTime, timestamps, maxBatchBytes, stagedBytesMax, null);
+    }
+
+    /** Creates the settings of an untiered topic that accepts any timestamp. */
     public ReplicaSettings(
             int nodeId, Durability durability, boolean logAppendTime, int maxBatchBytes, long stagedBytesMax) {
         this(nodeId, durability, logAppendTime, TimestampBounds.NONE, maxBatchBytes, stagedBytesMax);
+    }
+
+    public ReplicaSettings withTiering(@Nullable TierSettings value) {
+        return new ReplicaSettings(nodeId, durability, logAppendTime, timestamps, maxBatchBytes, stagedBytesMax, value);
     }
 }

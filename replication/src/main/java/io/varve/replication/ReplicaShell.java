@@ -38,6 +38,7 @@ final class ReplicaShell extends LoopMember {
     private final ProducerSnapshotter snapshots;
     final ProducerOwner producers;
     final Replica replica;
+    final Tiers tiers;
     private final LogUpkeep upkeep;
     private final int nodeId;
     private final Readers readers;
@@ -69,8 +70,9 @@ final class ReplicaShell extends LoopMember {
         this.tail = loop.tailCache().newTail();
         this.snapshots = new ProducerSnapshotter(partition.name(), log, runtime.coldReads());
         this.producers = new ProducerOwner(partition.name(), runtime.node().producerMemory());
+        this.tiers = new Tiers(partition, log);
         LoopLog replicaLog =
-                new LoopLog(producers, log, tail, loop, runtime, snapshots, this::touched, this::hasOtherCopy);
+                new LoopLog(producers, tiers, tail, loop, runtime, snapshots, this::touched, this::hasOtherCopy);
         this.replica = new Replica(
                 partition.name(),
                 log.id(),
@@ -79,9 +81,9 @@ final class ReplicaShell extends LoopMember {
                 replicaLog,
                 new Port(),
                 runtime.probe().leaderSettings());
-        this.upkeep = new LogUpkeep(replica, log, loop, snapshots, this::touched);
+        this.upkeep = new LogUpkeep(replica, tiers, loop, snapshots, this::touched);
         this.aborted = new AbortedIndex(producers, log, replica, loop, snapshots);
-        this.readers = new Readers(partition, replica, log, tail, runtime, aborted, this::failed);
+        this.readers = new Readers(partition, replica, tiers, tail, runtime, aborted, this::failed);
         this.lastStableOffset = replica.lastStableOffset();
         this.highWatermark = replica.highWatermark();
         this.logEndOffset = log.stagedEndOffset();
@@ -171,6 +173,14 @@ final class ReplicaShell extends LoopMember {
         replica.isolated(isolated);
         readers.isolated(isolated);
         touched();
+    }
+
+    void configure(ReplicaSettings changed) {
+        replica.configure(changed);
+        LeaderTier tier = tiers.leader();
+        if (tier != null && changed.tiering() != null) {
+            tier.configure(changed.tiering());
+        }
     }
 
     void diskFull(@Nullable String why) {
@@ -419,9 +429,22 @@ final class ReplicaShell extends LoopMember {
         }
 
         @Override
+        public RemoteLog openRemoteLog(PartitionState state, TierSettings tiering, boolean reconciles) {
+            tiers.setLeader(null); // The previous epoch may have ended in this same event.
+            LeaderTier tier = new LeaderTier(partition, readers, state, tiering, reconciles);
+            tiers.setLeader(tier);
+            return tier.remote();
+        }
+
+        @Override
         public void roleChanged(ReplicaStatus now) {
             readers.roleChanged(now);
             publish();
+            LeaderTier tier = tiers.leader();
+            boolean leads = now.role() == Role.LEADING || now.role() == Role.STARTING;
+            if (tier != null && !(leads && tier.leaderEpoch() == now.leaderEpoch())) {
+                tiers.setLeader(null);
+            }
             reportLeadership(now.role() == Role.LEADING ? now.leaderEpoch() : 0);
         }
     }

@@ -76,12 +76,12 @@ public interface PartitionLog {
     /** Returns the offset below which this replica has compacted the log. No aborted record is left there (T19). */
     long compactedEndOffset();
 
-    /** Returns the first offset that is served. */
+    /** Returns the first offset that this log serves. A tiered partition may have earlier records in the object store. */
     long logStartOffset();
 
     /**
-     * Returns the first offset that can be read from this node's segments. Code that reads or replays the files starts here, and code that answers
-     * a client or a replica uses {@link #logStartOffset()}. The two are equal, because all records are stored locally.
+     * Returns the first offset that can be read from this node's segments. It is another name for {@link #logStartOffset()}, for code that
+     * must tell it from the first offset that a client of a tiered partition can read.
      */
     default long localStartOffset() {
         return logStartOffset();
@@ -98,6 +98,12 @@ public interface PartitionLog {
 
     /** Returns the total size of the segments. */
     long sizeBytes();
+
+    /**
+     * Returns the approximate size of the written batches from {@code offset} on. It reads no file: the result is exact where a recent read has
+     * ended, and elsewhere the position in the segment is interpolated.
+     */
+    long sizeBytesFrom(long offset);
 
     /** Returns the number of segments. */
     int segmentCount();
@@ -228,7 +234,13 @@ public interface PartitionLog {
      *
      * @param nowMillis the time from a clock that does not jump ahead; see {@link RetentionClock}
      */
-    long retentionStart(long nowMillis, long highWatermark) throws LogException;
+    default long retentionStart(long nowMillis, long highWatermark) throws LogException {
+        LogSettings limits = settings();
+        return retentionStart(nowMillis, highWatermark, limits.retentionBytes(), limits.retentionMillis());
+    }
+
+    /** As {@link #retentionStart(long, long)}, for other limits than those of the settings. It retains the records from {@code endOffset} on. */
+    long retentionStart(long nowMillis, long endOffset, long limitBytes, long limitMillis) throws LogException;
 
     /** Returns whether a pass is due for the segments below {@code stableOffset}. This method may block on file I/O. */
     boolean isCompactionDue(long nowMillis, long stableOffset);

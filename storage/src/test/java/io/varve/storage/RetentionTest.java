@@ -37,6 +37,21 @@ class RetentionTest extends LogFixture {
     }
 
     @Test
+    void shouldApplyOtherLimitsOnlyBelowTheGivenEnd() throws Exception { // O6
+        assertThat(log.retentionStart(5000, 7, 0, NOTHING_ELSE)).isEqualTo(6);
+        assertThat(log.retentionStart(5000, 7, NOTHING_ELSE, 100)).isEqualTo(7);
+        assertThat(log.retentionStart(5000, 7)).isZero();
+    }
+
+    @Test
+    void shouldTellTheSizeOfTheRecordsFromAnOffset() {
+        long record = log.sizeBytes() / 10;
+        for (int offset = 0; offset <= 11; offset++) {
+            assertThat(log.sizeBytesFrom(offset)).isEqualTo(Math.max(0, 10 - offset) * record);
+        }
+    }
+
+    @Test
     void shouldServeNoBatchWhoseNewestRecordIsTooOldWhereverItsSegmentEnds() throws Exception {
         long record = log.sizeBytes() / 10;
         log.configure(SETTINGS.withRetention(NOTHING_ELSE, 100));

@@ -25,7 +25,6 @@ import io.varve.replication.ReadIsolation;
 import io.varve.replication.RejectReason;
 import io.varve.replication.Role;
 import io.varve.replication.producer.ProducerView;
-import io.varve.storage.EpochEntry;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -39,6 +38,12 @@ public final class PartitionQueries {
     /** A position in a partition that is not a timestamp. */
     public enum Position {
         EARLIEST,
+        /** The first offset on the leader's disk. */
+        EARLIEST_LOCAL,
+        /** The last offset in the object store, or -1. */
+        LATEST_TIERED,
+        /** The offset at which the next upload begins, or -1 for an untiered partition. */
+        EARLIEST_PENDING_UPLOAD,
         LATEST,
         MAX_TIMESTAMP
     }
@@ -72,6 +77,9 @@ public final class PartitionQueries {
                         partition,
                         switch (position) {
                             case EARLIEST -> partition.beginning();
+                            case EARLIEST_LOCAL -> partition.localBeginning();
+                            case LATEST_TIERED -> partition.lastUploaded();
+                            case EARLIEST_PENDING_UPLOAD -> partition.firstPendingUpload();
                             case LATEST -> partition.end(isolation);
                             case MAX_TIMESTAMP -> partition.atNewestTime(isolation);
                         }));
@@ -94,16 +102,8 @@ public final class PartitionQueries {
             if (epoch < 0 || epoch > now.leaderEpoch()) {
                 return CompletableFuture.completedFuture(new EpochEnd(-1, -1));
             }
-            return partition.epochs().thenApply(epochs -> {
-                int previous = epoch; // It stands for itself if all earlier records are gone.
-                for (EpochEntry entry : epochs) {
-                    if (entry.leaderEpoch() > epoch) {
-                        return new EpochEnd(previous, entry.startOffset());
-                    }
-                    previous = entry.leaderEpoch();
-                }
-                return new EpochEnd(epoch, now.positions().logEndOffset());
-            });
+            return found(partition, partition.endOfEpoch(epoch))
+                    .thenApply(end -> new EpochEnd(end.leaderEpoch(), end.offset()));
         });
     }
 

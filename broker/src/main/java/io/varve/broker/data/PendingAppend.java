@@ -29,7 +29,7 @@ public abstract class PendingAppend extends PartitionWriter.Write {
 
     /** The partition's current log start offset; -1 if the batch did not reach a partition. */
     protected final long logStartOffset() {
-        return partition == null ? -1 : partition.status().positions().logStartOffset();
+        return partition == null ? -1 : partition.logStartOffset();
     }
 
     @Override
@@ -41,7 +41,11 @@ public abstract class PendingAppend extends PartitionWriter.Write {
     protected final void onAnswer(AppendResult result) {
         if (result instanceof AppendResult.Appended appended) {
             Objects.requireNonNull(appender).appended(this, System.nanoTime() - arrivedNanos);
-            onAppended(appended);
+            long start = logStartOffset(); // The leader reports the local start.
+            onAppended(
+                    start < 0 || start >= appended.logStartOffset()
+                            ? appended
+                            : new AppendResult.Appended(appended.baseOffset(), appended.logAppendTimeMillis(), start));
         } else if (result instanceof AppendResult.Rejected rejected) {
             fail(PartitionErrors.of(rejected, expectedEndOffset));
         } else {

@@ -99,7 +99,7 @@ public final class ReadHandle implements AutoCloseable {
     }
 
     public long logStartOffset() {
-        return partition.status().positions().logStartOffset();
+        return partition.logStartOffset();
     }
 
     /** Stops reading, and releases the charge of all deliveries that were not sent. Idempotent. */
@@ -118,6 +118,11 @@ public final class ReadHandle implements AutoCloseable {
         @Override
         public int permit(int wantedBytes) {
             return session.permit(ReadHandle.this, wantedBytes);
+        }
+
+        @Override
+        public void onStoreWait() {
+            session.passTurn(ReadHandle.this);
         }
 
         @Override

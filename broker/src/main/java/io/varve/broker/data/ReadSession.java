@@ -260,6 +260,15 @@ public final class ReadSession implements AutoCloseable {
         }
     }
 
+    /** O10: the connection's other partitions do not wait for the object store. The connection keeps its place in the budget's queue. */
+    void passTurn(ReadHandle handle) {
+        synchronized (budget) {
+            if (waiting.remove(handle)) {
+                resumeFirst();
+            }
+        }
+    }
+
     void demand(ReadHandle handle, boolean isDemanded) {
         synchronized (budget) {
             handle.isDemanded = isDemanded;

@@ -13,6 +13,7 @@ import io.varve.replication.ReadRequest;
 import io.varve.replication.RejectReason;
 import java.nio.ByteBuffer;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 
 /** Finds a record's timestamp in the header of its batch, without decompressing it. */
 final class RecordTimes {
@@ -20,6 +21,9 @@ final class RecordTimes {
 
     /** The most transaction markers and empty batches that one query skips. */
     private static final int SKIPPED_MAX = 64;
+
+    /** Descriptions of groups and queues ask for times, and must not wait for a hanging object store. */
+    private static final int STORE_WAIT_SECONDS = 3;
 
     /** @param skipTo the offset after the batch if it has no record for applications, or else -1 */
     private record Batch(OffsetAnswer answer, long skipTo) {}
@@ -46,7 +50,12 @@ final class RecordTimes {
                     @Override
                     public void onDelivery(Delivery delivery) {
                         try {
-                            answer.complete(found(offset, delivery));
+                            if (delivery.sizeBytes() > 0 || offset >= delivery.highWatermark()) {
+                                answer.complete(found(offset, delivery));
+                            } else { // O10: the reader waits for the object store.
+                                var unused = answer.completeOnTimeout(
+                                        late(partition, offset), STORE_WAIT_SECONDS, TimeUnit.SECONDS);
+                            }
                         } finally {
                             delivery.batches().release();
                         }
@@ -60,6 +69,12 @@ final class RecordTimes {
         return answer.whenComplete((done, failure) -> {
             var unused = reader.thenAccept(PartitionReader::close);
         });
+    }
+
+    private static Batch late(Partition partition, long offset) {
+        String message = "partition %s: the object store did not return the record at offset %d within %d s"
+                .formatted(partition.name(), offset, STORE_WAIT_SECONDS);
+        return new Batch(new OffsetAnswer.Refused(RejectReason.KAFKA_STORAGE_ERROR, message), -1);
     }
 
     private static Batch found(long offset, Delivery delivery) {

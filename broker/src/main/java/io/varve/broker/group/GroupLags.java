@@ -2,6 +2,7 @@
 package io.varve.broker.group;
 
 import io.varve.broker.data.PartitionQueries;
+import io.varve.proto.v1.ErrorReason;
 import io.varve.proto.v1.GroupDescription;
 import io.varve.proto.v1.GroupOffset;
 import io.varve.proto.v1.OffsetQuery;
@@ -61,7 +62,9 @@ record GroupLags(PartitionQueries offsets, LongSupplier clockMillis) {
     }
 
     private static GroupOffset counted(GroupOffset at, OffsetResult beginning, OffsetResult end) {
-        if (beginning.hasError() || end.hasError()) {
+        // O9: while the object store is down, the lag is counted as if nothing had been deleted.
+        boolean isStoreDown = beginning.getError().getReason() == ErrorReason.ERROR_REASON_KAFKA_STORAGE_ERROR;
+        if ((beginning.hasError() && !isStoreDown) || end.hasError()) {
             return at.toBuilder()
                     .setError(end.hasError() ? end.getError() : beginning.getError())
                     .build();

@@ -199,6 +199,11 @@ public final class PartitionLogs implements DataLogs {
         }
 
         @Override
+        public void onStoreWait() {
+            passPermit(); // O10
+        }
+
+        @Override
         protected void onCounted(Delivery delivery) {
             if (delivery.sizeBytes() > 0 && close()) {
                 // A heap copy needs no release, even if the node stops before it is parsed.
@@ -240,6 +245,11 @@ public final class PartitionLogs implements DataLogs {
         }
 
         private void finish(@Nullable Page page) {
+            passPermit();
+            done.accept(page);
+        }
+
+        private void passPermit() {
             synchronized (permitted) {
                 waiting.remove(this);
                 if (permitted.remove(this) && !waiting.isEmpty()) {
@@ -249,7 +259,6 @@ public final class PartitionLogs implements DataLogs {
                     var unused = next.reader.thenAccept(PartitionReader::resume);
                 }
             }
-            done.accept(page);
         }
     }
 }

@@ -78,12 +78,17 @@ final class CorePort implements QueuePort {
         return node.data
                 .queries()
                 .find(List.of(start, start.toBuilder().setBeginning(true).build()), QueueStateCalls.TIMEOUT)
-                .thenCompose(found -> node.states.open(request.setStartOffset(offset(found.get(0)))
-                        .setLogStartOffset(offset(found.get(1)))
-                        .build()));
+                .thenCompose(
+                        found -> node.states.open(request.setStartOffset(offset(found.get(0), start.getBeginning()))
+                                .setLogStartOffset(offset(found.get(1), true))
+                                .build()));
     }
 
-    private static long offset(OffsetResult result) {
+    /** O9: while the object store is down, an offset below the true beginning lets the queue go on with the local records, and skips none. */
+    private long offset(OffsetResult result, boolean isBeginning) {
+        if (isBeginning && result.getError().getReason() == ErrorReason.ERROR_REASON_KAFKA_STORAGE_ERROR) {
+            return logStartOffset();
+        }
         if (result.hasError()) {
             throw new BrokerException(result.getError());
         }
@@ -127,12 +132,12 @@ final class CorePort implements QueuePort {
         head = reader;
         reader.start(offset, lastReadEpoch, 0);
         // A reader without credit is silent. This query follows it through the partition's loop, so its answer
-        // comes after the end of a reader that has found the log truncated (Q18).
+        // comes after the end of a reader that has found the log truncated (Q18). It needs no object store.
         call(
-                () -> node.data.queries().offset(Caller.cluster(), target(), PartitionQueries.Position.EARLIEST),
+                () -> node.data.queries().offset(Caller.cluster(), target(), PartitionQueries.Position.EARLIEST_LOCAL),
                 (open, start) -> {
                     if (!reader.isClosed()) {
-                        open.onHead(number, new ReadResult(List.of(), start.offset()));
+                        open.onHead(number, new ReadResult(List.of(), logStartOffset()));
                     }
                 },
                 (open, error) -> open.onHeadFailed(number, error));

@@ -10,6 +10,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.varve.broker.fixture.TestDataPlane;
 import io.varve.broker.fixture.TestProducer;
+import io.varve.broker.fixture.TestRemoteLogs;
 import io.varve.broker.queue.TestWorker.Taken;
 import io.varve.broker.security.Caller;
 import io.varve.metadata.topic.TopicConfigCatalog;
@@ -74,6 +75,26 @@ class CorePortTest extends QueueFixture {
         appendOne(System.currentTimeMillis(), "new");
 
         assertThat(worker.drain(1)).containsExactly(firstOffset);
+    }
+
+    @Test
+    void shouldDiscardNoRemoteRecordWhileTheStoreIsDown() { // O9
+        TestRemoteLogs[] logs = new TestRemoteLogs[1];
+        start(setup -> {
+            setup.tiering = TestRemoteLogs.SETTINGS;
+            logs[0] = setup.remote;
+        });
+        node.fill(0, 5, 10);
+        TestRemoteLogs.Remote remote = logs[0].offload(node.partition(0), 4);
+        remote.isKnown = false;
+        remote.storeError = "the store is down";
+
+        TestWorker worker = openWorker();
+        assertThat(worker.fetch(1, Duration.ofMillis(30))).isEmpty();
+        remote.isKnown = true;
+        remote.storeError = "";
+
+        assertThat(worker.drain(5)).containsExactly(0L, 1L, 2L, 3L, 4L);
     }
 
     @Test

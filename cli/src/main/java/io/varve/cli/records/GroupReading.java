@@ -121,6 +121,7 @@ final class GroupReading {
         try {
             while (!interrupted.get() && printed < request.limit()) {
                 ConsumerRecords<byte[], byte[]> records = consumer.poll(POLL);
+                Reading.tellStorageError(console, consumer);
                 if (!records.isEmpty()) {
                     commit(consumer, print(records));
                     continue;

@@ -17,6 +17,7 @@ import io.varve.client.TopicPartition;
 import io.varve.client.VarveClient;
 import io.varve.client.errors.WakeupException;
 import io.varve.client.internal.messages.AbortMarkers;
+import io.varve.client.internal.messages.StorageErrors;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.LinkedHashMap;
@@ -102,6 +103,7 @@ final class Reading {
             while (!interrupted.get() && printed < limit && !open.isEmpty()) {
                 long before = positions(consumer);
                 ConsumerRecords<byte[], byte[]> records = consumer.poll(POLL);
+                tellStorageError(console, consumer);
                 if (records.isEmpty() && positions(consumer) == before) {
                     checkTimeout(consumer, silence);
                 } else {
@@ -116,6 +118,12 @@ final class Reading {
             // Ctrl-C.
         } finally {
             silence.close();
+        }
+    }
+
+    static void tellStorageError(Console console, Consumer<byte[], byte[]> consumer) {
+        if (consumer instanceof StorageErrors errors) {
+            errors.takeStorageError().ifPresent(message -> console.note(message + "; retrying"));
         }
     }
 

@@ -16,6 +16,9 @@ import org.jspecify.annotations.Nullable;
 
 /** One partition's batches, with the leader's check of sequences. <i>Guarded by the node's lock.</i> */
 public final class FakeLog {
+    /** How many more subscriptions fail with KAFKA_STORAGE_ERROR. */
+    public volatile int storageErrors;
+
     private final List<byte[]> batches = new ArrayList<>();
     private final List<ProducerBatch> producers = new ArrayList<>();
     private long startOffset;

@@ -75,6 +75,12 @@ final class FakeSubscribe implements StreamObserver<SubscribeRequest> {
             send(add.getSubscription(), log, node.cluster.notLeader(topic, add.getPartition()), new byte[0]);
             return;
         }
+        if (log.storageErrors > 0) {
+            log.storageErrors--;
+            Error missing = ErrorReasons.error(ErrorReason.ERROR_REASON_KAFKA_STORAGE_ERROR, "an object is missing");
+            send(add.getSubscription(), log, missing, new byte[0]);
+            return;
+        }
         long end = log.endOfEpoch(add.getLastReadEpoch());
         if (end < add.getOffset()) {
             Error truncated =

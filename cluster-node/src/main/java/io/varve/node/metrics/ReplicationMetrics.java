@@ -150,7 +150,7 @@ public record ReplicationMetrics(
         return Math.max(
                 0,
                 at.logEndOffset()
-                        - Math.max(at.logStartOffset(), follower.match().writtenEndOffset()));
+                        - Math.max(at.localStartOffset(), follower.match().writtenEndOffset()));
     }
 
     private static double secondsSince(long nanos, PartitionView view) {

@@ -4,6 +4,7 @@ package io.varve.node.partition;
 import static org.awaitility.Awaitility.await;
 
 import io.netty.buffer.UnpooledByteBufAllocator;
+import io.varve.broker.fixture.TestRemoteLogs;
 import io.varve.replication.LoopGroup;
 import io.varve.replication.NodeFacts;
 import io.varve.replication.Partition;
@@ -11,6 +12,7 @@ import io.varve.replication.PartitionEvents;
 import io.varve.replication.PartitionRuntime;
 import io.varve.replication.PeerDeliveries;
 import io.varve.replication.PeerPort;
+import io.varve.replication.RemoteLog;
 import io.varve.replication.WriteMode;
 import io.varve.replication.protocol.NodeRegistry;
 import io.varve.replication.protocol.PartitionState;
@@ -35,6 +37,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
 
 /**
  * The replicas of one partition, each with its own loop, log, compactor and simulated disk. Their messages are passed in memory, and the test acts as
@@ -43,6 +46,8 @@ import java.util.concurrent.atomic.AtomicLong;
 final class ReplicaSet implements AutoCloseable {
     private static final Path DATA = Path.of("/data");
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
+
+    final TestRemoteLogs remote = new TestRemoteLogs();
 
     private final Map<Integer, Node> nodes = new TreeMap<>();
     private final LogSettings settings;
@@ -53,6 +58,7 @@ final class ReplicaSet implements AutoCloseable {
     private int leader;
     private int leaderEpoch;
     private int partitionEpoch;
+    private int lastUncleanEpoch;
     private List<Integer> isr = List.of();
     private WriteMode mode = WriteMode.WRITABLE;
 
@@ -96,6 +102,15 @@ final class ReplicaSet implements AutoCloseable {
     void elect(Node node, WriteMode next) throws Exception {
         mode = next;
         elect(node);
+    }
+
+    /** Connects a node, and makes it the leader and the only member of the ISR. The future completes when it leads. */
+    CompletableFuture<Void> electUncleanly(Node node) {
+        link(node, true);
+        leader = node.id;
+        lastUncleanEpoch = ++leaderEpoch;
+        isr = List.of(node.id);
+        return CompletableFuture.allOf(connected().stream().map(nextMetadata()).toArray(CompletableFuture<?>[]::new));
     }
 
     /** Waits until every connected node has committed the leader's whole log. */
@@ -153,15 +168,27 @@ final class ReplicaSet implements AutoCloseable {
     }
 
     private void publish() throws Exception {
+        Function<Node, CompletableFuture<Void>> apply = nextMetadata();
+        for (Node node : connected()) {
+            get(apply.apply(node));
+        }
+    }
+
+    private Function<Node, CompletableFuture<Void>> nextMetadata() {
         PartitionState state = new PartitionState(
-                        leader, leaderEpoch, ++partitionEpoch, List.copyOf(nodes.keySet()), isr, List.of(), 1, 0)
+                        leader,
+                        leaderEpoch,
+                        ++partitionEpoch,
+                        List.copyOf(nodes.keySet()),
+                        isr,
+                        List.of(),
+                        1,
+                        lastUncleanEpoch)
                 .withMode(mode);
         Registry registry = new Registry(
                 nodes.values().stream().map(node -> node.epoch).toList(),
                 connected().stream().map(node -> node.id).toList());
-        for (Node node : connected()) {
-            get(node.partition.onMetadata(state, registry));
-        }
+        return node -> node.partition.onMetadata(state, registry);
     }
 
     static <T> T get(CompletableFuture<T> future) throws Exception {
@@ -264,6 +291,11 @@ final class ReplicaSet implements AutoCloseable {
         @Override
         public long metadataIndex() {
             return 0;
+        }
+
+        @Override
+        public RemoteLog.Opener remoteLogs() {
+            return remote;
         }
 
         @Override

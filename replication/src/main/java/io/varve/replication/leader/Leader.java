@@ -318,11 +318,12 @@ public final class Leader {
                 && followers.all().stream().allMatch(one -> one.isStreaming() || !members.contains(one.node));
     }
 
-    public LeaderState state(long lastStableOffset) {
+    /** @param logStartOffset the first offset that can be read from either tier */
+    public LeaderState state(long logStartOffset, long lastStableOffset) {
         return new LeaderState(
                 epoch.leaderEpoch,
                 epoch.mode,
-                log.logStartOffset(),
+                logStartOffset,
                 log.stagedEndOffset(),
                 highWatermark,
                 lastStableOffset,

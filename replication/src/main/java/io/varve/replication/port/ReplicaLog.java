@@ -15,8 +15,13 @@ import org.jspecify.annotations.Nullable;
  * change is in flight. <i>Confined to the replica's loop.</i>
  */
 public interface ReplicaLog {
-    /** Returns the first offset that is served. */
+    /** Returns the first offset on this node, which is the local start of a tiered partition. */
     long logStartOffset();
+
+    /** Returns whether the records below {@link #logStartOffset()} can be in an object store. {@link #retain} then applies local retention (O6). */
+    default boolean spansStore() {
+        return false;
+    }
 
     /**
      * Returns a log start offset that is known to survive a power loss (P45). It is at most {@link #logStartOffset()}.

@@ -2,7 +2,10 @@
 package io.varve.replication.port;
 
 import io.varve.replication.InvariantException;
+import io.varve.replication.RemoteLog;
+import io.varve.replication.TierSettings;
 import io.varve.replication.protocol.InSyncProposal;
+import io.varve.replication.protocol.PartitionState;
 import io.varve.replication.protocol.PeerStream;
 import io.varve.replication.protocol.ReplicaMessage;
 
@@ -75,6 +78,11 @@ public interface ReplicaPort {
     /** Returns whether consumers were sent to this follower, which then needs every new high watermark at once (P56). */
     default boolean hasConsumers(int node) {
         return false;
+    }
+
+    /** Opens the remote log of a tiered partition that this replica is about to lead. The node closes it when the epoch ends. */
+    default RemoteLog openRemoteLog(PartitionState state, TierSettings tiering, boolean reconciles) {
+        throw new InvariantException("this node cannot lead tiered partitions");
     }
 
     /** Reports that the role or the epoch in {@code Replica.status()} has changed. */

@@ -280,7 +280,7 @@ public final class Replica {
 
     /** Deletes the records below the high watermark that are past the topic's retention. Only a leader does this. */
     public void retain(long nowMillis, StartMoved moved) {
-        if (current.leader != null && current.leader.mode() == WriteMode.MIRROR) { // X12: the link trims it.
+        if (current.leader != null && current.leader.mode() == WriteMode.MIRROR && !log.spansStore()) { // X12, O20
             moved.moved(log.logStartOffset());
         } else if (current.leader != null) {
             event(() -> roles.startMoves().retain(nowMillis, roles.highWatermark(), moved));

@@ -63,7 +63,7 @@ final class RoleState {
     /** Returns why the replica is not the leader, for the message of a rejection. */
     String whyNotLeading() {
         if (role == Role.STARTING) {
-            return "its leader is starting";
+            return problem.equals(RemoteStart.WAITING) ? problem : "its leader is starting";
         }
         if (!problem.isEmpty()) {
             return problem;

@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Changes a replica's role as the metadata requires, and prepares its log for the role. It runs one step at a time, in the order: reopen,
- * truncate, replay the producers, lead. Each epoch in which the replica leads has its own {@link Leader}.
+ * truncate, replay the producers, open the remote log, lead. Each epoch in which the replica leads has its own {@link Leader}.
  * <i>Confined to the partition loop.</i>
  */
 final class Roles {
@@ -40,6 +40,7 @@ final class Roles {
     private final LogWork work;
     private final Truncation truncation;
     private final StartMoves startMoves;
+    private final RemoteStart remoteStart;
     private final PendingResignation resignation;
     private final FoundDamage damage;
     private final LogFailures failures;
@@ -79,6 +80,7 @@ final class Roles {
         this.failures = new LogFailures(
                 name, log, isLogFailed, current, producers, follower, resignation, this::cancelTruncation);
         this.truncation = new Truncation(name, log, producers, follower, work, failures::onChangeFailed, this::advance);
+        this.remoteStart = new RemoteStart(current, log, port, follower, events);
     }
 
     void configure(ReplicaSettings changed) {
@@ -207,6 +209,9 @@ final class Roles {
     }
 
     private void lead() {
+        if (!remoteStart.advance(isWritten() && !startMoves.isMoving())) { // O5
+            return;
+        }
         PartitionState now = current.metadata;
         NodeRegistry registry = members;
         if (now == null || registry == null) {

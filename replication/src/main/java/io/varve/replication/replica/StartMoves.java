@@ -63,6 +63,10 @@ final class StartMoves {
         }
     }
 
+    boolean isMoving() {
+        return inProgress > 0;
+    }
+
     /** Trims to {@code offset}, or to the high watermark if that is lower or the offset is negative. */
     void trim(long offset, long highWatermark, StartMoved moved) {
         log.moveStart(

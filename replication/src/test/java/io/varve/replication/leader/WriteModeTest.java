@@ -58,17 +58,17 @@ class WriteModeTest {
         leader.append(append(TestBatches.transactional(LOCAL, 0, -1, 1)), 0, 0);
         commit();
         lead(WriteMode.READ_ONLY, 1);
-        assertThat(leader.state(0).openTransactions()).hasSize(1);
+        assertThat(leader.state(0, 0).openTransactions()).hasSize(1);
 
         sendMarker();
         sendMarker();
-        assertThat(leader.state(0).isCommitted()).isFalse();
+        assertThat(leader.state(0, 0).isCommitted()).isFalse();
         commit();
         sendMarker();
 
         assertThat(outcomes()).containsExactly("appended", "LEADER_NOT_AVAILABLE", "appended", "appended");
         assertThat(log.chunks).hasSize(2);
-        assertThat(leader.state(0).openTransactions()).isEmpty();
+        assertThat(leader.state(0, 0).openTransactions()).isEmpty();
     }
 
     @Test

@@ -48,6 +48,24 @@ final class BatchFinder {
         known.set(slot(offset), new ReadPosition(segment, offset, position));
     }
 
+    /** Estimates the size of the segment from {@code offset} on, between the nearest cached position below it and the segment's end. */
+    long estimateBytesFrom(Segment segment, long offset) {
+        if (offset <= segment.baseOffset()) {
+            return segment.sizeBytes();
+        }
+        ReadPosition nearest = new ReadPosition(segment, segment.baseOffset(), 0);
+        AtomicReferenceArray<ReadPosition> known = readPositions;
+        for (int i = 0; known != null && i < CACHED_POSITIONS; i++) {
+            ReadPosition one = known.get(i);
+            if (one != null && one.segment == segment && one.offset <= offset && one.offset > nearest.offset) {
+                nearest = one;
+            }
+        }
+        long end = segment.endOffset();
+        double share = end <= offset ? 0 : (double) (end - offset) / (end - nearest.offset);
+        return (long) Math.ceil(share * Math.max(0, segment.sizeBytes() - nearest.position));
+    }
+
     private static int slot(long offset) {
         return (int) (offset & (CACHED_POSITIONS - 1));
     }

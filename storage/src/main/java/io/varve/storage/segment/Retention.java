@@ -84,17 +84,17 @@ final class Retention {
     }
 
     /** Returns the log start offset that retention calls for. */
-    long start(long nowMillis, long highWatermark) throws LogException {
+    long start(long nowMillis, long highWatermark, long limitBytes, long limitMillis) throws LogException {
         state.health.requireReadable();
         // Read before the segments, which are published first.
         long end = Math.min(highWatermark, state.offsets.writtenEnd());
         Segments segments = state.segments();
-        long start = Math.max(state.offsets.start(), startBySize(segments, end));
-        return startByTime(segments, start, end, nowMillis); // what the size limit retains may have expired
+        long start = Math.max(state.offsets.start(), startBySize(segments, end, limitBytes));
+        // What the size limit retains may have expired.
+        return startByTime(segments, start, end, nowMillis, limitMillis);
     }
 
-    private long startBySize(Segments segments, long end) {
-        long limit = state.settings().retentionBytes();
+    private long startBySize(Segments segments, long end, long limit) {
         long start = 0;
         if (limit == LogSettings.UNLIMITED) {
             return start;
@@ -110,8 +110,8 @@ final class Retention {
         return start;
     }
 
-    private long startByTime(Segments segments, long logStart, long end, long nowMillis) throws LogException {
-        long limit = state.settings().retentionMillis();
+    private long startByTime(Segments segments, long logStart, long end, long nowMillis, long limit)
+            throws LogException {
         long cutoff = nowMillis - limit;
         long start = logStart;
         int truncationStamp = state.offsets.truncationStamp();

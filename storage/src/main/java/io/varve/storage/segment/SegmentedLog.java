@@ -185,6 +185,16 @@ public final class SegmentedLog implements PartitionLog {
     }
 
     @Override
+    public long sizeBytesFrom(long offset) {
+        long bytes = 0;
+        List<Segment> all = state.segments().all();
+        for (int i = all.size() - 1; i >= 0 && all.get(i).endOffset() > offset; i--) {
+            bytes += reads.finder().estimateBytesFrom(all.get(i), offset);
+        }
+        return bytes;
+    }
+
+    @Override
     public int segmentCount() {
         return state.segments().all().size();
     }
@@ -283,8 +293,8 @@ public final class SegmentedLog implements PartitionLog {
     }
 
     @Override
-    public long retentionStart(long nowMillis, long highWatermark) throws LogException {
-        return retention.start(nowMillis, highWatermark);
+    public long retentionStart(long nowMillis, long endOffset, long limitBytes, long limitMillis) throws LogException {
+        return retention.start(nowMillis, endOffset, limitBytes, limitMillis);
     }
 
     @Override

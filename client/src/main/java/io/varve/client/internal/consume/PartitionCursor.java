@@ -50,6 +50,9 @@ final class PartitionCursor {
     @Nullable
     ErrorDetails failure;
 
+    /** The last storage error that was logged, so that its retries are not. */
+    String storageError = "";
+
     /** Whether the failure stays until a seek. */
     boolean stuck;
 

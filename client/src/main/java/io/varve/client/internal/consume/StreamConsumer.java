@@ -25,6 +25,7 @@ import io.varve.client.internal.InternalErrors;
 import io.varve.client.internal.MembershipSettings;
 import io.varve.client.internal.OffsetLookup;
 import io.varve.client.internal.messages.AbortMarkers;
+import io.varve.client.internal.messages.StorageErrors;
 import io.varve.proto.v1.GroupSubscription;
 import java.time.Duration;
 import java.time.Instant;
@@ -45,7 +46,7 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** {@link Consumer} over Subscribe streams. */
-public final class StreamConsumer<K, V> implements Consumer<K, V>, AbortMarkers {
+public final class StreamConsumer<K, V> implements Consumer<K, V>, AbortMarkers, StorageErrors {
     private final ClientContext context;
     private final ConsumerSettings settings;
     private final OffsetLookup lookup;
@@ -339,6 +340,11 @@ public final class StreamConsumer<K, V> implements Consumer<K, V>, AbortMarkers 
     @Override
     public boolean hasPassedAbortMarker() {
         return counts.hasPassedAbortMarker;
+    }
+
+    @Override
+    public Optional<String> takeStorageError() {
+        return subscriptions.takeStorageError();
     }
 
     @Override

@@ -25,6 +25,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
@@ -48,6 +49,7 @@ final class Subscriptions implements SubscribeCall.Events, Cluster.News {
     private final Map<Integer, SubscribeCall> streams = new HashMap<>();
     private final Set<String> news = new HashSet<>();
     private int lastSubscription;
+    private Optional<String> newStorageError = Optional.empty();
 
     Subscriptions(ClientContext context, ConsumerSettings settings, OffsetLookup lookup, ConsumerCounts counts) {
         this.context = context;
@@ -241,6 +243,12 @@ final class Subscriptions implements SubscribeCall.Events, Cluster.News {
         }
     }
 
+    Optional<String> takeStorageError() {
+        Optional<String> taken = newStorageError;
+        newStorageError = Optional.empty();
+        return taken;
+    }
+
     private void refused(PartitionCursor cursor, int node, ErrorDetails error, long now) {
         cursor.backOff(now);
         int preferred = preferredReplica(error);
@@ -255,6 +263,11 @@ final class Subscriptions implements SubscribeCall.Events, Cluster.News {
                 truncated(cursor, error);
             }
         } else if (error.retriable()) {
+            if (error.reason().equals("KAFKA_STORAGE_ERROR") && !error.message().equals(cursor.storageError)) {
+                cursor.storageError = error.message(); // A missing remote object lasts until an operator acts (O9).
+                newStorageError = Optional.of(error.message());
+                log.warn("{}; the consumer keeps retrying", error.message());
+            }
             context.cluster().learnFrom(error);
             int leader = leader(cursor);
             if (leader != 0 && leader != node) {

@@ -55,27 +55,25 @@ public record ListOffsets(PartitionQueries queries) implements Handler<ListOffse
         if (asked.timestamp() >= 0) {
             return queries.offset(call.caller(), target, asked.timestamp(), isolation);
         }
-        Position position = isEarliest(asked.timestamp()) ? Position.EARLIEST : Position.LATEST;
-        return queries.offset(
-                call.caller(),
-                target,
-                asked.timestamp() == ListOffsetsRequest.MAX_TIMESTAMP ? Position.MAX_TIMESTAMP : position,
-                isolation);
+        return queries.offset(call.caller(), target, position(asked.timestamp()), isolation);
     }
 
-    /** There is no tiered storage, so all records are local. */
-    private static boolean isEarliest(long timestamp) {
-        return timestamp == ListOffsetsRequest.EARLIEST_TIMESTAMP
-                || timestamp == ListOffsetsRequest.EARLIEST_LOCAL_TIMESTAMP;
+    private static Position position(long timestamp) {
+        return switch ((int) timestamp) {
+            case (int) ListOffsetsRequest.EARLIEST_TIMESTAMP -> Position.EARLIEST;
+            case (int) ListOffsetsRequest.MAX_TIMESTAMP -> Position.MAX_TIMESTAMP;
+            case (int) ListOffsetsRequest.EARLIEST_LOCAL_TIMESTAMP -> Position.EARLIEST_LOCAL;
+            case (int) ListOffsetsRequest.LATEST_TIERED_TIMESTAMP -> Position.LATEST_TIERED;
+            case (int) ListOffsetsRequest.EARLIEST_PENDING_UPLOAD_TIMESTAMP -> Position.EARLIEST_PENDING_UPLOAD;
+            default -> Position.LATEST;
+        };
     }
 
-    /** The offset stays -1 if no record is as new as the timestamp, and for the positions of tiered storage. */
+    /** The offset stays -1 if no record is as new as the timestamp. */
     private static ListOffsetsPartitionResponse fill(
             ListOffsetsPartitionResponse result, long asked, OffsetAnswer.Found found, short version) {
         boolean isByTime = asked >= 0 || asked == ListOffsetsRequest.MAX_TIMESTAMP;
-        if (isByTime
-                ? found.timestampMillis() != OffsetAnswer.NO_TIMESTAMP
-                : isEarliest(asked) || asked == ListOffsetsRequest.LATEST_TIMESTAMP) {
+        if (!isByTime || found.timestampMillis() != OffsetAnswer.NO_TIMESTAMP) {
             result.setOffset(found.offset()).setTimestamp(found.timestampMillis());
             if (version >= FIRST_VERSION_WITH_EPOCHS) {
                 result.setLeaderEpoch(found.leaderEpoch());

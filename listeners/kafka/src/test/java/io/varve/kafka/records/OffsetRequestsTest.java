@@ -58,6 +58,7 @@ class OffsetRequestsTest {
         "max timestamp, -3, 1, 3000",
         "earliest local, -4, 0, -1",
         "latest tiered, -5, -1, -1",
+        "earliest pending upload, -6, -1, -1",
         "a time, 1500, 1, 3000",
         "a later time, 3001, -1, -1"
     })

@@ -1,0 +1,268 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.replication;
+
+import io.netty.buffer.ByteBuf;
+import io.varve.record.BatchHeader;
+import io.varve.replication.producer.AbortedRanges;
+import io.varve.replication.protocol.PartitionState;
+import io.varve.storage.EpochEntry;
+import io.varve.storage.LogException;
+import io.varve.storage.LogId;
+import io.varve.storage.LogSettings;
+import io.varve.storage.PartitionLog;
+import io.varve.storage.ReadCache;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Connects the local log of a tiered partition to its {@link RemoteLog} for one leader epoch. <i>Thread-safe</i>, except where noted. */
+final class LeaderTier implements LocalLog {
+    private static final Logger LOG = LoggerFactory.getLogger(LeaderTier.class);
+    private static final int SAMPLES_MAX = 16;
+
+    /** The high watermark at one periodic maintenance. */
+    private record Sample(long highWatermark, long nanos) {}
+
+    private final Partition partition;
+    private final ReadSource source;
+    private final PartitionLog log;
+    private final int leaderEpoch;
+    private final WriteMode mode;
+    private final RemoteLog remote;
+    // volatile: written by the loop, read by any thread
+    private volatile TierSettings tiering;
+    private volatile List<Sample> samples = List.of(); // those above the remote end, oldest first
+    private volatile long maintainedNanos;
+    private volatile boolean isClosed;
+    private volatile String loggedFailure = ""; // volatile: used by any thread
+
+    /** Opens the remote log. Only the loop may call it. */
+    LeaderTier(Partition partition, ReadSource source, PartitionState state, TierSettings tiering, boolean reconciles) {
+        this.partition = partition;
+        this.source = source;
+        this.log = source.log();
+        this.leaderEpoch = state.leaderEpoch();
+        this.mode = state.mode();
+        this.tiering = tiering;
+        this.remote = source.runtime().node().remoteLogs().open(this, reconciles); // last, because it publishes this
+    }
+
+    RemoteLog remote() {
+        return remote;
+    }
+
+    /** Ignores the settings of another generation, which belong to a later leader epoch (O1). */
+    void configure(TierSettings changed) {
+        if (changed.generation() == tiering.generation()) {
+            tiering = changed;
+        }
+    }
+
+    void close() {
+        isClosed = true;
+        remote.close();
+    }
+
+    /** Logs why a client's request has failed, because Kafka's protocol carries only an error code. Retries add no lines. */
+    void logOnce(String failure) {
+        if (!failure.equals(loggedFailure)) {
+            loggedFailure = failure;
+            LOG.warn("{}", failure);
+        }
+    }
+
+    // ---- retention and upload lag
+
+    /** Starts total retention, and returns the local start that both kinds of retention call for. It blocks on file I/O. */
+    long retentionStart(long nowMillis, long highWatermark) throws LogException {
+        long localStart = log.localStartOffset();
+        if (mode != WriteMode.MIRROR) { // O20
+            long expired = log.retentionStart(nowMillis, highWatermark);
+            remote.expire(nowMillis, expired > localStart ? expired : 0); // O7, O8
+        }
+        RemoteLog.Status status = remote.status();
+        if (!status.isClaimed()) { // O6
+            return localStart;
+        }
+        TierSettings limits = tiering;
+        long uploaded = Math.min(highWatermark, status.endOffset()); // O6
+        return Math.max(
+                Math.min(highWatermark, status.logStartOffset()), // O7
+                log.retentionStart(nowMillis, uploaded, limits.localRetentionBytes(), limits.localRetentionMillis()));
+    }
+
+    /** Notes how far the log has grown by now, from which the upload lag follows. Only the loop may call it. */
+    void maintain(long nowMillis, long highWatermark) {
+        if (log.settings().compaction().enabled()) {
+            remote.expire(nowMillis, 0);
+        }
+        long uploaded = uploadedEnd(remote.status());
+        maintainedNanos = source.loop().nowNanos();
+        List<Sample> kept = new ArrayList<>(samples);
+        kept.removeIf(sample -> sample.highWatermark() <= uploaded);
+        if (highWatermark
+                > (kept.isEmpty() ? uploaded : kept.get(kept.size() - 1).highWatermark())) {
+            kept.add(new Sample(highWatermark, maintainedNanos));
+        }
+        if (kept.size() > SAMPLES_MAX) { // Every second sample is dropped, but never the oldest.
+            for (int i = SAMPLES_MAX - 1; i > 0; i -= 2) {
+                kept.remove(i);
+            }
+        }
+        samples = List.copyOf(kept);
+    }
+
+    private long uploadedEnd(RemoteLog.Status status) {
+        return tiering.isCopyDisabled() ? Long.MAX_VALUE : Math.max(status.endOffset(), log.localStartOffset());
+    }
+
+    TierStatus status() {
+        RemoteLog.Status status = remote.status();
+        long uploaded = uploadedEnd(status);
+        long lagNanos = samples.stream()
+                .filter(sample -> sample.highWatermark() > uploaded)
+                .mapToLong(sample -> maintainedNanos - sample.nanos())
+                .findFirst()
+                .orElse(0);
+        return new TierStatus(
+                log.localStartOffset(), status, log.sizeBytesFrom(uploaded), TimeUnit.NANOSECONDS.toMillis(lagNanos));
+    }
+
+    // ---- LocalLog
+
+    @Override
+    public LogId id() {
+        return log.id();
+    }
+
+    @Override
+    public String name() {
+        return partition.name();
+    }
+
+    @Override
+    public int leaderEpoch() {
+        return leaderEpoch;
+    }
+
+    @Override
+    public WriteMode mode() {
+        return mode;
+    }
+
+    @Override
+    public TierSettings tiering() {
+        return tiering;
+    }
+
+    @Override
+    public LogSettings settings() {
+        return log.settings();
+    }
+
+    @Override
+    public long startOffset() {
+        return log.localStartOffset();
+    }
+
+    @Override
+    public long endOffset() {
+        return log.writtenEndOffset();
+    }
+
+    @Override
+    public long stableOffset() {
+        long stable = partition.knowsEnd(leaderEpoch) ? partition.lastStableOffset() : -1;
+        return partition.knowsEnd(leaderEpoch) ? stable : -1; // The offset may be of a later epoch.
+    }
+
+    @Override
+    public List<EpochEntry> epochs() {
+        return log.epochChain();
+    }
+
+    @Override
+    public long sizeBytes() {
+        return log.sizeBytes();
+    }
+
+    @Override
+    public long tombstoneHorizon() {
+        return log.tombstoneHorizon();
+    }
+
+    @Override
+    public long compactedEndOffset() {
+        return log.compactedEndOffset();
+    }
+
+    @Override
+    public long bytesFrom(long offset) {
+        return log.sizeBytesFrom(offset);
+    }
+
+    @Override
+    public CompletableFuture<RemoteLog.Block> read(long offset, int maxBytes) {
+        Executor loop = source.loop()::post;
+        return CompletableFuture.supplyAsync(() -> startRead(offset, maxBytes), loop)
+                .thenCompose(reading -> reading);
+    }
+
+    private CompletableFuture<RemoteLog.Block> startRead(long offset, int maxBytes) {
+        if (isClosed || !source.isLeader()) {
+            return CompletableFuture.failedFuture(notLeading());
+        }
+        long stableOffset = source.lastStableOffset(); // O3
+        AbortedRanges.View ranges = source.aborted().view();
+        return onThreads(source.runtime().backlog().threads(), () -> {
+            ColdRead read = ColdRead.ofFiles(source, offset, maxBytes, stableOffset, ranges, ReadCache.NONE);
+            if (isClosed) { // As a follower, the replica may have truncated its log meanwhile.
+                read.release();
+                throw notLeading();
+            }
+            return read;
+        });
+    }
+
+    @Override
+    public CompletableFuture<Long> crcBefore(long endOffset) {
+        return onThreads(source.runtime().coldReads(), () -> {
+            ByteBuf read =
+                    log.read(endOffset - 1, 1, Long.MAX_VALUE, source.runtime().allocator());
+            try {
+                if (isClosed) {
+                    throw notLeading();
+                }
+                ByteBuffer batch = read.nioBuffer();
+                return batch.hasRemaining() && BatchHeader.nextOffset(batch, 0) == endOffset
+                        ? Integer.toUnsignedLong(batch.getInt(BatchHeader.CRC_AT))
+                        : -1L;
+            } finally {
+                read.release();
+            }
+        });
+    }
+
+    private LogException notLeading() {
+        return new LogException(
+                LogException.Kind.CLOSED, "this node does not lead partition " + name() + " in epoch " + leaderEpoch);
+    }
+
+    private static <T> CompletableFuture<T> onThreads(Executor threads, ProducerSnapshotter.FileWork<T> work) {
+        return CompletableFuture.supplyAsync(
+                () -> {
+                    try {
+                        return work.run();
+                    } catch (LogException e) {
+                        throw new CompletionException(e);
+                    }
+                },
+                threads);
+    }
+}

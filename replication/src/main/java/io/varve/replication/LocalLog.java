@@ -1,0 +1,63 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.replication;
+
+import io.varve.storage.EpochEntry;
+import io.varve.storage.LogId;
+import io.varve.storage.LogSettings;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * The local log of a tiered partition, as its {@link RemoteLog} sees it in one leader epoch. No method blocks. A future may complete on any
+ * thread, and fails with a {@link io.varve.storage.LogException}: CLOSED once the epoch has ended, and OUT_OF_RANGE below the local start.
+ * <i>Thread-safe.</i>
+ */
+public interface LocalLog {
+    LogId id();
+
+    /** Returns the partition's name for messages, such as {@code orders-3}. */
+    String name();
+
+    int leaderEpoch();
+
+    WriteMode mode();
+
+    /** Returns the current tiering settings. Their generation is constant. */
+    TierSettings tiering();
+
+    /** Returns the current settings, with the compaction and the total retention, which is unlimited during a hold. */
+    LogSettings settings();
+
+    /** Returns the local start, which may be inside a batch. */
+    long startOffset();
+
+    /** Returns the end of the written records. */
+    long endOffset();
+
+    /** Returns the last stable offset, or -1 unless the replica leads, has established its high watermark (P17) and has its lease (O7). */
+    long stableOffset();
+
+    /** Returns the leader epochs, oldest first. The first may begin below the local start, and the last may have no records. */
+    List<EpochEntry> epochs();
+
+    long sizeBytes();
+
+    /** See {@link io.varve.storage.PartitionLog#tombstoneHorizon}. */
+    long tombstoneHorizon();
+
+    /** See {@link io.varve.storage.PartitionLog#compactedEndOffset}. */
+    long compactedEndOffset();
+
+    /** See {@link io.varve.storage.PartitionLog#sizeBytesFrom}. */
+    long bytesFrom(long offset);
+
+    /**
+     * Reads the batches from the one that has {@code offset} on, below the last stable offset (O3): at most {@code maxBytes}, and at most to the
+     * end of a segment, but at least one batch if there is any. The block lists exactly the aborted transactions that have records or their marker in it, by first offset. Every
+     * other transaction with records in it is committed.
+     */
+    CompletableFuture<RemoteLog.Block> read(long offset, int maxBytes);
+
+    /** Returns the unsigned CRC of the batch that ends at {@code endOffset}, committed or not, or -1 if no batch ends there (O4). */
+    CompletableFuture<Long> crcBefore(long endOffset);
+}
