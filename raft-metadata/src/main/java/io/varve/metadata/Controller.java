@@ -8,18 +8,25 @@ import io.varve.metadata.command.CommandBody.AllocateProducerIds;
 import io.varve.metadata.command.CommandBody.AlterConfigs;
 import io.varve.metadata.command.CommandBody.AlterPartition;
 import io.varve.metadata.command.CommandBody.AlterReassignments;
+import io.varve.metadata.command.CommandBody.BeginRestore;
 import io.varve.metadata.command.CommandBody.CreateDefaultMqttRoute;
 import io.varve.metadata.command.CommandBody.CreatePartitions;
+import io.varve.metadata.command.CommandBody.CreateTopics;
 import io.varve.metadata.command.CommandBody.DeleteTopics;
 import io.varve.metadata.command.CommandBody.ElectLeaders;
+import io.varve.metadata.command.CommandBody.FinishRestore;
+import io.varve.metadata.command.CommandBody.ForgetPrefix;
+import io.varve.metadata.command.CommandBody.LoadRestore;
 import io.varve.metadata.command.CommandBody.Placement;
 import io.varve.metadata.command.CommandBody.RaiseFeatureLevel;
 import io.varve.metadata.command.CommandBody.RemoveMqttRoute;
 import io.varve.metadata.command.CommandBody.ResignLeadership;
 import io.varve.metadata.command.CommandBody.SetBrokerDuty;
+import io.varve.metadata.command.CommandBody.TopicToCreate;
 import io.varve.metadata.command.CommandBody.UnregisterBroker;
 import io.varve.metadata.command.MetadataCommand;
 import io.varve.metadata.command.MirrorCommand;
+import io.varve.metadata.command.StoreCheck;
 import io.varve.metadata.controller.TopicRequests;
 import io.varve.metadata.image.BrokerImage;
 import io.varve.metadata.image.CommandResult;
@@ -29,15 +36,20 @@ import io.varve.metadata.image.CommandResult.TopicResult;
 import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.MqttRoute;
+import io.varve.metadata.image.RemotePrefix;
 import io.varve.metadata.image.RequestId;
 import io.varve.metadata.machine.FeatureLevels;
+import io.varve.metadata.topic.TieringConfigs;
 import io.varve.proto.v1.Outcome;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -57,6 +69,7 @@ public final class Controller {
     private final Supplier<UUID> ids;
     private final UUID requester;
     private final AtomicLong requests;
+    private final AtomicReference<Supplier<CompletableFuture<UUID>>> storeCheck;
     private @Nullable MetadataCommand lastReport; // guarded by this
 
     /**
@@ -73,6 +86,8 @@ public final class Controller {
         this.ids = ids;
         this.requester = ids.get();
         this.requests = new AtomicLong();
+        this.storeCheck = new AtomicReference<>(() -> CompletableFuture.failedFuture(new IllegalStateException(
+                "there is no remote store, so set remote.url on every node and restart them")));
     }
 
     private Controller(Controller node, String principal) {
@@ -81,11 +96,21 @@ public final class Controller {
         this.ids = node.ids;
         this.requester = node.requester;
         this.requests = node.requests;
+        this.storeCheck = node.storeCheck;
     }
 
     /** Returns a view of this controller whose commands carry the principal into the metadata log. */
     public Controller by(String principal) {
         return new Controller(this, principal);
+    }
+
+    /**
+     * Sets the check that precedes every command that may give the cluster its first prefix (O1). Without one, enabling tiering is refused.
+     *
+     * @param check must not block; completes with the store id that all nodes have read, or fails with a message that is one sentence
+     */
+    public void checkStoreWith(Supplier<CompletableFuture<UUID>> check) {
+        storeCheck.set(check);
     }
 
     /** One result for each topic, in the same order. */
@@ -155,6 +180,41 @@ public final class Controller {
         return execute(once(command));
     }
 
+    /** See {@link BeginRestore}. */
+    public CompletableFuture<TopicResult> beginRestore(
+            NewTopicSpec topic, UUID topicId, RemotePrefix source, UUID storeId) {
+        return execute(once(new BeginRestore(toCreate(topic, topicId), source, storeId)))
+                .thenApply(r -> topics(r).get(0));
+    }
+
+    /** Answers as {@link #beginRestore} would for a new topic id, and changes nothing. */
+    public CompletableFuture<TopicResult> validateRestore(NewTopicSpec topic, RemotePrefix source, UUID storeId) {
+        return validate(new BeginRestore(toCreate(topic, ids.get()), source, storeId))
+                .thenApply(r -> topics(r).get(0));
+    }
+
+    /** See {@link LoadRestore}. */
+    public CompletableFuture<Void> loadRestore(UUID topicId, int highestEpoch) {
+        return execute(MetadataCommand.unfenced(new LoadRestore(topicId, highestEpoch)))
+                .thenApply(r -> null);
+    }
+
+    /** See {@link FinishRestore}. */
+    public CompletableFuture<Void> finishRestore(UUID topicId) {
+        return execute(MetadataCommand.unfenced(new FinishRestore(topicId))).thenApply(r -> null);
+    }
+
+    /** Call this when a removed prefix has no objects any more. */
+    public CompletableFuture<Void> forgetPrefix(RemotePrefix prefix) {
+        return execute(MetadataCommand.unfenced(new ForgetPrefix(prefix))).thenApply(r -> null);
+    }
+
+    private TopicToCreate toCreate(NewTopicSpec topic, UUID topicId) {
+        return TopicRequests.create(List.of(topic), () -> topicId, seed())
+                .topics()
+                .get(0);
+    }
+
     private CompletableFuture<Void> changeRoutes(CommandBody.OfMqtt change) {
         return execute(once(change)).thenApply(r -> null);
     }
@@ -176,7 +236,9 @@ public final class Controller {
         var now = image.get();
         return now.featureLevel() >= FeatureRange.MEMORY_BOUNDS && !(body instanceof AlterConfigs)
                 ? execute(MetadataCommand.validation(body))
-                : CompletableFuture.completedFuture(TopicRequests.dryRun(now, body))
+                : withStoreCheck(
+                                MetadataCommand.unfenced(body),
+                                command -> CompletableFuture.completedFuture(TopicRequests.dryRun(now, command)))
                         .thenApply(Controller::unlessRefused);
     }
 
@@ -258,14 +320,51 @@ public final class Controller {
     /** Completes with what the machine did, fails with what it refused. */
     private CompletableFuture<CommandResult> execute(MetadataCommand command) {
         // During an upgrade, the active controller may be of a release that cannot decode the command to refuse it.
-        if (FeatureLevels.needsMqtt(command.body()) || command.body() instanceof MirrorCommand) {
+        if (FeatureLevels.needsMqtt(command.body())
+                || command.body() instanceof MirrorCommand
+                || command.body() instanceof CommandBody.OfTiering) {
             var refusal = FeatureLevels.refusal(image.get(), command.body());
             if (refusal.isPresent()) {
                 return CompletableFuture.failedFuture(
                         new MetadataRejection(refusal.get(), Outcome.OUTCOME_NOT_APPLIED));
             }
         }
-        return commands.apply(command).thenApply(ApplyReply::result).thenApply(Controller::unlessRefused);
+        return withStoreCheck(command, commands).thenApply(ApplyReply::result).thenApply(Controller::unlessRefused);
+    }
+
+    /** O1: every path that can enable tiering comes through here. */
+    private <T> CompletableFuture<T> withStoreCheck(
+            MetadataCommand command, Function<MetadataCommand, CompletableFuture<T>> next) {
+        if (!mayEnableTiering(command.body())
+                || image.get().featureLevel() < FeatureRange.TIERING
+                || image.get().remoteStoreId().isPresent()) {
+            return next.apply(command);
+        }
+        return Objects.requireNonNull(storeCheck.get())
+                .get()
+                .handle((id, failure) -> failure == null ? StoreCheck.passed(id) : StoreCheck.failed(sentence(failure)))
+                .thenCompose(check -> next.apply(command.checked(check)));
+    }
+
+    private boolean mayEnableTiering(CommandBody body) {
+        if (body instanceof CreateTopics c) {
+            return c.topics().stream().anyMatch(topic -> TieringConfigs.isEnabled(topic.configs()));
+        } else if (body instanceof AlterConfigs c) {
+            return Optional.of("true").equals(c.changes().get(TieringConfigs.ENABLE));
+        } else if (body instanceof MirrorCommand.SyncMirrorTopics c) {
+            return image.get()
+                    .link(c.link())
+                    .filter(link -> TieringConfigs.isEnabled(link.spec().configs()))
+                    .isPresent();
+        }
+        return body instanceof BeginRestore;
+    }
+
+    private static String sentence(Throwable failure) {
+        Throwable cause = failure instanceof CompletionException
+                ? Objects.requireNonNullElse(failure.getCause(), failure)
+                : failure;
+        return Objects.requireNonNullElse(cause.getMessage(), cause.toString());
     }
 
     private static CommandResult unlessRefused(CommandResult result) {

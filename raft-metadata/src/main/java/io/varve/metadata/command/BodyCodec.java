@@ -21,6 +21,7 @@ import io.varve.metadata.command.CommandBody.FenceBrokers;
 import io.varve.metadata.command.CommandBody.NoOp;
 import io.varve.metadata.command.CommandBody.OfMqtt;
 import io.varve.metadata.command.CommandBody.OfSecurity;
+import io.varve.metadata.command.CommandBody.OfTiering;
 import io.varve.metadata.command.CommandBody.RaiseFeatureLevel;
 import io.varve.metadata.command.CommandBody.RegisterBroker;
 import io.varve.metadata.command.CommandBody.ReportDamage;
@@ -101,6 +102,8 @@ final class BodyCodec {
             return MqttBodyCodec.type(c);
         } else if (body instanceof MirrorCommand c) {
             return MirrorBodyCodec.type(c);
+        } else if (body instanceof OfTiering c) {
+            return TieringBodyCodec.type(c);
         }
         throw new IllegalStateException("unknown command " + body);
     }
@@ -192,6 +195,8 @@ final class BodyCodec {
             return MqttBodyCodec.encode(c);
         } else if (body instanceof MirrorCommand c) {
             return MirrorBodyCodec.encode(c);
+        } else if (body instanceof OfTiering c) {
+            return TieringBodyCodec.encode(c);
         }
         return TopicBodyCodec.encode(body);
     }
@@ -258,6 +263,10 @@ final class BodyCodec {
                     COMMAND_TYPE_STORE_MIRROR_PROGRESS,
                     COMMAND_TYPE_PROMOTE,
                     COMMAND_TYPE_SET_READ_ONLY -> MirrorBodyCodec.decode(type, payload);
+            case COMMAND_TYPE_BEGIN_RESTORE,
+                    COMMAND_TYPE_LOAD_RESTORE,
+                    COMMAND_TYPE_FINISH_RESTORE,
+                    COMMAND_TYPE_FORGET_PREFIX -> TieringBodyCodec.decode(type, payload);
             case COMMAND_TYPE_ALTER_PARTITION -> PartitionBodyCodec.alterPartition(payload);
             case COMMAND_TYPE_ELECT_LEADERS -> PartitionBodyCodec.electLeaders(payload);
             case COMMAND_TYPE_ACKNOWLEDGE_DATA_LOSS -> PartitionBodyCodec.acknowledgeDataLoss(payload);

@@ -12,6 +12,7 @@ import io.varve.metadata.image.EntityType;
 import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.MqttRoute;
 import io.varve.metadata.image.NodeReport;
+import io.varve.metadata.image.RemotePrefix;
 import io.varve.metadata.image.ReplicaId;
 import io.varve.metadata.image.Slowness;
 import java.util.Collections;
@@ -357,6 +358,30 @@ public sealed interface CommandBody {
 
     /** A change of mirror links or topic modes. */
     sealed interface OfMirror extends CommandBody permits MirrorCommand {}
+
+    /** A step of a restore or a purge. Each can be repeated. */
+    sealed interface OfTiering extends CommandBody {}
+
+    /**
+     * Creates an empty topic in the phase {@code COPYING}, with {@code remote.storage.enable} and {@code remote.retention.hold} (O18). The answer is
+     * one topic result, or a refusal.
+     *
+     * @param storeId of the store in which the submitter found the source
+     */
+    record BeginRestore(TopicToCreate topic, RemotePrefix source, UUID storeId) implements OfTiering {}
+
+    /**
+     * Moves a restore to the phase {@code LOADING}, unless it is there or further.
+     *
+     * @param highestEpoch the highest leader epoch in the copied manifests
+     */
+    record LoadRestore(UUID topicId, int highestEpoch) implements OfTiering {}
+
+    /** Moves a restore from {@code LOADING} to {@code DONE}. A compacted topic removes the prefix of the copies, and uploads to the next (O19). */
+    record FinishRestore(UUID topicId) implements OfTiering {}
+
+    /** A removed prefix has been purged (O14). One that is not recorded as removed is skipped. */
+    record ForgetPrefix(RemotePrefix prefix) implements OfTiering {}
 
     /** A change of users or rules. */
     sealed interface OfSecurity extends CommandBody {}

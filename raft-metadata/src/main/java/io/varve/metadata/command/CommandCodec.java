@@ -5,6 +5,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.MessageLite;
 import io.varve.metadata.image.RecordCodec;
+import io.varve.proto.Uuids;
 import io.varve.proto.metadata.v1.Command;
 import io.varve.proto.metadata.v1.CommandType;
 import java.util.Optional;
@@ -48,6 +49,10 @@ public final class CommandCodec {
                 .setValidateOnly(command.validateOnly())
                 .setPayload(payload(BodyCodec.encode(command.body())));
         command.requestId().ifPresent(id -> out.setRequestId(RecordCodec.request(id)));
+        command.storeCheck().storeId().map(Uuids::toBytes).ifPresent(out::setStoreId);
+        if (!command.storeCheck().problem().isEmpty()) {
+            out.setStoreProblem(command.storeCheck().problem());
+        }
         return out.build().toByteArray();
     }
 
@@ -72,7 +77,10 @@ public final class CommandCodec {
                     in.getNowMs(),
                     in.getPrincipal(),
                     BodyCodec.decode(in.getType(), in.getPayload()),
-                    in.getValidateOnly()));
+                    in.getValidateOnly(),
+                    in.hasStoreId()
+                            ? StoreCheck.passed(Uuids.fromBytes(in.getStoreId()))
+                            : StoreCheck.failed(in.getStoreProblem())));
         } catch (InvalidProtocolBufferException | IllegalArgumentException e) {
             return new Decoded.Malformed(String.valueOf(e.getMessage()));
         }

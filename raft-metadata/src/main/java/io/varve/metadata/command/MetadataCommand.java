@@ -20,11 +20,12 @@ public record MetadataCommand(
         long nowMillis,
         String principal,
         CommandBody body,
-        boolean validateOnly) {
+        boolean validateOnly,
+        StoreCheck storeCheck) {
 
     public MetadataCommand(
             long controllerEpoch, Optional<RequestId> requestId, long nowMillis, String principal, CommandBody body) {
-        this(controllerEpoch, requestId, nowMillis, principal, body, false);
+        this(controllerEpoch, requestId, nowMillis, principal, body, false, StoreCheck.NONE);
     }
 
     public static final long UNFENCED = 0;
@@ -42,18 +43,23 @@ public record MetadataCommand(
 
     /** Returns a command that the controller answers without submitting it. A release below feature level 9 would execute it. */
     public static MetadataCommand validation(CommandBody body) {
-        return new MetadataCommand(UNFENCED, Optional.empty(), 0, "", body, true);
+        return new MetadataCommand(UNFENCED, Optional.empty(), 0, "", body, true, StoreCheck.NONE);
     }
 
     public MetadataCommand once(RequestId id) {
-        return new MetadataCommand(controllerEpoch, Optional.of(id), nowMillis, principal, body, validateOnly);
+        return new MetadataCommand(
+                controllerEpoch, Optional.of(id), nowMillis, principal, body, validateOnly, storeCheck);
     }
 
     public MetadataCommand by(String who) {
-        return new MetadataCommand(controllerEpoch, requestId, nowMillis, who, body, validateOnly);
+        return new MetadataCommand(controllerEpoch, requestId, nowMillis, who, body, validateOnly, storeCheck);
     }
 
     public MetadataCommand at(long wallMillis) {
-        return new MetadataCommand(controllerEpoch, requestId, wallMillis, principal, body, validateOnly);
+        return new MetadataCommand(controllerEpoch, requestId, wallMillis, principal, body, validateOnly, storeCheck);
+    }
+
+    public MetadataCommand checked(StoreCheck check) {
+        return new MetadataCommand(controllerEpoch, requestId, nowMillis, principal, body, validateOnly, check);
     }
 }

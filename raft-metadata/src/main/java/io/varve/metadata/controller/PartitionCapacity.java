@@ -9,6 +9,7 @@ import static io.varve.metadata.topic.PartitionCosts.TOPIC_BYTES;
 import io.varve.metadata.BrokerHeartbeat;
 import io.varve.metadata.command.CommandBody;
 import io.varve.metadata.command.CommandBody.AlterReassignments;
+import io.varve.metadata.command.CommandBody.BeginRestore;
 import io.varve.metadata.command.CommandBody.CreateDefaultMqttRoute;
 import io.varve.metadata.command.CommandBody.CreatePartitions;
 import io.varve.metadata.command.CommandBody.CreateTopics;
@@ -118,6 +119,7 @@ final class PartitionCapacity {
                 ? !create.topics().stream().allMatch(TopicToCreate::internal)
                 : body instanceof CreatePartitions
                         || body instanceof SyncMirrorTopics
+                        || body instanceof BeginRestore
                         || body instanceof AlterReassignments
                         || body instanceof CreateDefaultMqttRoute;
     }

@@ -48,13 +48,18 @@ public final class TopicRequests {
 
     /** What a command would answer now, without doing it. */
     public static CommandResult dryRun(MetadataImage image, CommandBody body) {
-        return apply(image, MetadataCommand.unfenced(body)).result();
+        return dryRun(image, MetadataCommand.unfenced(body));
+    }
+
+    public static CommandResult dryRun(MetadataImage image, MetadataCommand command) {
+        return apply(image, command).result();
     }
 
     /** Applies a command to a copy of the image, also one that is only to be validated. */
     static Applied apply(MetadataImage image, MetadataCommand command) {
         var executed = new MetadataCommand(
-                MetadataCommand.UNFENCED, command.requestId(), 0, command.principal(), command.body());
+                        MetadataCommand.UNFENCED, command.requestId(), 0, command.principal(), command.body())
+                .checked(command.storeCheck());
         return new MetadataMachine().apply(image, new ApplyContext(image.index() + 1, image.term()), executed);
     }
 

@@ -59,8 +59,11 @@ public record FeatureRange(int min, int max) {
     /** From here on there are mirror links and topics that are not writable (X4), and peer appends carry the tombstone horizon (X10). */
     public static final int MIRRORING = 10;
 
+    /** From here on topics can be tiered, and the metadata has the remote store's id and the removed prefixes (O1, O14). */
+    public static final int TIERING = 11;
+
     /** What this software understands. */
-    public static final FeatureRange SUPPORTED = new FeatureRange(1, MIRRORING);
+    public static final FeatureRange SUPPORTED = new FeatureRange(1, TIERING);
 
     public boolean contains(int level) {
         return min <= level && level <= max;

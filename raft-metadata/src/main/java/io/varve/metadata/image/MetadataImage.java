@@ -13,6 +13,7 @@ import io.varve.metadata.image.MetadataRecord.FeatureRecord;
 import io.varve.metadata.image.MetadataRecord.GroupConfigRecord;
 import io.varve.metadata.image.MetadataRecord.OfLinks;
 import io.varve.metadata.image.MetadataRecord.OfMqtt;
+import io.varve.metadata.image.MetadataRecord.OfRemote;
 import io.varve.metadata.image.MetadataRecord.OfSecurity;
 import io.varve.metadata.image.MetadataRecord.PartitionRecord;
 import io.varve.metadata.image.MetadataRecord.ProducerIdsRecord;
@@ -22,6 +23,7 @@ import io.varve.metadata.image.MetadataRecord.RevocationRecord;
 import io.varve.metadata.image.MetadataRecord.RuleRecord;
 import io.varve.metadata.image.MetadataRecord.TopicModeRecord;
 import io.varve.metadata.image.MetadataRecord.TopicRecord;
+import io.varve.metadata.image.MetadataRecord.TopicRemoteRecord;
 import io.varve.metadata.image.MetadataRecord.TopicRemovedRecord;
 import io.varve.metadata.image.MetadataRecord.UncleanElectionRecord;
 import io.varve.metadata.image.MetadataRecord.UserRecord;
@@ -131,6 +133,16 @@ public record MetadataImage(
         return topics.all().stream().filter(t -> t.mode().isMirrorOf(link)).toList();
     }
 
+    /** The id of the remote store, exactly while a topic uses a prefix there or a removed prefix waits for its purge (O1). */
+    public Optional<UUID> remoteStoreId() {
+        return topics.remote().storeId();
+    }
+
+    /** The prefixes that wait for their purge (O14). */
+    public SortedMap<RemotePrefix, RemovedPrefix> removedPrefixes() {
+        return topics.remote().removed();
+    }
+
     public Optional<BrokerImage> broker(int id) {
         return Optional.ofNullable(brokers.get(id));
     }
@@ -223,6 +235,10 @@ public record MetadataImage(
                     new Policies(security(), policies.groupConfigs(), mqttRoutes(), entityConfigs(), fact.in(links())));
         } else if (r instanceof TopicModeRecord m) {
             return with(topics.plus(topicOfPartition(m.topicId()).with(m.mode())));
+        } else if (r instanceof TopicRemoteRecord p) {
+            return with(topics.plus(topicOfPartition(p.prefix().topicId()).with(p)));
+        } else if (r instanceof OfRemote fact) {
+            return with(topics.with(fact.in(topics.remote())));
         }
         throw new IllegalStateException("unknown record " + r);
     }
@@ -267,6 +283,7 @@ public record MetadataImage(
         records.addAll(mqttRoutes().records());
         records.addAll(entityConfigs().records());
         links().values().forEach(link -> records.addAll(link.records()));
+        records.addAll(topics.remote().records());
         return records;
     }
 

@@ -98,6 +98,39 @@ public sealed interface MetadataRecord {
     /** Replaces the mode of a topic. */
     record TopicModeRecord(UUID topicId, TopicMode mode) implements MetadataRecord {}
 
+    /** Replaces the prefix of its topic, and the state of that topic's restore. */
+    record TopicRemoteRecord(RemotePrefix prefix, Optional<TopicRestore> restore) implements MetadataRecord {}
+
+    /** A fact about the remote store. */
+    sealed interface OfRemote extends MetadataRecord {
+        /** Returns the image with this fact added or replaced. */
+        RemoteImage in(RemoteImage remote);
+    }
+
+    /** Replaces the id of the remote store. It is empty when the cluster has nothing there any more. */
+    record RemoteStoreRecord(Optional<UUID> storeId) implements OfRemote {
+        @Override
+        public RemoteImage in(RemoteImage remote) {
+            return new RemoteImage(storeId, remote.removed());
+        }
+    }
+
+    /** The one record that lets the controller purge a prefix (O14). */
+    record RemovedPrefixRecord(RemovedPrefix removed) implements OfRemote {
+        @Override
+        public RemoteImage in(RemoteImage remote) {
+            return new RemoteImage(remote.storeId(), remote.removed().plus(removed.prefix(), removed));
+        }
+    }
+
+    /** A removed prefix has no objects any more. */
+    record PrefixPurgedRecord(RemotePrefix prefix) implements OfRemote {
+        @Override
+        public RemoteImage in(RemoteImage remote) {
+            return new RemoteImage(remote.storeId(), remote.removed().minus(prefix));
+        }
+    }
+
     /** A fact about mirror links. */
     sealed interface OfLinks extends MetadataRecord {
         /** Returns the links, by name, with this fact added or replaced. */

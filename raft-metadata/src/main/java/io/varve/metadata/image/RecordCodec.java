@@ -13,12 +13,14 @@ import io.varve.metadata.image.MetadataRecord.FeatureRecord;
 import io.varve.metadata.image.MetadataRecord.GroupConfigRecord;
 import io.varve.metadata.image.MetadataRecord.OfLinks;
 import io.varve.metadata.image.MetadataRecord.OfMqtt;
+import io.varve.metadata.image.MetadataRecord.OfRemote;
 import io.varve.metadata.image.MetadataRecord.OfSecurity;
 import io.varve.metadata.image.MetadataRecord.PartitionRecord;
 import io.varve.metadata.image.MetadataRecord.ProducerIdsRecord;
 import io.varve.metadata.image.MetadataRecord.RequestRecord;
 import io.varve.metadata.image.MetadataRecord.TopicModeRecord;
 import io.varve.metadata.image.MetadataRecord.TopicRecord;
+import io.varve.metadata.image.MetadataRecord.TopicRemoteRecord;
 import io.varve.metadata.image.MetadataRecord.TopicRemovedRecord;
 import io.varve.metadata.image.MetadataRecord.UncleanElectionRecord;
 import io.varve.metadata.image.PartitionImage.Assignment;
@@ -96,6 +98,8 @@ public final class RecordCodec {
                     .addAllConfigs(configs(e.configs())));
         } else if (r instanceof TopicModeRecord m) {
             MirrorCodec.encode(m, out);
+        } else if (r instanceof TopicRemoteRecord || r instanceof OfRemote) {
+            RemoteCodec.encode(r, out);
         } else if (r instanceof OfLinks fact) {
             MirrorCodec.encode(fact, out);
         } else if (r instanceof OfMqtt fact) {
@@ -151,6 +155,7 @@ public final class RecordCodec {
                         in.getEntityConfig().getName(),
                         configs(in.getEntityConfig().getConfigsList()));
             case TOPIC_MODE -> MirrorCodec.decode(in.getTopicMode());
+            case TOPIC_REMOTE, REMOTE_STORE, REMOVED_PREFIX, PREFIX_PURGED -> RemoteCodec.decode(in);
             case LINK, LINK_REMOVED, PROMOTED_TOPIC, PROMOTED_GROUP -> MirrorCodec.decode(in);
             case MQTT_ROUTE, MQTT_ROUTE_REMOVED, MQTT_ROUTES_VERSION -> MqttRouteCodec.decode(in);
             case SECURITY, USER, USER_REMOVED, RULE, RULE_REMOVED, QUOTA, REVOKED_CERTIFICATE ->

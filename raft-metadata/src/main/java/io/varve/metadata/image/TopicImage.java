@@ -5,6 +5,9 @@ import io.varve.metadata.image.MetadataRecord.DataLossRecord;
 import io.varve.metadata.image.MetadataRecord.PartitionRecord;
 import io.varve.metadata.image.MetadataRecord.TopicModeRecord;
 import io.varve.metadata.image.MetadataRecord.TopicRecord;
+import io.varve.metadata.image.MetadataRecord.TopicRemoteRecord;
+import io.varve.metadata.image.TopicRestore.Phase;
+import io.varve.metadata.topic.TieringConfigs;
 import io.varve.metadata.topic.TopicConfigCatalog;
 import io.varve.metadata.topic.TopicNames;
 import io.varve.storage.Durability;
@@ -23,6 +26,7 @@ import org.pcollections.TreePVector;
  *
  * @param configs only those that were set
  * @param dataLoss the unacknowledged data-loss notices, by partition
+ * @param remote empty unless a restore created the topic, or it has left a prefix
  */
 public record TopicImage(
         UUID id,
@@ -31,7 +35,8 @@ public record TopicImage(
         Durability durability,
         PVector<PartitionImage> partitions,
         PSortedMap<Integer, DataLoss> dataLoss,
-        TopicMode mode) {
+        TopicMode mode,
+        Optional<TopicRemoteRecord> remote) {
 
     public TopicImage {
         // Already immutable when a partition changed, which is the common case.
@@ -39,7 +44,15 @@ public record TopicImage(
     }
 
     public static TopicImage of(UUID id, String name, SortedMap<String, String> configs, Durability durability) {
-        return new TopicImage(id, name, configs, durability, TreePVector.empty(), TreePMap.empty(), TopicMode.WRITABLE);
+        return new TopicImage(
+                id,
+                name,
+                configs,
+                durability,
+                TreePVector.empty(),
+                TreePMap.empty(),
+                TopicMode.WRITABLE,
+                Optional.empty());
     }
 
     public Optional<PartitionImage> partition(int number) {
@@ -66,6 +79,34 @@ public record TopicImage(
         return Boolean.parseBoolean(configs.get(TopicConfigCatalog.DEAD_LETTERS_ENABLE));
     }
 
+    /** Whether its leaders use the remote store. It is constant within a leader epoch (O1). */
+    public boolean isTiered() {
+        if (isRestoring()) { // O18, O19
+            return restore().orElseThrow().phase() == Phase.LOADING && !TopicConfigCatalog.isCompacted(this);
+        }
+        return TieringConfigs.isEnabled(configs);
+    }
+
+    /** Present if a restore created the topic. */
+    public Optional<TopicRestore> restore() {
+        return remote.flatMap(TopicRemoteRecord::restore);
+    }
+
+    /** Whether a restore created the topic and is not done yet. */
+    public boolean isRestoring() {
+        return restore().filter(restore -> restore.phase() != Phase.DONE).isPresent();
+    }
+
+    /** Whether the objects under {@link #remotePrefix} belong to it, because it is tiered or being restored. */
+    public boolean usesRemotePrefix() {
+        return TieringConfigs.isEnabled(configs);
+    }
+
+    /** The prefix that it uses, or will use when tiering is enabled. It is constant within a leader epoch. */
+    public RemotePrefix remotePrefix() {
+        return remote.map(TopicRemoteRecord::prefix).orElseGet(() -> new RemotePrefix(id, 0));
+    }
+
     /** All facts about it, in the order in which they make it. */
     List<MetadataRecord> records() {
         var records = new ArrayList<MetadataRecord>(recordCount());
@@ -73,21 +114,26 @@ public record TopicImage(
         if (!mode.isWritable()) {
             records.add(new TopicModeRecord(id, mode));
         }
+        remote.ifPresent(records::add);
         partitions.forEach(p -> records.add(new PartitionRecord(id, p)));
         dataLoss.values().forEach(notice -> records.add(new DataLossRecord(id, notice)));
         return records;
     }
 
     int recordCount() {
-        return (mode.isWritable() ? 1 : 2) + partitions.size() + dataLoss.size();
+        return (mode.isWritable() ? 1 : 2) + (remote.isEmpty() ? 0 : 1) + partitions.size() + dataLoss.size();
     }
 
     TopicImage describedBy(TopicRecord r) {
-        return new TopicImage(id, r.name(), r.configs(), r.durability(), partitions, dataLoss, mode);
+        return new TopicImage(id, r.name(), r.configs(), r.durability(), partitions, dataLoss, mode, remote);
     }
 
     TopicImage with(TopicMode next) {
-        return new TopicImage(id, name, configs, durability, partitions, dataLoss, next);
+        return new TopicImage(id, name, configs, durability, partitions, dataLoss, next, remote);
+    }
+
+    TopicImage with(TopicRemoteRecord next) {
+        return new TopicImage(id, name, configs, durability, partitions, dataLoss, mode, Optional.of(next));
     }
 
     TopicImage plus(PartitionImage p) {
@@ -96,15 +142,15 @@ public record TopicImage(
                     "topic " + name + ": partition " + p.partition() + " cannot follow the first " + partitions.size());
         }
         var next = p.partition() == partitions.size() ? partitions.plus(p) : partitions.with(p.partition(), p);
-        return new TopicImage(id, name, configs, durability, next, dataLoss, mode);
+        return new TopicImage(id, name, configs, durability, next, dataLoss, mode, remote);
     }
 
     TopicImage plus(DataLoss notice) {
         return new TopicImage(
-                id, name, configs, durability, partitions, dataLoss.plus(notice.partition(), notice), mode);
+                id, name, configs, durability, partitions, dataLoss.plus(notice.partition(), notice), mode, remote);
     }
 
     TopicImage minusDataLoss(int partition) {
-        return new TopicImage(id, name, configs, durability, partitions, dataLoss.minus(partition), mode);
+        return new TopicImage(id, name, configs, durability, partitions, dataLoss.minus(partition), mode, remote);
     }
 }

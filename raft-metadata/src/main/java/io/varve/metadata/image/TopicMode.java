@@ -97,7 +97,7 @@ public record TopicMode(
 
     /** Returns what this mirror is, for the middle of a sentence. */
     public String describeMirror() {
-        return link.isEmpty() ? "a mirror" : "a mirror of link " + link;
+        return link.isEmpty() ? "a mirror of a backup" : "a mirror of link " + link;
     }
 
     /** Returns the mode of this read-only topic after a link has adopted it (X23). */

@@ -8,13 +8,13 @@ import org.pcollections.PSortedMap;
 import org.pcollections.TreePMap;
 
 /**
- * All topics, by id and by name. *Immutable.*
+ * All topics, by id and by name, and what topics have left in the remote store. *Immutable.*
  *
  * <p>Invariant: {@code names} holds exactly one entry for each topic of {@code byId}.
  */
-public record TopicsImage(PSortedMap<UUID, TopicImage> byId, PSortedMap<String, UUID> names) {
+public record TopicsImage(PSortedMap<UUID, TopicImage> byId, PSortedMap<String, UUID> names, RemoteImage remote) {
 
-    public static final TopicsImage EMPTY = new TopicsImage(TreePMap.empty(), TreePMap.empty());
+    public static final TopicsImage EMPTY = new TopicsImage(TreePMap.empty(), TreePMap.empty(), RemoteImage.EMPTY);
 
     public Optional<TopicImage> find(UUID id) {
         return Optional.ofNullable(byId.get(id));
@@ -41,11 +41,15 @@ public record TopicsImage(PSortedMap<UUID, TopicImage> byId, PSortedMap<String, 
         var nextNames = byId.containsKey(topic.id()) && names.containsKey(topic.name())
                 ? names // a name never changes
                 : names.plus(topic.name(), topic.id());
-        return new TopicsImage(byId.plus(topic.id(), topic), nextNames);
+        return new TopicsImage(byId.plus(topic.id(), topic), nextNames, remote);
     }
 
     TopicsImage minus(UUID id) {
         var topic = byId.get(id);
-        return topic == null ? this : new TopicsImage(byId.minus(id), names.minus(topic.name()));
+        return topic == null ? this : new TopicsImage(byId.minus(id), names.minus(topic.name()), remote);
+    }
+
+    TopicsImage with(RemoteImage next) {
+        return new TopicsImage(byId, names, next);
     }
 }

@@ -37,6 +37,10 @@ final class ConfigCommands {
         if (!problems.isEmpty()) {
             return refused(topic, String.join("; ", problems));
         }
+        var refusal = TieringCommands.changeRefusal(draft, topic, configs);
+        if (refusal.isPresent()) {
+            return new Rejected(refusal.get());
+        }
         int minIsr = minIsr(topic, configs);
         if (!configs.equals(topic.configs())) {
             draft.emit(new TopicRecord(topic.id(), topic.name(), configs, topic.durability()));
@@ -49,6 +53,7 @@ final class ConfigCommands {
                 draft.emit(topic.id(), p.nextMinIsr(minIsr, IsrTransitions.withoutElr(p)));
             }
         }
+        TieringCommands.changed(draft, topic);
         return new Topics(
                 List.of(TopicResult.of(draft.image().topic(c.topicId()).orElseThrow())));
     }

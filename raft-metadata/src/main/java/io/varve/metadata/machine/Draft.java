@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.metadata.machine;
 
+import io.varve.metadata.command.StoreCheck;
 import io.varve.metadata.image.MetadataDelta;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.MetadataRecord;
@@ -19,6 +20,7 @@ final class Draft {
 
     private final MetadataImage before;
     private final ApplyContext context;
+    private final StoreCheck storeCheck;
     private final List<MetadataRecord> records = new ArrayList<>();
     // What the invariants need to know about the command: where a node may join that was neither in isr nor elr, and
     // who
@@ -35,10 +37,15 @@ final class Draft {
         PartitionImage next(ReplicaId id, PartitionImage p);
     }
 
-    Draft(MetadataImage before, ApplyContext context) {
+    Draft(MetadataImage before, ApplyContext context, StoreCheck storeCheck) {
         this.before = before;
         this.context = context;
+        this.storeCheck = storeCheck;
         this.image = before;
+    }
+
+    StoreCheck storeCheck() {
+        return storeCheck;
     }
 
     ApplyContext context() {

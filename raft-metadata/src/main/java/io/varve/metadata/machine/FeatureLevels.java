@@ -12,6 +12,7 @@ import io.varve.metadata.command.CommandBody.ChangeRules;
 import io.varve.metadata.command.CommandBody.ElectLeaders;
 import io.varve.metadata.command.CommandBody.OfMqtt;
 import io.varve.metadata.command.CommandBody.OfSecurity;
+import io.varve.metadata.command.CommandBody.OfTiering;
 import io.varve.metadata.command.CommandBody.RaiseFeatureLevel;
 import io.varve.metadata.command.CommandBody.SetBrokerDuty;
 import io.varve.metadata.command.CommandBody.SetSlowness;
@@ -75,6 +76,9 @@ public final class FeatureLevels {
         if (body instanceof MirrorCommand) {
             return mirrorRefusal(image);
         }
+        if (body instanceof OfTiering) {
+            return tieringRefusal(image);
+        }
         return isNew ? refusal(image) : Optional.empty();
     }
 
@@ -90,6 +94,11 @@ public final class FeatureLevels {
     /** Why the cluster cannot have mirror links or read-only topics yet; empty if it can. */
     public static Optional<MetadataError> mirrorRefusal(MetadataImage image) {
         return below(image, FeatureRange.MIRRORING);
+    }
+
+    /** Why the cluster cannot use a remote store yet; empty if it can. */
+    public static Optional<MetadataError> tieringRefusal(MetadataImage image) {
+        return below(image, FeatureRange.TIERING);
     }
 
     /** Why the cluster cannot serve MQTT yet; empty if it can. */

@@ -60,6 +60,9 @@ public final class Generations {
             image = image.plus(new UserRecord(new UserImage(user.name(), user.isSuper(), user.verifiers(), index)));
         }
         for (var topic : last.topics().all()) {
+            if (topic.usesRemotePrefix()) { // O15: a lost entry may have lengthened its retention.
+                image = image.plus(TieringCommands.held(topic));
+            }
             for (PartitionImage partition : topic.partitions()) {
                 image = image.plus(new PartitionRecord(topic.id(), withoutLeader(partition)));
             }

@@ -44,7 +44,8 @@ public final class ImageInvariants {
                 .or(() -> image.mqttRoutes().list().stream()
                         .flatMap(route -> routeViolation(image, route).stream())
                         .findFirst())
-                .or(() -> MirrorInvariants.violation(image));
+                .or(() -> MirrorInvariants.violation(image))
+                .or(() -> TieringInvariants.violation(image));
     }
 
     /** MQTT routes are valid, bounded in number and absent below their feature level, and none covers a later one. */
@@ -77,6 +78,10 @@ public final class ImageInvariants {
     static Optional<String> violation(Draft draft) {
         var image = draft.image();
         for (var r : draft.records()) {
+            var ofTiering = TieringInvariants.violation(draft, r);
+            if (ofTiering.isPresent()) {
+                return ofTiering;
+            }
             if (r instanceof GroupConfigRecord g) {
                 var problem = groupViolation(image, g.group());
                 if (problem.isPresent()) {

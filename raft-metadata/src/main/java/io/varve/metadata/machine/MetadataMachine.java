@@ -19,6 +19,7 @@ import io.varve.metadata.command.CommandBody.FenceBrokers;
 import io.varve.metadata.command.CommandBody.NoOp;
 import io.varve.metadata.command.CommandBody.OfMqtt;
 import io.varve.metadata.command.CommandBody.OfSecurity;
+import io.varve.metadata.command.CommandBody.OfTiering;
 import io.varve.metadata.command.CommandBody.RaiseFeatureLevel;
 import io.varve.metadata.command.CommandBody.RegisterBroker;
 import io.varve.metadata.command.CommandBody.ReportDamage;
@@ -102,7 +103,7 @@ public final class MetadataMachine {
         if (refusal.isPresent()) {
             return unchanged(image, context, new Rejected(refusal.get()));
         }
-        var draft = new Draft(image, context);
+        var draft = new Draft(image, context, command.storeCheck());
         var result = command.body() instanceof OfSecurity security
                 ? SecurityCommands.execute(draft, command.principal(), security)
                 : execute(draft, command.body(), command.nowMillis());
@@ -150,6 +151,8 @@ public final class MetadataMachine {
             return MqttRouteCommands.execute(draft, c);
         } else if (body instanceof MirrorCommand c) {
             return LinkCommands.execute(draft, c);
+        } else if (body instanceof OfTiering c) {
+            return TieringCommands.execute(draft, c);
         } else if (body instanceof AlterPartition c) {
             return PartitionCommands.alter(draft, c);
         } else if (body instanceof ResignLeadership c) {

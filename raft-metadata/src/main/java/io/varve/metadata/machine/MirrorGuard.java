@@ -22,7 +22,9 @@ final class MirrorGuard {
         if (body instanceof CreatePartitions c) {
             return image.topic(c.topicId())
                     .filter(topic -> topic.mode().isMirror())
-                    .map(topic -> refusal(topic, "its partitions follow the source", "add them on the source"));
+                    .map(topic -> topic.isRestoring()
+                            ? refusal(topic, "it cannot get more partitions")
+                            : refusal(topic, "its partitions follow the source", "add them on the source"));
         } else if (body instanceof AlterConfigs c) {
             return image.topic(c.topicId())
                     .filter(topic -> topic.mode().isMirror())
@@ -52,7 +54,7 @@ final class MirrorGuard {
     }
 
     static MetadataError refusal(TopicImage topic, String consequence) {
-        return refusal(topic, consequence, "see varve mirror promote");
+        return refusal(topic, consequence, topic.isRestoring() ? "wait for its restore" : "see varve mirror promote");
     }
 
     private static MetadataError refusal(TopicImage topic, String consequence, String hint) {

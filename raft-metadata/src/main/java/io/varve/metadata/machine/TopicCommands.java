@@ -13,6 +13,7 @@ import io.varve.metadata.image.MetadataError;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.MetadataRecord.TopicRecord;
 import io.varve.metadata.image.MetadataRecord.TopicRemovedRecord;
+import io.varve.metadata.image.TopicImage;
 import io.varve.metadata.topic.KafkaConfigs;
 import io.varve.metadata.topic.PartitionCaps;
 import io.varve.metadata.topic.TopicConfigCatalog;
@@ -51,6 +52,8 @@ final class TopicCommands {
         }
         int replicationFactor = replicationFactor(draft.image(), t);
         var refusal = refusal(draft.image(), t, replicationFactor)
+                .or(() -> TieringCommands.creationRefusal(
+                        draft, TopicImage.of(t.topicId(), t.name(), t.configs(), durability(t))))
                 .or(() -> caps.refusal(draft.image(), t.name(), t.partitions()));
         if (refusal.isPresent()) {
             return TopicResult.failed(t.name(), t.topicId(), refusal.get());
@@ -63,6 +66,9 @@ final class TopicCommands {
         draft.emit(new TopicRecord(t.topicId(), t.name(), t.configs(), durability(t)));
         var topic = draft.image().topic(t.topicId()).orElseThrow();
         NewPartitions.emit(draft, topic, minIsr(t, replicationFactor), 0, assignments.replicas());
+        if (topic.isTiered()) {
+            TieringCommands.keepStoreId(draft);
+        }
         caps.created(t.name(), t.partitions());
         return TopicResult.of(draft.image().topic(t.topicId()).orElseThrow());
     }
@@ -160,10 +166,13 @@ final class TopicCommands {
         var results = new ArrayList<TopicResult>();
         for (var t : c.topics()) {
             var topic = draft.image().topic(t.topicId());
-            if (topic.filter(TopicConfigCatalog::isProtected).isPresent()) {
-                results.add(TopicResult.failed(
-                        t.name(), t.topicId(), protectedTopic(topic.get().name())));
+            var refusal = topic.filter(TopicConfigCatalog::isProtected)
+                    .map(found -> protectedTopic(found.name()))
+                    .or(() -> topic.flatMap(found -> TieringCommands.removalRefusal(draft.image(), found)));
+            if (refusal.isPresent()) {
+                results.add(TopicResult.failed(t.name(), t.topicId(), refusal.get()));
             } else if (topic.isPresent()) {
+                TieringCommands.removePrefix(draft, topic.get());
                 draft.emit(new TopicRemovedRecord(t.topicId()));
                 results.add(TopicResult.of(topic.get()));
             } else {

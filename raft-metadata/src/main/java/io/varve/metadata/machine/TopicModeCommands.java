@@ -39,6 +39,10 @@ final class TopicModeCommands {
     /** X4: the new leader epoch fences whatever was started under the old mode. */
     static void changeKind(Draft draft, TopicImage topic, TopicMode next) {
         draft.emit(new TopicModeRecord(topic.id(), next));
+        raiseLeaderEpochs(draft, topic);
+    }
+
+    static void raiseLeaderEpochs(Draft draft, TopicImage topic) {
         for (PartitionImage p : topic.partitions()) {
             var leadership = new Leadership(
                     p.leader(), p.leaderEpoch() + 1, p.leadership().chosen());

@@ -17,13 +17,14 @@ import java.util.stream.Stream;
 /**
  * Topic configs that Kafka has and Varve's storage does not need. From {@link FeatureRange#KAFKA_TOPICS} on they are validated with
  * Kafka's bounds, stored and shown. The flush configs require {@code durability=flushed}, and the throttled replicas select a throttle.
+ * {@link TieringConfigs} replaces those of tiered storage at its feature level.
  */
 public final class KafkaConfigs {
 
     private static final String FLUSH_MESSAGES = "flush.messages";
     private static final String FLUSH_MS = "flush.ms";
     private static final String FIXED_LEVEL = "the leader recompresses at the codec's default level";
-    private static final String NO_TIERS = "there is no tiered storage";
+    private static final String NO_TIERS = "tiered storage needs feature level 11";
     private static final SortedMap<String, TopicConfigKey> KEYS = keys();
 
     private KafkaConfigs() {}

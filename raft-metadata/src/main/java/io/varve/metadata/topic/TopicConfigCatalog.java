@@ -110,6 +110,7 @@ public final class TopicConfigCatalog {
                         List.of("false", "true"),
                         "Whether requests to delete the topic are refused with POLICY_VIOLATION, even those of super users."
                                 + " Retention, compaction and requests to delete records still apply. Kafka has no such config."));
+        add(levels, FeatureRange.TIERING, TieringConfigs.KEYS.toArray(TopicConfigKey[]::new));
         return Collections.unmodifiableNavigableMap(levels);
     }
 
@@ -380,6 +381,11 @@ public final class TopicConfigCatalog {
                     MAX_COMPACTION_LAG_MS,
                     MIN_CLEANABLE_DIRTY_RATIO,
                     MIN_COMPACTION_LAG_MS -> "at the next compaction check (node setting compaction.check.interval.ms)";
+            case TieringConfigs.ENABLE -> "at once, in a new leader epoch";
+            case TieringConfigs.COPY_DISABLE, TieringConfigs.RETENTION_HOLD -> "at once, if the topic is tiered";
+            case TieringConfigs.DELETE_ON_DISABLE -> "when tiering is disabled";
+            case TieringConfigs.LOCAL_RETENTION_BYTES, TieringConfigs.LOCAL_RETENTION_MS ->
+                "at the next retention check, if the topic is tiered";
             case RETENTION_BYTES, RETENTION_MS, SEGMENT_MS ->
                 "at the next retention check (node setting retention.check.interval.ms)";
             case DELAYED_DELIVERY -> "for the records that a queue has not read yet";

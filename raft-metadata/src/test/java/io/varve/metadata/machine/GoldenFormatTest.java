@@ -12,12 +12,14 @@ import io.varve.metadata.command.CommandCodec;
 import io.varve.metadata.command.CommandCodec.Decoded;
 import io.varve.metadata.command.MetadataCommand;
 import io.varve.metadata.command.MirrorCommand;
+import io.varve.metadata.command.StoreCheck;
 import io.varve.metadata.image.BrokerImage;
 import io.varve.metadata.image.LinkSpec;
 import io.varve.metadata.image.MetadataRecord;
 import io.varve.metadata.image.MqttRoute;
 import io.varve.metadata.image.NodeReport;
 import io.varve.metadata.image.RecordCodec;
+import io.varve.metadata.image.RemotePrefix;
 import io.varve.metadata.image.ReplicaId;
 import io.varve.metadata.image.ReplicaReport;
 import io.varve.metadata.image.RequestId;
@@ -172,6 +174,25 @@ class GoldenFormatTest {
         shouldWriteSnapshotAsEver("snapshot-v1-mirroring.txt");
         assertThat(world.image().mirrorTopics("old")).hasSize(2);
         assertThat(world.image().link("old").orElseThrow().promotedTopics()).containsOnlyKeys("c");
+    }
+
+    @Test
+    void shouldWriteRestoresAndPrefixesAsEver() throws IOException {
+        var source = new RemotePrefix(uuid("source"), 2);
+        var configs = new TreeMap<>(Map.of("cleanup.policy", "compact"));
+        var topic = new TopicToCreate("a", uuid("a"), 1, 1, configs, Placement.seeded(1), false);
+        List<CommandBody> commands = List.of(
+                new CommandBody.BeginRestore(topic, source, uuid("store")),
+                new CommandBody.LoadRestore(uuid("a"), 7),
+                new CommandBody.FinishRestore(uuid("a")),
+                new CommandBody.ForgetPrefix(source));
+        shouldWriteAsEver(commands, "commands-v1-tiering.txt");
+
+        world.nodes(1).atLevel(11);
+        commands.forEach(
+                body -> world.applied(MetadataCommand.unfenced(body).checked(StoreCheck.passed(uuid("store")))));
+        shouldWriteSnapshotAsEver("snapshot-v1-tiering.txt");
+        assertThat(world.image().removedPrefixes()).containsOnlyKeys(new RemotePrefix(uuid("a"), 0));
     }
 
     @Test

@@ -89,6 +89,14 @@ class TopicConfigReferenceTest {
             [configs of its own](queue-configs.md).
             """;
 
+    private static final String TIERING_INTRODUCTION = """
+
+            ## Configs for tiered storage
+
+            Tiering needs feature level %d. Until a topic enables it, the other configs are stored but have no effect.
+            `varve config get` lists them only for topics that set them.
+            """.formatted(FeatureRange.TIERING);
+
     private static final String GROUP_INTRODUCTION = """
             # Queue configs
 
@@ -129,7 +137,10 @@ class TopicConfigReferenceTest {
         var page = new StringBuilder(INTRODUCTION);
         TopicConfigCatalog.all().values().forEach(key -> page.append(section(key)));
         for (int level = FeatureRange.QUEUES; level <= FeatureRange.SUPPORTED.max(); level++) {
-            if (!addedAt(level).isEmpty()) {
+            if (level == FeatureRange.TIERING) {
+                page.append(TIERING_INTRODUCTION);
+                TieringConfigs.KEYS.forEach(key -> page.append(section(key)));
+            } else if (!addedAt(level).isEmpty()) {
                 page.append(
                         level == FeatureRange.QUEUES
                                 ? QUEUE_INTRODUCTION
@@ -138,7 +149,9 @@ class TopicConfigReferenceTest {
             }
         }
         page.append(KAFKA_INTRODUCTION);
-        KafkaConfigs.all().values().forEach(key -> page.append(row(key)));
+        KafkaConfigs.all().values().stream()
+                .filter(key -> key.equals(TopicConfigCatalog.accepted().get(key.name())))
+                .forEach(key -> page.append(row(key)));
 
         GeneratedPage.check("docs/reference/topic-configs.md", page.toString());
     }
