@@ -216,9 +216,17 @@ class MirrorCommandsTest {
                 .setThrottleBytesPerSecond(9)
                 .putConfigs("a", "1")
                 .putConfigs("b", "2");
-        node.respond(described(link), AlterMirrorResponse.newBuilder());
+        var merged = AlterMirrorResponse.newBuilder();
+        merged.getSettingsBuilder().addTopics("added-meanwhile");
+        var overtaken =
+                ErrorReasons.error(ErrorReason.ERROR_REASON_INVALID_UPDATE_VERSION, "the link has changed").toBuilder()
+                        .setOutcome(Outcome.OUTCOME_NOT_APPLIED);
+        node.respond(described(link), overtaken, merged);
 
-        varve("mirror", "alter", "old", "--throttle", "none", "--unset-config", "a", "--no-groups");
+        CommandRun run = varve("mirror", "alter", "old", "--throttle", "none", "--unset-config", "a", "--no-groups");
+
+        assertThat(run.out()).contains("now has", "added-meanwhile");
+        assertThat(((AlterMirrorRequest) node.requests.get(2)).getBase()).isEqualTo(link.getSettings());
 
         assertThat(((AlterMirrorRequest) node.requests.get(1)).getSettings())
                 .isEqualTo(MirrorSettings.newBuilder()

@@ -3,6 +3,8 @@ package io.varve.mirror;
 
 import io.varve.loop.Loop;
 import io.varve.loop.LoopThread;
+import io.varve.memory.StateMemory;
+import io.varve.memory.StateShare;
 import io.varve.metadata.image.MirrorLink;
 import io.varve.mirror.api.Source;
 import io.varve.mirror.fetch.Fetcher;
@@ -28,6 +30,8 @@ final class LinkRuntime {
     private final MirrorLink openedFor;
     private final TaskContext node;
     private final KafkaSource source;
+    private final StateMemory memory;
+    private final StateMemory.Account account;
     private final Loop loop;
     private final AtomicBoolean hasNewImage = new AtomicBoolean();
     private final AtomicBoolean isStopping = new AtomicBoolean();
@@ -42,10 +46,13 @@ final class LinkRuntime {
             TaskContext node,
             KafkaSources sources,
             Fetcher.Host host,
+            StateMemory memory,
             Consumer<LinkRuntime> onFailure) {
         this.openedFor = link;
         this.node = node;
         this.source = sources.open(link.name(), String.join(",", link.spec().bootstrap()), link.sourceClusterId());
+        this.memory = memory;
+        this.account = memory.open(StateShare.PARTITIONS, "mirror link " + link.name());
         this.loop = LoopThread.polling(
                 "mirror-" + link.name(), new SourcePoller(source), failure -> onFailure.accept(this));
         var settings = FetchSettings.forBatchesUpTo(node.broker().node().maxBatchBytes());
@@ -85,8 +92,15 @@ final class LinkRuntime {
             task.tick();
             if (ticks++ % TICKS_PER_SAMPLE == 0) {
                 totals = fetcher.totals();
+                charge(fetcher.heapBytes() + task.heapBytes());
             }
         }
+    }
+
+    /** X25: most of it is taken only during a checkpoint or a promotion. It is a reservation, so it never keeps the node from loading stored state. */
+    private void charge(long bytes) {
+        memory.addReserved(bytes - account.heldBytes());
+        account.set(bytes);
     }
 
     @Nullable
@@ -116,11 +130,13 @@ final class LinkRuntime {
         }
         loop.post(() -> {
             try (Loop endedLast = loop;
+                    StateMemory.Account closedAccount = account;
                     KafkaSource closedSource = source;
                     Fetcher closedFetcher = fetcher;
                     LinkTask closedTask = task) {
                 fetcher = null;
                 task = null;
+                charge(0);
             }
         });
         return true;

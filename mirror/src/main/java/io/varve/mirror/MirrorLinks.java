@@ -3,6 +3,8 @@ package io.varve.mirror;
 
 import io.varve.broker.Broker;
 import io.varve.broker.error.BrokerException;
+import io.varve.memory.StateMemory;
+import io.varve.memory.StateShare;
 import io.varve.metadata.Controller;
 import io.varve.metadata.image.MirrorLink;
 import io.varve.mirror.api.Source;
@@ -38,26 +40,43 @@ public final class MirrorLinks implements AutoCloseable {
     private final TaskContext node;
     private final KafkaSources sources;
     private final Fetcher.Host host;
+    private final StateMemory memory;
+    private final StateMemory.Account responses;
     private final Map<String, LinkRuntime> runtimes = new ConcurrentSkipListMap<>(); // changed under this object's lock
     private boolean isClosed;
 
-    public MirrorLinks(Broker broker, Controller controller, KafkaSources sources, Fetcher.Host host) {
+    public MirrorLinks(
+            Broker broker, Controller controller, KafkaSources sources, Fetcher.Host host, StateMemory memory) {
         this.node = new TaskContext(
                 broker, controller, new MirrorProgress(broker.data().router(), this::localProgress));
         this.sources = sources;
         this.host = host;
+        this.memory = memory;
+        this.responses = memory.open(StateShare.PARTITIONS, "the responses of mirror sources");
     }
 
     public TaskContext context() {
         return node;
     }
 
+    /** @throws BrokerException if this node has no link yet, and stored state leaves no room for the responses of one (X25) */
+    public void requireMemory() {
+        if (responses.heldBytes() == 0 && !memory.admit(StateShare.PARTITIONS, sources.capacityBytes())) {
+            throw new BrokerException(
+                    ErrorReason.ERROR_REASON_POLICY_VIOLATION,
+                    "links need " + sources.capacityBytes() + " bytes on each node, but "
+                            + memory.describeFull(StateShare.PARTITIONS),
+                    "delete unused topics or groups, or give the nodes more memory with VARVE_MEMORY");
+        }
+    }
+
     /** Starts and stops links, and tells the others that there is a new image. */
     public synchronized void imageChanged() {
         Map<String, MirrorLink> links = node.broker().image().get().links();
-        if (isClosed || (links.isEmpty() && runtimes.isEmpty())) {
+        if (isClosed) {
             return;
         }
+        responses.set(links.isEmpty() ? 0 : sources.capacityBytes()); // X25
         runtimes.forEach((name, runtime) -> {
             MirrorLink link = links.get(name);
             if (link != null && runtime.serves(link)) {
@@ -74,7 +93,7 @@ public final class MirrorLinks implements AutoCloseable {
 
     private void start(MirrorLink link) {
         try {
-            runtimes.put(link.name(), new LinkRuntime(link, node, sources, host, this::failed));
+            runtimes.put(link.name(), new LinkRuntime(link, node, sources, host, memory, this::failed));
         } catch (UncheckedIOException e) { // The node is out of file descriptors, and must still apply metadata.
             LOG.error("mirror link {} cannot start on this node", link.name(), e);
             node.broker().data().resources().schedule(this::imageChanged, RESTART_DELAY_MILLIS);
@@ -145,5 +164,6 @@ public final class MirrorLinks implements AutoCloseable {
         }
         running.forEach(LinkRuntime::stop);
         running.forEach(LinkRuntime::awaitStopped);
+        responses.close();
     }
 }

@@ -53,9 +53,12 @@ final class MirrorAlter extends LinkCommand {
         MirrorSettings before = calls.mirrors(mirrors -> mirrors.describe(link, false))
                 .getLinks(0)
                 .getSettings();
-        MirrorSettings after = settings.applyTo(withoutRemoved(before), topics).build();
-        var request = AlterMirrorRequest.newBuilder().setName(link).setSettings(after);
+        var request = AlterMirrorRequest.newBuilder()
+                .setName(link)
+                .setBase(before)
+                .setSettings(settings.applyTo(withoutRemoved(before), topics));
         AlterMirrorResponse response = calls.mirrors(mirrors -> mirrors.alter(request.build()));
+        MirrorSettings after = response.getSettings();
         print(
                 response,
                 () -> MirrorReport.line("link " + link + (after.equals(before) ? " is unchanged: " : " now has ")

@@ -72,7 +72,7 @@ final class MirrorFeature implements Feature {
                 node.disk,
                 controller::mirror,
                 onRoom -> ProduceShare.in(budget, onRoom));
-        MirrorLinks started = new MirrorLinks(broker, controller, sources, host);
+        MirrorLinks started = new MirrorLinks(broker, controller, sources, host, node.memory());
         serveCalls(broker, sources, started);
         node.metrics().collect(new MirrorMetrics(started::samples));
         links = started;
@@ -92,7 +92,10 @@ final class MirrorFeature implements Feature {
         verifier = verify;
         var acls = new AclCopy(broker);
         var comparisons = new LinkOperations.Comparisons(
-                (caller, request) -> check.check(request),
+                (caller, request) -> {
+                    started.requireMemory();
+                    return check.check(request);
+                },
                 (caller, request) -> verify.verify(request),
                 (caller, request) ->
                         started.withSource(request.getName(), source -> acls.run(caller, source, request.getApply())));

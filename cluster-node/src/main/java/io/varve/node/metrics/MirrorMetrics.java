@@ -16,6 +16,10 @@ public record MirrorMetrics(Supplier<List<Sample>> samples) implements MultiColl
         List<Sample> all = samples.get();
         List<Sample> coordinated =
                 all.stream().filter(link -> link.checkpointAgeMillis() >= 0).toList();
+        // X21: a link whose topics are all promoted has no checkpoint age.
+        List<Sample> watched = all.stream()
+                .filter(link -> link.checkpointAgeMillis() >= 0 || link.sourceWritesAfterPromotion() > 0)
+                .toList();
         return new MetricSnapshots(
                 series(
                                 "copied_bytes",
@@ -65,7 +69,7 @@ public record MirrorMetrics(Supplier<List<Sample>> samples) implements MultiColl
                                 "source_writes_after_promotion",
                                 "Offsets that the source's topics have gained since they were promoted; only"
                                         + " the link's coordinator reports it.",
-                                coordinated,
+                                watched,
                                 Sample::sourceWritesAfterPromotion)
                         .gauge());
     }

@@ -22,7 +22,7 @@ public final class PartitionMemory {
     private final int nodeId;
     private final StateMemory pool;
     private Map<UUID, Charge> charges = Map.of(); // guarded by this
-    private volatile long segmentBytes; // volatile: written under the lock, read for heartbeats
+    private volatile long otherBytes; // volatile: written under the lock, read for heartbeats
 
     public PartitionMemory(int nodeId, StateMemory pool) {
         this.nodeId = nodeId;
@@ -50,7 +50,8 @@ public final class PartitionMemory {
             }
         });
         charges = next;
-        segmentBytes = segments.values().stream().mapToLong(Long::longValue).sum();
+        otherBytes = pool.usedBytes(StateShare.PARTITIONS)
+                - next.values().stream().mapToLong(Charge::bytes).sum();
     }
 
     @SuppressWarnings("ReferenceEquality") // Comparing the contents would take as long as counting again.
@@ -63,9 +64,9 @@ public final class PartitionMemory {
         return new Charge(account, topic, PartitionCosts.onNode(topic, nodeId));
     }
 
-    /** Returns what the topics in the metadata may take on this node. The controller does not know the segments, so they are subtracted. */
+    /** Returns what the topics in the metadata may take on this node. The controller does not know the segments or the share's other holders, such as links, so they are subtracted. */
     public long limitBytes() {
-        return Math.max(0, pool.limitBytes(StateShare.PARTITIONS) - segmentBytes);
+        return Math.max(0, pool.limitBytes(StateShare.PARTITIONS) - otherBytes);
     }
 
     /** The controller has refused this growth. Idle producers make way for a second attempt, or else the refusal is counted. */

@@ -42,6 +42,10 @@ public final class Answer<T> {
         return value;
     }
 
+    public T orElse(T otherwise) {
+        return isOk() ? value() : otherwise;
+    }
+
     /** @throws IllegalStateException if the call succeeded */
     public SourceFailure failure() {
         if (failure == null) {

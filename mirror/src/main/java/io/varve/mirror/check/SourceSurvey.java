@@ -25,8 +25,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.SortedSet;
-import java.util.TreeSet;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.stream.Collectors;
@@ -159,17 +158,12 @@ final class SourceSurvey {
         var configured = source.calls.configuredGroups();
         var named = source.calls.members(spec.groups().literals());
         Answer<List<SourceGroup>> listed = source.await(source.calls.groups());
-        SortedSet<String> groups = new TreeSet<>();
-        if (listed.isOk()) {
-            listed.value().stream()
-                    .filter(group -> group.type() != SourceGroup.Type.OTHER)
-                    .forEach(group -> groups.add(group.name()));
-        } else {
+        if (!listed.isOk()) {
             warnings.add("", listed.failure());
         }
-        if (source.await(configured).isOk()) {
-            groups.addAll(configured.join().value());
-        }
+        Set<String> groups = SourceGroup.areQueues(
+                        listed.orElse(List.of()), source.await(configured).orElse(List.of()), Map.of())
+                .keySet();
         groups.removeIf(name -> !spec.groups().contains(name));
         source.await(named).forEach((name, members) -> {
             if (members.failedAs(Reason.NOT_AUTHORIZED)) {

@@ -108,6 +108,10 @@ public final class Fetcher implements AutoCloseable {
         return core.totals();
     }
 
+    public long heapBytes() {
+        return core.heapBytes();
+    }
+
     /** Appends in flight may still be committed. */
     @Override
     public void close() {

@@ -58,6 +58,9 @@ final class Checkpoints {
     /** The skipped groups that could not be read or written. The others are in use in this cluster. */
     final SortedSet<String> failed = new TreeSet<>();
 
+    /** The number of the source's offsets that the last regular checkpoint has read. */
+    long offsetsRead;
+
     private final Task task;
     private final OffsetCheckpoint offsets;
 
@@ -73,6 +76,7 @@ final class Checkpoints {
                 .keySet()
                 .retainAll(mirrors.values().stream().map(TopicImage::id).collect(Collectors.toSet()));
         if (mirrors.isEmpty()) {
+            offsetsRead = 0;
             known.clear();
             skipped.clear();
             failed.clear();
@@ -109,7 +113,14 @@ final class Checkpoints {
                         .read(link::copiesGroup, assumed(link.spec().groups().literals()));
         SortedMap<String, TopicImage> awaited = new TreeMap<>(outputs);
         awaited.putAll(topics);
-        return reading.thenCompose(groups -> complete(run, link, awaited, groups))
+        return reading.thenCompose(groups -> {
+                    if (!requireStable) {
+                        offsetsRead = groups.values().stream()
+                                .mapToLong(sides -> sides.source().offsets().size())
+                                .sum();
+                    }
+                    return complete(run, link, awaited, groups);
+                })
                 .thenApply(taken -> {
                     taken.ends().keySet().removeIf(partition -> !topics.containsKey(partition.topic()));
                     // The age must keep growing while any group's offsets do, so that the alert is raised.

@@ -56,21 +56,11 @@ final class GroupReader {
         return run.source(doing, task.source().groups())
                 .thenCompose(listed -> run.await(task.source().configuredGroups())
                         .thenCompose(configured -> {
-                            SortedMap<String, Boolean> isQueue = new TreeMap<>(assumed);
-                            // Listing configs needs a permission on the cluster, which a link without native queues
-                            // does not need.
-                            if (configured.isOk()) {
-                                configured.value().forEach(name -> isQueue.putIfAbsent(name, true)); // X18
-                            } else if (!configured.failedAs(SourceFailure.Reason.NOT_AUTHORIZED)) {
+                            // Listing configs needs a permission on the cluster, which only native queues require.
+                            if (!configured.isOk() && !configured.failedAs(SourceFailure.Reason.NOT_AUTHORIZED)) {
                                 throw TaskFailure.of(doing, configured.failure());
                             }
-                            for (SourceGroup group : listed) {
-                                if (group.type() == SourceGroup.Type.OTHER) {
-                                    isQueue.remove(group.name());
-                                } else {
-                                    isQueue.put(group.name(), group.type() == SourceGroup.Type.SHARE);
-                                }
-                            }
+                            var isQueue = SourceGroup.areQueues(listed, configured.orElse(List.of()), assumed);
                             isQueue.keySet().removeIf(selected.negate());
                             if (isQueue.size() > MirrorLink.MAX_GROUPS) {
                                 throw tooMany(isQueue.size() + " groups", MirrorLink.MAX_GROUPS);

@@ -23,6 +23,12 @@ import org.jspecify.annotations.Nullable;
  * its construction.
  */
 public final class MirrorCore implements AutoCloseable {
+    /** An estimate of a partition's metadata and ends in a comparison of topics and in two checkpoints. */
+    private static final long PARTITION_BYTES = 1_000;
+
+    /** An estimate of a committed offset on both sides, in its plan, in the last checkpoint, and in the first one of a promotion. */
+    private static final long OFFSET_BYTES = 600;
+
     private final Task task;
     private final int nodeId;
     private final Loop loop;
@@ -105,6 +111,17 @@ public final class MirrorCore implements AutoCloseable {
         return sync == null
                 ? 0
                 : sync.lateWrites.values().stream().mapToLong(Long::longValue).sum();
+    }
+
+    /** Estimates the heap that the task takes at its peak, which is a planned promotion (X25). It is 0 unless this node runs the task. */
+    public long heapBytes() {
+        return isActive
+                ? OFFSET_BYTES * state.checkpoints.offsetsRead
+                        + PARTITION_BYTES
+                                * task.mirrors().values().stream()
+                                        .mapToLong(topic -> topic.partitions().size())
+                                        .sum()
+                : 0;
     }
 
     /**

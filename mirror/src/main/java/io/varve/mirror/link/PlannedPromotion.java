@@ -5,6 +5,7 @@ import io.varve.broker.checkpoint.GroupOffsets;
 import io.varve.broker.checkpoint.NamedPartition;
 import io.varve.broker.checkpoint.OffsetCheckpoint.End;
 import io.varve.broker.error.BrokerException;
+import io.varve.group.GroupConflicts;
 import io.varve.loop.Loop;
 import io.varve.metadata.command.MirrorCommand.TopicToPromote;
 import io.varve.metadata.image.MirrorLink;
@@ -258,6 +259,9 @@ final class PlannedPromotion {
         return run.local(task.port().readGroups(moved))
                 .thenCompose(consumers -> run.local(task.port().readQueues(moved))
                         .thenCompose(queues -> {
+                            for (int i = 0; i < moved.size(); i++) {
+                                requireReadable(consumers.get(i), queues.get(i));
+                            }
                             SortedMap<NamedPartition, Map.Entry<String, Long>> slowest = new TreeMap<>();
                             Stream.of(round.taken().groups().values(), consumers, queues)
                                     .flatMap(Collection::stream)
@@ -272,6 +276,20 @@ final class PlannedPromotion {
                                     }));
                             return requireRetained(slowest);
                         }));
+    }
+
+    /** The link does not know the type of a promoted group, so it reads both. A read that fails does not show that the group has read everything. */
+    private static void requireReadable(GroupOffsets consumers, GroupOffsets queue) {
+        String name = queue.group();
+        boolean isQueue =
+                consumers.problem().equals(GroupConflicts.isQueue(name).getMessage());
+        String problem = isQueue || consumers.problem().isEmpty() ? queue.problem() : consumers.problem();
+        if (!problem.isEmpty()
+                && consumers.offsets().isEmpty()
+                && queue.offsets().isEmpty()) {
+            throw TaskFailure.blocked(
+                    "the offsets of promoted group " + name + " cannot be read in this cluster: " + problem);
+        }
     }
 
     private CompletableFuture<Void> requireRetained(SortedMap<NamedPartition, Map.Entry<String, Long>> slowest) {

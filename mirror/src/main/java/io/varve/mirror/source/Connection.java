@@ -7,11 +7,12 @@ import io.varve.mirror.api.SourceFailure.Reason;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.UnknownHostException;
 import java.nio.channels.Selector;
 import java.util.ArrayDeque;
+import java.util.List;
 import java.util.Optional;
 import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -34,6 +35,8 @@ final class Connection {
     /** The resolved addresses that the current attempt has not tried yet. */
     private final Queue<InetAddress> untried = new ArrayDeque<>();
 
+    private @Nullable CompletableFuture<List<InetAddress>> lookup;
+    private long lookupDeadlineMillis;
     private @Nullable Session session;
     private long backoffMillis = BACKOFF_MILLIS_MIN;
     private long retryMillis = Long.MIN_VALUE;
@@ -44,6 +47,7 @@ final class Connection {
     record Shared(
             Selector selector,
             KnownCluster cluster,
+            Resolver resolver,
             ResponsePool fetchPool,
             ResponsePool controlPool,
             LongSupplier clockMillis,
@@ -80,10 +84,13 @@ final class Connection {
         if (session != null) {
             return session.dueMillis();
         }
+        if (lookup != null) {
+            return lookupDeadlineMillis;
+        }
         return waiting.isEmpty() ? Long.MAX_VALUE : Math.max(retryMillis, now());
     }
 
-    /** Does all that is possible without blocking. Only the resolution of a name can block. */
+    /** Does all that is possible without blocking. */
     void advance(Answer<SourceConfig> config) {
         if (!config.isOk()) {
             close(config.failure());
@@ -98,8 +105,10 @@ final class Connection {
             }
             if (session == null && !waiting.isEmpty() && now() >= retryMillis) {
                 sessionCarriedCalls = false;
-                session = connect(config.value());
-                session.receive();
+                if (!untried.isEmpty() || resolve(config.value())) {
+                    session = connect(config.value());
+                    session.receive();
+                }
             }
             if (session != null) {
                 while (!waiting.isEmpty() && session.canSend() && !session.isOutdated(config.value())) {
@@ -115,9 +124,6 @@ final class Connection {
     }
 
     private Session connect(SourceConfig config) {
-        if (untried.isEmpty()) {
-            resolve(config);
-        }
         // The socket gets the very address that the guard has seen, so a second look-up cannot change it.
         var address = new InetSocketAddress(untried.remove(), endpoint.port());
         try {
@@ -132,14 +138,28 @@ final class Connection {
         }
     }
 
-    // X3
-    private void resolve(SourceConfig config) {
-        InetAddress[] addresses;
-        try {
-            addresses = InetAddress.getAllByName(endpoint.host());
-        } catch (UnknownHostException e) {
-            throw ConnectionFailures.unreachable(endpoint, "the name does not resolve");
+    /** Begins or continues a lookup, and returns whether it has found addresses to try. */
+    private boolean resolve(SourceConfig config) {
+        if (lookup == null) {
+            lookup = shared.resolver().resolve(endpoint.host());
+            lookupDeadlineMillis = now() + Session.CONNECT_TIMEOUT_MILLIS;
+            var unused = lookup.thenRun(shared.selector()::wakeup);
         }
+        if (!lookup.isDone() && now() < lookupDeadlineMillis) {
+            return false;
+        }
+        List<InetAddress> addresses = lookup.getNow(null);
+        lookup = null;
+        if (addresses == null || addresses.isEmpty()) {
+            throw ConnectionFailures.unreachable(
+                    endpoint, addresses == null ? "the lookup of its name timed out" : "the name does not resolve");
+        }
+        guard(addresses, config);
+        return true;
+    }
+
+    // X3
+    private void guard(List<InetAddress> addresses, SourceConfig config) {
         String refused = "";
         for (InetAddress address : addresses) {
             if (endpoint.isBootstrap() && AddressGuard.isLoopback(address.getAddress())) {
@@ -186,6 +206,7 @@ final class Connection {
 
     /** Drops the resolved addresses and the back-off, as after a change of the source file. */
     void reset() {
+        lookup = null;
         untried.clear();
         retryMillis = Long.MIN_VALUE;
     }

@@ -5,6 +5,7 @@ import io.varve.mirror.api.Answer;
 import io.varve.mirror.api.SourceFailure.Reason;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.net.InetAddress;
 import java.nio.channels.Selector;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
@@ -13,7 +14,7 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Opens the sources of one node, which share its memory for responses (X25). It holds no thread, socket or buffer. <i>Thread-safe.</i> */
+/** Opens the sources of one node, which share its memory for responses (X25). While it is unused, it holds no thread, socket or buffer. <i>Thread-safe.</i> */
 public final class KafkaSources {
     /** Room for what a Fetch response has besides its one large batch. */
     private static final int FETCH_OVERHEAD_BYTES = 1 << 20;
@@ -25,6 +26,7 @@ public final class KafkaSources {
 
     private final Path directory;
     private final boolean allowBootstrap;
+    private final Resolver resolver;
     private final ResponsePool fetchPool;
     private final ResponsePool controlPool = new ResponsePool(CONTROL_POOL_BYTES);
     private final AtomicLong sessions = new AtomicLong();
@@ -35,6 +37,11 @@ public final class KafkaSources {
      * @param poolBytes the heap for Fetch responses, which is raised if a batch of {@code maxBatchBytes} would not fit
      */
     public KafkaSources(Path directory, boolean allowBootstrap, long poolBytes, int maxBatchBytes) {
+        this(directory, allowBootstrap, poolBytes, maxBatchBytes, InetAddress::getAllByName);
+    }
+
+    KafkaSources(Path directory, boolean allowBootstrap, long poolBytes, int maxBatchBytes, Resolver.Names names) {
+        this.resolver = new Resolver(names);
         this.directory = directory;
         this.allowBootstrap = allowBootstrap;
         long bytes = Math.max(Math.min(poolBytes, FETCH_POOL_BYTES_MAX), (long) maxBatchBytes + FETCH_OVERHEAD_BYTES);
@@ -56,6 +63,7 @@ public final class KafkaSources {
             var shared = new Connection.Shared(
                     Selector.open(),
                     new KnownCluster(clusterId),
+                    resolver,
                     fetchPool,
                     controlPool,
                     clockMillis,
@@ -69,6 +77,11 @@ public final class KafkaSources {
     /** Returns the bytes of the responses that have been read and not released. */
     public long usedBytes() {
         return fetchPool.usedBytes() + controlPool.usedBytes();
+    }
+
+    /** Returns the most that responses can take. */
+    public long capacityBytes() {
+        return (long) fetchPool.capacityBytes() + controlPool.capacityBytes();
     }
 
     int waitingResponses() {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.mirror.task;
 
+import com.google.common.collect.Maps;
 import io.varve.broker.error.BrokerException;
 import io.varve.broker.error.Futures;
 import io.varve.broker.mirror.MirrorOperations;
@@ -32,6 +33,7 @@ import io.varve.proto.v1.DemoteTopicsRequest;
 import io.varve.proto.v1.DemoteTopicsResponse;
 import io.varve.proto.v1.DescribeMirrorsRequest;
 import io.varve.proto.v1.DescribeMirrorsResponse;
+import io.varve.proto.v1.MirrorSettings;
 import io.varve.proto.v1.Outcome;
 import io.varve.proto.v1.PauseMirrorRequest;
 import io.varve.proto.v1.PauseMirrorResponse;
@@ -136,10 +138,30 @@ public final class LinkOperations implements MirrorOperations {
     @Override
     public CompletableFuture<AlterMirrorResponse> alterMirror(Caller caller, AlterMirrorRequest request) {
         MirrorLink link = link(request.getName());
-        LinkSpec spec = LinkDescriptions.spec(request.getSettings());
+        LinkSpec spec = LinkDescriptions.spec(
+                request.hasBase() ? merge(LinkDescriptions.settings(link.spec()), request) : request.getSettings());
+        // If the link changes meanwhile, the version fails the command, and clients repeat the call.
         var command = new MirrorCommand.SetLink(link.name(), link.version(), link.sourceClusterId(), spec);
         return change(caller, command, "altered link " + link.name() + " to " + spec)
-                .thenApply(done -> AlterMirrorResponse.getDefaultInstance());
+                .thenApply(done -> AlterMirrorResponse.newBuilder()
+                        .setSettings(LinkDescriptions.settings(spec))
+                        .build());
+    }
+
+    /** Applies what the request changes in its base to the present settings. */
+    private static MirrorSettings merge(MirrorSettings present, AlterMirrorRequest request) {
+        MirrorSettings base = request.getBase();
+        MirrorSettings wanted = request.getSettings();
+        MirrorSettings.Builder merged = present.toBuilder();
+        for (var field : MirrorSettings.getDescriptor().getFields()) {
+            if (!field.isMapField() && !wanted.getField(field).equals(base.getField(field))) {
+                merged.setField(field, wanted.getField(field));
+            }
+        }
+        var configs = Maps.difference(base.getConfigsMap(), wanted.getConfigsMap());
+        configs.entriesOnlyOnLeft().keySet().forEach(merged::removeConfigs);
+        configs.entriesDiffering().forEach((key, values) -> merged.putConfigs(key, values.rightValue()));
+        return merged.putAllConfigs(configs.entriesOnlyOnRight()).build();
     }
 
     @Override

@@ -68,6 +68,11 @@ public final class LinkTask implements AutoCloseable {
         return sourceWritesAfterPromotion;
     }
 
+    /** See {@link MirrorCore#heapBytes}. Only the loop may call it. */
+    public long heapBytes() {
+        return core.heapBytes();
+    }
+
     CompletableFuture<DescribeMirrorTaskResponse> describe() {
         return CompletableFuture.supplyAsync(
                 () -> DescribeMirrorTaskResponse.newBuilder()

@@ -10,6 +10,7 @@ import io.varve.mirror.api.Answer;
 import io.varve.mirror.api.GroupOffset;
 import io.varve.mirror.api.Source;
 import io.varve.mirror.api.SourceConfigs;
+import io.varve.mirror.api.SourceFailure;
 import io.varve.mirror.api.SourceGroup;
 import io.varve.mirror.api.SourceMetadata;
 import io.varve.mirror.link.CopiedConfigs;
@@ -21,6 +22,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeSet;
+import java.util.stream.Collectors;
 
 /** Compares what a link copies besides records: partition counts, configs and the offsets of groups and queues. <i>Confined to its session's thread.</i> */
 final class StateComparison {
@@ -45,13 +47,18 @@ final class StateComparison {
         Lists.partition(List.copyOf(topics.values()), 5 * AT_ONCE).forEach(this::compareTopics);
         List<SourceGroup> groups =
                 session.require(session.await(session.source().groups()));
-        for (SourceGroup.Type type : List.of(SourceGroup.Type.CONSUMER, SourceGroup.Type.SHARE)) {
-            List<String> names = groups.stream()
-                    .filter(group -> group.type() == type && session.link.copiesGroup(group.name()))
-                    .map(SourceGroup::name)
-                    .toList();
-            Lists.partition(names, AT_ONCE).forEach(some -> compareGroups(some, type == SourceGroup.Type.SHARE));
-        }
+        Answer<List<String>> configured = session.await(session.source().configuredGroups());
+        var isQueue = SourceGroup.areQueues(
+                groups,
+                configured.failedAs(SourceFailure.Reason.NOT_AUTHORIZED) ? List.of() : session.require(configured),
+                session.link.spec().groups().literals().stream()
+                        .distinct()
+                        .collect(Collectors.toMap(name -> name, name -> true)));
+        isQueue.keySet().stream()
+                .filter(session.link::copiesGroup)
+                .collect(Collectors.partitioningBy(isQueue::get))
+                .forEach((areQueues, names) ->
+                        Lists.partition(names, AT_ONCE).forEach(some -> compareGroups(some, areQueues)));
         return findings.build();
     }
 
@@ -119,6 +126,9 @@ final class StateComparison {
                         : session.source().committedOffsets(names, false));
         for (GroupOffsets group : ours) {
             Answer<List<GroupOffset>> source = Objects.requireNonNull(theirs.get(group.group()));
+            if (areQueues && source.failedAs(SourceFailure.Reason.UNSUPPORTED)) {
+                continue; // A source without share groups has no queue of this name.
+            }
             String name = (areQueues ? "queue " : "group ") + group.group();
             String problem = source.isOk() ? group.problem() : source.failure().message();
             if (problem.isEmpty()) {

@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.varve.broker.checkpoint.NamedPartition;
+import io.varve.group.GroupConflicts;
 import io.varve.group.GroupSettings;
 import io.varve.metadata.command.MirrorCommand;
 import io.varve.proto.v1.MirrorFinding;
@@ -74,6 +75,19 @@ class PromotionTest {
         assertThat(promote(request()).getTopicsList())
                 .extracting(topic -> topic.getPartitions(0).getEndOffset())
                 .containsExactly(100L, 100L);
+    }
+
+    @Test
+    void shouldClaimHeapForEveryOffsetOnlyWhileItRunsTheTask() { // X25
+        long before = world.core.heapBytes();
+        world.source.commit("app", OUT, 1);
+        world.source.commit("other", IN, 1);
+        world.run(3);
+        assertThat(world.core.heapBytes()).isEqualTo(before + 2 * 600);
+
+        world.image.leader(GroupSettings.TOPIC.name(), 2);
+        world.run(1);
+        assertThat(world.core.heapBytes()).isZero();
     }
 
     @Test
@@ -180,6 +194,20 @@ class PromotionTest {
         assertThat(promote(request().setAcceptLoss(true)).getWarningsList())
                 .extracting(MirrorFinding::getReason)
                 .containsExactly("CONFIG_REFUSED");
+    }
+
+    @Test
+    void shouldNotTakeAPromotedGroupThatCannotBeReadForOneThatHasReadEverything() {
+        promote(request().setGroup("app"));
+        world.retained.put(IN, 80L);
+        world.unreadable.put("app", "its coordinator is loading");
+        var blocked = start(request());
+        world.run(61);
+        assertThat(catchThrowable(() -> blocked.getNow(null)))
+                .hasMessageContaining("promoted group app cannot be read in this cluster: its coordinator");
+
+        world.unreadable.put("app", GroupConflicts.isQueue("app").getMessage());
+        assertThat(promote(request()).getTopicsCount()).isEqualTo(2);
     }
 
     @Test

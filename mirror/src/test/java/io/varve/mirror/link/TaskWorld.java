@@ -58,6 +58,10 @@ final class TaskWorld implements Loop, TaskPort {
     final Map<String, SortedMap<NamedPartition, Long>> offsets = new TreeMap<>();
     final Map<String, SortedMap<String, String>> queueConfigs = new TreeMap<>();
     final Set<String> withMembers = new TreeSet<>();
+
+    /** Why a group cannot be read as a consumer group. It then has no offsets as a queue either. */
+    final Map<String, String> unreadable = new TreeMap<>();
+
     final List<MirrorCommand> commands = new ArrayList<>();
     final List<OffsetCopy> commits = new ArrayList<>();
     Consumer<MirrorCommand> beforeCommand = command -> {};
@@ -207,6 +211,9 @@ final class TaskWorld implements Loop, TaskPort {
     }
 
     private GroupOffsets read(String group, boolean isQueue) {
+        if (unreadable.containsKey(group)) {
+            return GroupOffsets.unreadable(group, isQueue, isQueue ? "" : unreadable.get(group));
+        }
         SortedMap<NamedPartition, GroupOffsets.Offset> found = new TreeMap<>();
         offsets.getOrDefault(group, new TreeMap<>())
                 .forEach((partition, offset) -> found.put(partition, new GroupOffsets.Offset(offset, "")));

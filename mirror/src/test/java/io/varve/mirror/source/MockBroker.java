@@ -52,6 +52,9 @@ public final class MockBroker implements AutoCloseable {
     /** The ports of the brokers that it advertises. They must be the test's own. */
     public final Map<Integer, Integer> brokers = new ConcurrentHashMap<>();
 
+    /** The names that it advertises instead of 127.0.0.1. The test must resolve them itself. */
+    final Map<Integer, String> hosts = new ConcurrentHashMap<>();
+
     public final Map<String, MetadataResponseTopic> topics = new ConcurrentHashMap<>();
 
     /** The newest version that it offers, where that is not kafka-clients'. With -1 it lacks the request. */
@@ -149,7 +152,7 @@ public final class MockBroker implements AutoCloseable {
         brokers.forEach((id, port) -> response.brokers()
                 .add(new MetadataResponseBroker()
                         .setNodeId(id)
-                        .setHost("127.0.0.1")
+                        .setHost(hosts.getOrDefault(id, "127.0.0.1"))
                         .setPort(port)));
         var names = request.topics() == null
                 ? topics.keySet()

@@ -11,15 +11,20 @@ import io.varve.mirror.api.SourceFailure.Reason;
 import io.varve.mirror.api.SourceMetadata;
 import java.io.IOException;
 import java.net.InetAddress;
+import java.net.UnknownHostException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLServerSocket;
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -46,6 +51,43 @@ class SourceConnectionTest extends SourceFixture {
         nowMillis += 1_000;
         assertThat(metadata().value().brokers())
                 .containsExactly(new SourceMetadata.Broker(1, "127.0.0.1", second.port()));
+    }
+
+    @Test
+    @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+    void shouldServeOtherBrokersWhileALookupHangsAndConnectWhenItEnds() throws IOException {
+        InetAddress[] loopback = {InetAddress.getByName("127.0.0.1")};
+        CompletableFuture<Void> nameServer = new CompletableFuture<>();
+        AtomicInteger lookups = new AtomicInteger();
+        sources = new KafkaSources(directory, true, POOL_BYTES, 1 << 10, host -> {
+            if (host.equals("missing.test")) {
+                throw new UnknownHostException(host);
+            }
+            if (host.equals("slow.test")) {
+                lookups.incrementAndGet();
+                nameServer.join();
+            }
+            return loopback;
+        });
+        source = open();
+        broker.brokers.putAll(Map.of(2, broker.port(), 3, broker.port()));
+        broker.hosts.putAll(Map.of(2, "slow.test", 3, "missing.test"));
+
+        var first = source.probe(2);
+        pollUntil(() -> lookups.get() == 1);
+        assertThat(await(source.probe(1)).isOk()).isTrue();
+        assertThat(message(await(source.probe(3)), Reason.UNREACHABLE)).contains("the name does not resolve");
+        assertThat(first).isNotDone();
+
+        nowMillis += Session.CONNECT_TIMEOUT_MILLIS;
+        assertThat(message(await(first), Reason.UNREACHABLE)).contains("slow.test", "lookup of its name timed out");
+
+        nowMillis += 1_000;
+        var second = source.probe(2);
+        source.poll(0);
+        nameServer.complete(null);
+        assertThat(await(second).value()).isEqualTo(MockBroker.CLUSTER_ID);
+        assertThat(lookups).hasValue(1);
     }
 
     @Test

@@ -195,6 +195,33 @@ class LinkOperationsTest {
     }
 
     @Test
+    void shouldKeepTheChangesOfTwoCallersWhoReadTheSameSettings() {
+        MirrorSettings base = ALL.toBuilder()
+                .addExcludedTopics("tmp")
+                .putConfigs("retention.ms", "1")
+                .putConfigs("retention.bytes", "2")
+                .build();
+        create("old", base);
+        var first = base.toBuilder().setThrottleBytesPerSecond(9).removeConfigs("retention.bytes");
+        var second = base.toBuilder()
+                .clearExcludedTopics()
+                .putConfigs("retention.ms", "3")
+                .putConfigs("segment.ms", "60000");
+        var request = AlterMirrorRequest.newBuilder().setName("old").setBase(base);
+
+        operations.alterMirror(admin, request.setSettings(first).build()).join();
+        var response = operations
+                .alterMirror(admin, request.setSettings(second).build())
+                .join();
+
+        assertThat(describe().getSettings())
+                .isEqualTo(response.getSettings())
+                .isEqualTo(second.setThrottleBytesPerSecond(9)
+                        .removeConfigs("retention.bytes")
+                        .build());
+    }
+
+    @Test
     void shouldPauseTopicsAndTheLinkAndResumeBoth() {
         mirrorOrders();
         var pause = PauseMirrorRequest.newBuilder().setName("old");

@@ -8,15 +8,24 @@ import io.varve.group.GroupSettings;
 import io.varve.kafka.wire.AuthorizedOperations;
 import io.varve.kafka.wire.Call;
 import io.varve.kafka.wire.Handler;
+import io.varve.proto.v1.DescribeQueuesRequest;
+import io.varve.proto.v1.QueuePartitionDescription;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.apache.kafka.common.GroupState;
 import org.apache.kafka.common.message.ShareGroupDescribeRequestData;
 import org.apache.kafka.common.message.ShareGroupDescribeResponseData;
 import org.apache.kafka.common.message.ShareGroupDescribeResponseData.DescribedGroup;
+import org.apache.kafka.common.message.ShareGroupDescribeResponseData.Member;
 import org.apache.kafka.common.message.ShareGroupDescribeResponseData.TopicPartitions;
 import org.apache.kafka.common.protocol.Errors;
 
-/** Describes share groups and their members. Native workers are not members, so they do not appear. */
+/**
+ * Describes share groups and their members. A queue without members reports its native workers in their place, because Kafka's tools and links
+ * (X20) assume that a group without members has stopped.
+ */
 public record ShareGroupDescribe(Broker broker) implements Handler<ShareGroupDescribeRequestData> {
 
     @Override
@@ -41,7 +50,43 @@ public record ShareGroupDescribe(Broker broker) implements Handler<ShareGroupDes
                 .read(
                         GroupSettings.partitionOf(group),
                         (groups, offset) -> groups.shares().describe(group, offset))
-                .thenApply(found -> visible(call, found));
+                .thenCompose(found -> found.members().isEmpty()
+                        ? withWorkers(call, found)
+                        : CompletableFuture.completedFuture(visible(call, found)));
+    }
+
+    /** The queue's description has only the topics that the caller may see. If there is none, the coordinator's answer stands. */
+    private CompletableFuture<DescribedGroup> withWorkers(Call call, DescribedGroup group) {
+        var request =
+                DescribeQueuesRequest.newBuilder().addQueues(group.groupId()).setSkipAge(true);
+        return broker.queues()
+                .admin()
+                .describeQueues(call.caller(), request.build())
+                .handle((response, failure) -> {
+                    List<QueuePartitionDescription> partitions =
+                            failure == null ? response.getQueues(0).getPartitionsList() : List.of();
+                    // A worker that makes single calls has only its locks between them.
+                    int workers = partitions.stream()
+                            .mapToInt(one ->
+                                    Math.max(one.getWorkers(), one.getRecords().getAcquired() > 0 ? 1 : 0))
+                            .max()
+                            .orElse(0);
+                    if (workers == 0) {
+                        return group;
+                    }
+                    List<String> topics = partitions.stream()
+                            .map(QueuePartitionDescription::getTopic)
+                            .distinct()
+                            .toList();
+                    return group.setErrorCode(Errors.NONE.code())
+                            .setErrorMessage(null)
+                            .setGroupState(GroupState.STABLE.toString())
+                            .setMembers(IntStream.rangeClosed(1, workers)
+                                    .mapToObj(number -> new Member()
+                                            .setMemberId("worker-" + number)
+                                            .setSubscribedTopicNames(topics))
+                                    .toList());
+                });
     }
 
     /** As in Kafka, one hidden topic hides the whole group. */

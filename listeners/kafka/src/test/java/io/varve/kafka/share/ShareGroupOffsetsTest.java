@@ -1,22 +1,28 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.kafka.share;
 
+import static io.varve.broker.fixture.Polling.soon;
 import static io.varve.broker.fixture.TestDataPlane.NAME;
 import static io.varve.kafka.share.TestMember.ACCEPT;
 import static io.varve.kafka.share.TestMember.GROUP;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.varve.broker.fixture.TestDataPlane;
+import io.varve.broker.queue.QueueSession;
+import io.varve.broker.security.Caller;
 import io.varve.kafka.fixture.TestConnection;
 import io.varve.kafka.fixture.TestDataListener;
 import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.MetadataRecord;
+import io.varve.proto.v1.Error;
 import io.varve.proto.v1.Operation;
 import io.varve.proto.v1.Resource;
+import io.varve.queue.core.QueueCore.Departure;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
+import java.util.UUID;
 import org.apache.kafka.common.message.AlterShareGroupOffsetsRequestData;
 import org.apache.kafka.common.message.AlterShareGroupOffsetsRequestData.AlterShareGroupOffsetsRequestPartition;
 import org.apache.kafka.common.message.AlterShareGroupOffsetsRequestData.AlterShareGroupOffsetsRequestTopic;
@@ -24,10 +30,14 @@ import org.apache.kafka.common.message.ApiVersionsRequestData;
 import org.apache.kafka.common.message.ApiVersionsResponseData;
 import org.apache.kafka.common.message.DeleteShareGroupOffsetsRequestData;
 import org.apache.kafka.common.message.DeleteShareGroupOffsetsRequestData.DeleteShareGroupOffsetsRequestTopic;
+import org.apache.kafka.common.message.DescribeGroupsRequestData;
+import org.apache.kafka.common.message.DescribeGroupsResponseData;
 import org.apache.kafka.common.message.DescribeShareGroupOffsetsRequestData;
 import org.apache.kafka.common.message.DescribeShareGroupOffsetsRequestData.DescribeShareGroupOffsetsRequestGroup;
 import org.apache.kafka.common.message.DescribeShareGroupOffsetsRequestData.DescribeShareGroupOffsetsRequestTopic;
 import org.apache.kafka.common.message.DescribeShareGroupOffsetsResponseData;
+import org.apache.kafka.common.message.ShareGroupDescribeRequestData;
+import org.apache.kafka.common.message.ShareGroupDescribeResponseData;
 import org.apache.kafka.common.message.ShareGroupHeartbeatRequestData;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
@@ -87,6 +97,38 @@ class ShareGroupOffsetsTest {
         member.ask(member.fetch().setShareSessionEpoch(-1));
         assertThat(errors(delete(NAME))).isEmpty();
         assertThat(offsets(null)).isEmpty();
+    }
+
+    @Test
+    void shouldDescribeANativeWorkerAsAMemberWhereALinkLooksForOne() throws IOException { // X20
+        var describe = new ShareGroupDescribeRequestData().setGroupIds(List.of(GROUP));
+        var queues = listener.control.broker.queues();
+        queues.admin().prepareNative(Caller.cluster(), GROUP).join();
+        QueueSession worker = queues.session(Caller.cluster(), GROUP, new QueueSession.Listener() {
+            @Override
+            public void onDetached(UUID topicId, int partition, Error why) {}
+
+            @Override
+            public void onStall(Error why, boolean othersWait) {}
+        });
+        worker.attach(TestDataPlane.TOPIC, 0);
+        soon().until(() -> errors(describe).isEmpty());
+
+        var group = ((ShareGroupDescribeResponseData)
+                        admin.ask((short) 1, describe).data())
+                .groups()
+                .get(0);
+        assertThat(group.groupState()).isEqualTo("Stable");
+        assertThat(group.members())
+                .singleElement()
+                .matches(one -> one.subscribedTopicNames().equals(List.of(NAME)));
+        var classic = (DescribeGroupsResponseData)
+                admin.ask((short) 5, new DescribeGroupsRequestData().setGroups(List.of(GROUP)))
+                        .data();
+        assertThat(classic.groups().get(0).groupState()).isEqualTo("Dead");
+
+        worker.close(Departure.RETURNED);
+        soon().until(() -> errors(describe).equals(List.of(Errors.GROUP_ID_NOT_FOUND)));
     }
 
     @Test

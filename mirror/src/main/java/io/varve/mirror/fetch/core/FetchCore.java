@@ -35,6 +35,9 @@ public final class FetchCore {
 
     private static final int MIN_THROTTLED_FETCH_BYTES = 64 << 10;
 
+    /** An estimate of a partition's state, the digests of its last batch, and its part of a fetch and of a progress report. */
+    private static final long PARTITION_BYTES = 2_000;
+
     private record Read(PartitionCopy.Attempt attempt, Consumer<Optional<ByteBuffer>> done) {}
 
     final FetchSettings settings;
@@ -165,6 +168,11 @@ public final class FetchCore {
                 lagOffsets,
                 port.wallMillis() - caughtUpMillis,
                 pausedTopics);
+    }
+
+    /** Estimates the heap that the copy takes besides responses and appends (X25). */
+    public long heapBytes() {
+        return PARTITION_BYTES * partitions().size();
     }
 
     List<PartitionCopy> partitions() {
