@@ -57,7 +57,7 @@ class KafkaConfigsTest {
         "segment.index.bytes, 3",
         "flush.messages, 0",
         "preallocate, maybe",
-        "remote.storage.enable, true",
+        "remote.storage.enable, maybe",
         "leader.replication.throttled.replicas, '0:1,x'",
         "cleanup.policy, 'compact,'"
     })
