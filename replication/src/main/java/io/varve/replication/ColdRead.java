@@ -61,12 +61,7 @@ record ColdRead(ByteBuf buffer, List<AbortedRange> aborted) implements RemoteLog
      * thus holds memory of its own read budget, and none of the remote cache (O10).
      */
     static ColdRead ofBlock(
-            RemoteLog.Block block,
-            long from,
-            int maxBytes,
-            long end,
-            ReadIsolation isolation,
-            ByteBufAllocator allocator)
+            ReadSource source, RemoteLog.Block block, long from, int maxBytes, long end, ReadIsolation isolation)
             throws LogException {
         ByteBuffer bytes = block.batches().slice();
         int first = 0;
@@ -88,8 +83,24 @@ record ColdRead(ByteBuf buffer, List<AbortedRange> aborted) implements RemoteLog
                         .sorted(Comparator.comparingLong(AbortedRange::markerOffset))
                         .toList()
                 : List.of();
+        ByteBufAllocator allocator = source.runtime().allocator();
         ByteBuf copy = allocator.directBuffer(last - first, last - first).writeBytes(bytes.slice(first, last - first));
         return new ColdRead(copy, AbortedIndex.withRecords(copy, byMarker));
+    }
+
+    /** Returns a leader's error for a failed read of its files. */
+    static OffsetAnswer.Refused refusal(ReadSource source, Throwable failure) {
+        String subject = "partition " + source.name() + ": ";
+        if (!(failure instanceof LogException storage)) {
+            return new OffsetAnswer.Refused(RejectReason.UNKNOWN_SERVER_ERROR, subject + "a read failed: " + failure);
+        }
+        RejectReason reason = switch (storage.kind()) {
+            case OUT_OF_RANGE -> RejectReason.OFFSET_OUT_OF_RANGE; // Retention has deleted the records meanwhile.
+            case DAMAGED -> source.damagedReason(); // P34: damaged data is never sent.
+            case CLOSED -> RejectReason.NOT_LEADER_OR_FOLLOWER;
+            default -> RejectReason.KAFKA_STORAGE_ERROR;
+        };
+        return new OffsetAnswer.Refused(reason, subject + storage.getMessage());
     }
 
     /** Returns the end of the last batch, or {@link Long#MIN_VALUE} if there is none. */

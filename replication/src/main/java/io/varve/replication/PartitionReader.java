@@ -377,13 +377,7 @@ public final class PartitionReader {
                     try {
                         runCold(
                                 wantedBytes,
-                                maxBytes -> ColdRead.ofBlock(
-                                        block,
-                                        from,
-                                        maxBytes,
-                                        localStart,
-                                        request.isolation(),
-                                        source.runtime().allocator()));
+                                max -> ColdRead.ofBlock(source, block, from, max, localStart, request.isolation()));
                     } finally {
                         block.release();
                     }
@@ -417,10 +411,8 @@ public final class PartitionReader {
             if (maxBytes > 0) {
                 read = permitted.upTo(maxBytes);
                 listener.onRead(read.buffer().capacity());
-                source.loop()
-                        .push()
-                        .counters()
-                        .missedTail(Reader.CONSUMER, read.buffer().readableBytes());
+                int bytes = read.buffer().readableBytes();
+                source.loop().push().counters().missedTail(Reader.CONSUMER, bytes);
             }
         } catch (Throwable t) {
             failure = t;
@@ -487,26 +479,8 @@ public final class PartitionReader {
             pump();
             return;
         }
-        if (wasRemote) {
-            OffsetAnswer.Refused refused = tiers.refusal(failure); // O9
-            end(refused.reason(), refused.message());
-            return;
-        }
-        if (!(failure instanceof LogException storage)) {
-            end(RejectReason.UNKNOWN_SERVER_ERROR, "partition " + source.name() + ": a read failed: " + failure);
-            return;
-        }
-        switch (storage.kind()) {
-            // Retention has deleted the records meanwhile.
-            case OUT_OF_RANGE -> end(RejectReason.OFFSET_OUT_OF_RANGE, message(storage));
-            case DAMAGED -> end(source.damagedReason(), message(storage)); // P34: damaged data is never sent.
-            case CLOSED -> end(RejectReason.NOT_LEADER_OR_FOLLOWER, message(storage));
-            default -> end(RejectReason.KAFKA_STORAGE_ERROR, message(storage));
-        }
-    }
-
-    private String message(LogException cause) {
-        return "partition " + source.name() + ": " + cause.getMessage();
+        OffsetAnswer.Refused refused = wasRemote ? tiers.refusal(failure) : ColdRead.refusal(source, failure); // O9
+        end(refused.reason(), refused.message());
     }
 
     /** Ends the reader, and tells the listener why. */

@@ -2,17 +2,22 @@
 package io.varve.node.partition;
 
 import io.varve.metadata.image.TopicImage;
+import io.varve.metadata.topic.TieringConfigs;
 import io.varve.metadata.topic.TopicConfigCatalog;
 import io.varve.replication.ReplicaSettings;
+import io.varve.replication.TierSettings;
 import io.varve.replication.TimestampBounds;
 import io.varve.storage.CompactionSettings;
 import io.varve.storage.LogSettings;
 import java.time.Duration;
 import java.util.SortedMap;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
 /** What a topic's configs mean for its logs and replicas, which share it. <i>Immutable.</i> */
 public record TopicSettings(UUID topicId, SortedMap<String, String> configs, LogSettings log, ReplicaSettings replica) {
+    private static final long LOCAL_SEGMENT_BYTES_MIN = 8 << 20;
+    private static final long LOCAL_SEGMENT_MILLIS_MIN = 60_000;
 
     public static TopicSettings of(TopicImage topic, int nodeId) {
         return new TopicSettings(topic.id(), topic.configs(), log(topic), replica(topic, nodeId));
@@ -25,11 +30,18 @@ public record TopicSettings(UUID topicId, SortedMap<String, String> configs, Log
 
     private static LogSettings log(TopicImage topic) {
         CompactionSettings compaction = compaction(topic);
-        boolean deleted = TopicConfigCatalog.isDeleted(topic);
-        long segmentMillis = TopicConfigCatalog.number(topic, TopicConfigCatalog.SEGMENT_MS);
+        boolean deleted = TopicConfigCatalog.isDeleted(topic) && !TieringConfigs.isHeld(topic); // O15
+        long segmentBytes = rollAt(
+                TopicConfigCatalog.number(topic, TopicConfigCatalog.SEGMENT_BYTES),
+                TieringConfigs.localRetentionBytes(topic),
+                LOCAL_SEGMENT_BYTES_MIN);
+        long segmentMillis = rollAt(
+                TopicConfigCatalog.number(topic, TopicConfigCatalog.SEGMENT_MS),
+                TieringConfigs.localRetentionMillis(topic),
+                LOCAL_SEGMENT_MILLIS_MIN);
         return new LogSettings(
                 topic.durability(),
-                (int) TopicConfigCatalog.number(topic, TopicConfigCatalog.SEGMENT_BYTES),
+                (int) segmentBytes,
                 // only sealed segments are compacted
                 Duration.ofMillis(
                         compaction.enabled() ? Math.min(segmentMillis, compaction.maxLagMillis()) : segmentMillis),
@@ -38,6 +50,21 @@ public record TopicSettings(UUID topicId, SortedMap<String, String> configs, Log
                 deleted ? TopicConfigCatalog.number(topic, TopicConfigCatalog.RETENTION_BYTES) : LogSettings.UNLIMITED,
                 deleted ? TopicConfigCatalog.number(topic, TopicConfigCatalog.RETENTION_MS) : LogSettings.UNLIMITED,
                 compaction);
+    }
+
+    /** O6: only whole segments free disk space, so a segment is no larger or older than local retention, unless that is tiny. */
+    private static long rollAt(long segmentLimit, long localRetention, long min) {
+        return localRetention < 0 ? segmentLimit : Math.min(segmentLimit, Math.max(localRetention, min));
+    }
+
+    private static @Nullable TierSettings tiering(TopicImage topic) {
+        return topic.isTiered()
+                ? new TierSettings(
+                        topic.remotePrefix().number(),
+                        TieringConfigs.localRetentionBytes(topic),
+                        TieringConfigs.localRetentionMillis(topic),
+                        TieringConfigs.isCopyDisabled(topic))
+                : null;
     }
 
     private static CompactionSettings compaction(TopicImage topic) {
@@ -59,6 +86,7 @@ public record TopicSettings(UUID topicId, SortedMap<String, String> configs, Log
                         TopicConfigCatalog.number(topic, TopicConfigCatalog.MESSAGE_TIMESTAMP_BEFORE_MAX_MS),
                         TopicConfigCatalog.number(topic, TopicConfigCatalog.MESSAGE_TIMESTAMP_AFTER_MAX_MS)),
                 (int) TopicConfigCatalog.number(topic, TopicConfigCatalog.MAX_MESSAGE_BYTES),
-                ReplicaSettings.DEFAULT_STAGED_BYTES_MAX);
+                ReplicaSettings.DEFAULT_STAGED_BYTES_MAX,
+                tiering(topic));
     }
 }

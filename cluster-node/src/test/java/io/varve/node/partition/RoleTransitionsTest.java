@@ -23,6 +23,7 @@ import io.varve.metadata.stream.MetadataUpdate;
 import io.varve.replication.LeaderState;
 import io.varve.replication.LoopGroup;
 import io.varve.replication.Partition;
+import io.varve.replication.TierSettings;
 import io.varve.replication.WriteMode;
 import io.varve.storage.DataDirectory;
 import io.varve.storage.Durability;
@@ -32,7 +33,9 @@ import io.varve.storage.PartitionLog;
 import io.varve.storage.file.TimedFiles;
 import io.varve.storage.testkit.SimFs;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -104,6 +107,28 @@ class RoleTransitionsTest {
         assertThat(directory.logs().values())
                 .hasSize(PARTITIONS)
                 .allSatisfy(log -> assertThat(log.settings().retentionBytes()).isEqualTo(12_345));
+    }
+
+    @Test
+    void shouldRollAtTheLocalRetentionOfATieredTopicAndSuspendRetentionDuringAHold() { // O6, O15
+        createTopic();
+        var configs = new HashMap<>(Map.of(
+                "local.retention.bytes", "20000000", "local.retention.ms", "5", "remote.retention.hold", "true"));
+        take(List.of(topic(configs)));
+        assertThat(log(0).settings()).as("they have no effect without tiering").isEqualTo(LogSettings.DEFAULT);
+
+        configs.put("remote.storage.enable", "true");
+        take(List.of(topic(configs)));
+
+        assertThat(log(0).settings())
+                .isEqualTo(LogSettings.DEFAULT
+                        .withSegmentSizeBytes(20_000_000)
+                        .withSegmentAge(Duration.ofMinutes(1))
+                        .withRetention(LogSettings.UNLIMITED, LogSettings.UNLIMITED));
+        assertThat(TopicSettings.of(image.topic(TOPIC).orElseThrow(), 1)
+                        .replica()
+                        .tiering())
+                .isEqualTo(new TierSettings(0, 20_000_000, 5, false));
     }
 
     @Test

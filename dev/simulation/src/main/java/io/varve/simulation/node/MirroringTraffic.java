@@ -202,7 +202,7 @@ final class MirroringTraffic {
             HostedReplica leader = node == null ? null : node.replicas().find(new LogId(topic.id(), p.partition()));
             return leader != null
                     && Optional.ofNullable(leader.replica().leader())
-                            .map(leading -> leading.state(leader.replica().lastStableOffset()))
+                            .map(leading -> leading.state(0, leader.replica().lastStableOffset()))
                             .filter(state -> state.mode() == WriteMode.READ_ONLY
                                     && state.isCommitted()
                                     && state.openTransactions().isEmpty())
