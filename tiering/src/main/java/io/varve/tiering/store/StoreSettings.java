@@ -1,0 +1,30 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.tiering.store;
+
+import java.net.URI;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Where a store is, from validated node settings. Only the URL matters for a directory.
+ *
+ * @param url {@code s3://BUCKET}, {@code s3://BUCKET/PREFIX} or {@code file:///PATH}; the bucket or the directory must exist
+ * @param endpoint null for AWS
+ * @param accessKeyId null for the credentials chain of the AWS SDK
+ */
+public record StoreSettings(
+        URI url,
+        @Nullable URI endpoint,
+        String region,
+        boolean pathStyle,
+        @Nullable String accessKeyId,
+        String secretAccessKey) {
+    public static StoreSettings directory(URI url) {
+        return new StoreSettings(url, null, "", false, null, "");
+    }
+
+    /** Omits the credentials. */
+    @Override
+    public String toString() {
+        return endpoint == null ? url.toString() : url + " at " + endpoint;
+    }
+}
