@@ -16,10 +16,10 @@ RUN /src/distribution/src/build/image-tree "${TREE}" /installation
 
 FROM ${BASE_IMAGE}
 COPY --from=build /installation /opt/varve/
-# Creates the varve user, the storage directory, and the start-up caches.
+# Creates the varve user, the storage directory, the mount point of a remote store, and the start-up caches.
 RUN groupadd --gid 7171 varve \
     && useradd --uid 7171 --gid varve --no-create-home --home-dir /var/lib/varve --shell /usr/sbin/nologin varve \
-    && install -d -o varve -g varve -m 0700 /var/lib/varve \
+    && install -d -o varve -g varve -m 0700 /var/lib/varve /var/lib/varve-remote \
     && install -D -m 0644 /opt/varve/container/node.yaml /etc/varve/node.yaml \
     && ln -s /opt/varve/bin/varve /usr/local/bin/varve \
     && find /opt/varve ! -perm -o=r -exec chmod a+rX {} + \

@@ -11,6 +11,8 @@
 #   docker-compose up -d varve-4
 # Add MQTT at localhost:1883:
 #   docker compose -f docker-compose.yml -f docker-compose.mqtt.yml up -d
+# Add a remote store for tiered topics and backups:
+#   docker compose -f docker-compose.yml -f docker-compose.tiering.yml up -d
 # Add Prometheus at localhost:9090 and Grafana at localhost:3000:
 #   docker-compose --profile monitoring up -d
 # This file works with docker-compose 1.28 or later and with docker compose.

@@ -136,6 +136,20 @@ mirror:
   # name. It is mounted at /etc/varve-mirror, and a change takes effect without a restart.
   sourcesSecret: ""
 
+# The store for tiered topics and their backups. Set at most one of url and claimName.
+remote:
+  # An existing bucket, as s3://BUCKET or s3://BUCKET/PREFIX. It needs region.
+  url: ""
+  region: ""
+  # The address of an S3 server other than AWS, such as https://s3.example.com.
+  endpoint: ""
+  # The name of a secret with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY. Without it, the AWS SDK finds the credentials.
+  credentialsSecret: ""
+  # An existing service account for the nodes' pods, which IRSA or EKS Pod Identity maps to a role.
+  serviceAccountName: ""
+  # Instead of a bucket: an existing claim with the access mode ReadWriteMany, whose file system supports locks.
+  claimName: ""
+
 # Node settings for node.yaml, such as "log.level: debug". The command varve node settings lists them.
 settings: {}
 # The names of further secrets, for settings that name a file. Each is mounted at /etc/varve-secrets/NAME.

@@ -206,3 +206,30 @@ groups:
         expr: max by (job, cluster, namespace, link) (varve_mirror_source_writes_after_promotion) > 0
         labels: {severity: ticket}
         annotations: {summary: "the source of link {{ $labels.link }} has gained {{ $value }} offsets in promoted topics"}
+      - alert: VarveRemoteStoreErrors
+        # The window is shorter than "for", so that a few failed requests do not fire it.
+        expr: sum without (operation) (rate(varve_remote_store_errors_total[2m])) > 0 or varve_remote_store_available == 0
+        for: 5m
+        labels: {severity: ticket}
+        annotations: {summary: "{{ $labels.instance }} keeps failing to use the remote store; varve cluster health names the cause"}
+      - alert: VarveRemoteConflict
+        expr: sum by (job, cluster, namespace) (varve_remote_conflicts) > 0
+        for: 1m
+        labels: {severity: ticket}
+        annotations: {summary: "{{ $value }} partitions disagree with the remote store, and upload and delete nothing"}
+      - alert: VarveRemoteUploadBehind
+        # This threshold and the next are three times the default of remote.upload.interval.ms.
+        expr: max by (job, cluster, namespace) (varve_remote_upload_lag_seconds) > 900
+        for: 5m
+        labels: {severity: ticket}
+        annotations: {summary: "records have waited {{ $value }} s for their upload; varve cluster health names the partition"}
+      - alert: VarveRemoteCheckpointOld
+        expr: max by (job, cluster, namespace) (varve_remote_checkpoint_age_seconds) > 900
+        for: 5m
+        labels: {severity: ticket}
+        annotations: {summary: "the configs and committed offsets of tiered topics were last backed up {{ $value }} s ago"}
+      - alert: VarveRemoteRetentionHeld
+        expr: sum by (job, cluster, namespace) (varve_remote_held_partitions) > 0
+        for: 1d
+        labels: {severity: ticket}
+        annotations: {summary: "no record of {{ $value }} partitions expires, because remote.retention.hold is set"}

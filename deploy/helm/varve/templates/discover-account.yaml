@@ -2,6 +2,10 @@
 {{- if include "varve.discoverOptions" . }}
 {{- $name := print .Release.Name "-discover" }}
 {{- $subjects := list (dict "kind" "ServiceAccount" "name" $name "namespace" .Release.Namespace) }}
+{{- with (.Values.remote).serviceAccountName }}
+{{- /* The pods run as this account. The other one remains for pods that have not been replaced yet. */}}
+{{- $subjects = append $subjects (dict "kind" "ServiceAccount" "name" . "namespace" $.Release.Namespace) }}
+{{- end }}
 # Only the init container of a node's pod receives this account's token.
 apiVersion: v1
 kind: ServiceAccount

@@ -12,6 +12,16 @@
 {{- if and (.Values.rack).enabled (or (hasKey (.Values.settings | default dict) "node.rack") ((.Values.settings).node).rack) }}
 {{- fail "set either rack.enabled or node.rack in settings, but not both" }}
 {{- end }}
+{{- $remote := .Values.remote | default dict }}
+{{- if and $remote.url $remote.claimName }}
+{{- fail "set either remote.url or remote.claimName, but not both" }}
+{{- end }}
+{{- if and $remote.url (not $remote.region) }}
+{{- fail "remote.url needs remote.region, such as us-east-1" }}
+{{- end }}
+{{- if and (not $remote.url) (or $remote.region $remote.endpoint $remote.credentialsSecret) }}
+{{- fail "remote.region, remote.endpoint and remote.credentialsSecret need remote.url" }}
+{{- end }}
 {{- $external := include "varve.external" . | fromYaml }}
 {{- $discover := include "varve.discoverOptions" . }}
 {{- $certManager := .Values.certManager | default dict }}
@@ -48,7 +58,9 @@ spec:
       # A graceful shutdown transfers partition leadership. It times out after 30 s.
       terminationGracePeriodSeconds: 40
       automountServiceAccountToken: false
-      {{- if $discover }}
+      {{- if $remote.serviceAccountName }}
+      serviceAccountName: {{ $remote.serviceAccountName | quote }}
+      {{- else if $discover }}
       serviceAccountName: {{ .Release.Name }}-discover
       {{- end }}
       # The environment variables of services could be mistaken for node settings.
@@ -143,6 +155,23 @@ spec:
             {{- if $mirrorSources }}
             - {name: VARVE_NODE_MIRROR_SOURCES_DIR, value: /etc/varve-mirror}
             {{- end }}
+            {{- if $remote.url }}
+            - {name: VARVE_NODE_REMOTE_URL, value: {{ $remote.url | quote }}}
+            - {name: VARVE_NODE_REMOTE_S3_REGION, value: {{ $remote.region | quote }}}
+            {{- with $remote.endpoint }}
+            - {name: VARVE_NODE_REMOTE_S3_ENDPOINT, value: {{ . | quote }}}
+            {{- end }}
+            {{- with $remote.credentialsSecret }}
+            - name: VARVE_NODE_REMOTE_S3_ACCESS_KEY_ID
+              valueFrom: {secretKeyRef: {name: {{ . | quote }}, key: AWS_ACCESS_KEY_ID}}
+            - name: VARVE_NODE_REMOTE_S3_SECRET_ACCESS_KEY
+              valueFrom: {secretKeyRef: {name: {{ . | quote }}, key: AWS_SECRET_ACCESS_KEY}}
+            {{- else }}
+            - {name: VARVE_NODE_REMOTE_S3_CREDENTIALS, value: aws}
+            {{- end }}
+            {{- else if $remote.claimName }}
+            - {name: VARVE_NODE_REMOTE_URL, value: "file:///var/lib/varve-remote"}
+            {{- end }}
             {{- range .Values.extraEnv }}
             - {{ toJson . }}
             {{- end }}
@@ -195,6 +224,9 @@ spec:
             {{- if $mirrorSources }}
             - {name: mirror-sources, mountPath: /etc/varve-mirror, readOnly: true}
             {{- end }}
+            {{- if $remote.claimName }}
+            - {name: remote, mountPath: /var/lib/varve-remote}
+            {{- end }}
             {{- range $i, $name := .Values.extraSecrets }}
             - {name: extra-{{ $i }}, mountPath: /etc/varve-secrets/{{ $name }}, readOnly: true}
             {{- end }}
@@ -232,6 +264,9 @@ spec:
         {{- end }}
         {{- with $mirrorSources }}
         - {name: mirror-sources, secret: {secretName: {{ . | quote }}, defaultMode: 288}}
+        {{- end }}
+        {{- with $remote.claimName }}
+        - {name: remote, persistentVolumeClaim: {claimName: {{ . | quote }}}}
         {{- end }}
         {{- range $i, $name := .Values.extraSecrets }}
         - {name: extra-{{ $i }}, secret: {secretName: {{ $name | quote }}, defaultMode: 288}}

@@ -169,3 +169,33 @@ tests:
           - {labels: '{alertname="VarveMirrorCheckpointOld", LABEL="a", link="old"}', value: 1}
           - {labels: '{alertname="VarveMirrorOffsetsSkipped", LABEL="a", link="old"}', value: 1}
           - {labels: '{alertname="VarveMirrorSourceWritten", LABEL="a", link="old"}', value: 1}
+  - name: a remote store in trouble fires its alerts, and one with passing faults fires none
+    interval: 1m
+    input_series:
+      - {series: 'varve_remote_store_errors_total{LABEL="a", instance="1", operation="put"}', values: 0+3x20}
+      - {series: 'varve_remote_store_available{LABEL="a", instance="2"}', values: 0x20}
+      - {series: 'varve_remote_store_errors_total{LABEL="b", instance="3", operation="put"}', values: 0x14 9x5}
+      - {series: 'varve_remote_store_available{LABEL="b", instance="3"}', values: 1x17 0x2}
+      - {series: 'varve_remote_conflicts{LABEL="a"}', values: 2x20}
+      - {series: 'varve_remote_conflicts{LABEL="b"}', values: 0x19 1}
+      - {series: 'varve_remote_upload_lag_seconds{LABEL="a"}', values: 300+60x20}
+      - {series: 'varve_remote_upload_lag_seconds{LABEL="b"}', values: 300x20}
+      - {series: 'varve_remote_checkpoint_age_seconds{LABEL="a"}', values: 300+60x20}
+      - {series: 'varve_remote_checkpoint_age_seconds{LABEL="b"}', values: 600x20}
+    promql_expr_test:
+      - expr: count by (alertname, LABEL) (ALERTS{alertname=~"VarveRemote.*", alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - {labels: '{alertname="VarveRemoteStoreErrors", LABEL="a"}', value: 2}
+          - {labels: '{alertname="VarveRemoteConflict", LABEL="a"}', value: 1}
+          - {labels: '{alertname="VarveRemoteUploadBehind", LABEL="a"}', value: 1}
+          - {labels: '{alertname="VarveRemoteCheckpointOld", LABEL="a"}', value: 1}
+  - name: a retention hold fires only after a day
+    interval: 5m
+    input_series:
+      - {series: 'varve_remote_held_partitions{LABEL="a"}', values: 3x300}
+      - {series: 'varve_remote_held_partitions{LABEL="b"}', values: 0x100 3x199}
+    promql_expr_test:
+      - expr: count by (LABEL) (ALERTS{alertname="VarveRemoteRetentionHeld", alertstate="firing"})
+        eval_time: 25h
+        exp_samples: [{labels: '{LABEL="a"}', value: 1}]

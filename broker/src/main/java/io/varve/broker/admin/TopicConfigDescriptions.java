@@ -3,6 +3,7 @@ package io.varve.broker.admin;
 
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.TopicImage;
+import io.varve.metadata.topic.TieringConfigs;
 import io.varve.metadata.topic.TopicConfigCatalog;
 import io.varve.metadata.topic.TopicConfigKey;
 import io.varve.proto.v1.ChangedConfig;
@@ -63,7 +64,24 @@ final class TopicConfigDescriptions {
                 .setSource(source(value.isPresent()))
                 .setTakesEffect(TopicConfigCatalog.takesEffect(name))
                 .build()));
+        if (!before.usesRemotePrefix() && Optional.of("true").equals(changes.get(TieringConfigs.ENABLE))) {
+            TieringConfigs.KEYS.stream()
+                    .filter(key -> !changes.containsKey(key.name()))
+                    .filter(key -> !TopicConfigCatalog.value(before, key.name()).equals(key.defaultValue()))
+                    .forEach(key -> changed.add(activated(before, key)));
+        }
         return changed;
+    }
+
+    /** A config that was stored while it had no effect, perhaps long ago, and that applies now that tiering is enabled. */
+    private static ChangedConfig activated(TopicImage topic, TopicConfigKey key) {
+        return ChangedConfig.newBuilder()
+                .setName(key.name())
+                .setBefore(key.defaultValue())
+                .setAfter(TopicConfigCatalog.value(topic, key.name()))
+                .setSource(source(true))
+                .setTakesEffect("with tiering; it was stored earlier, and had no effect")
+                .build();
     }
 
     private static ConfigSource source(boolean isSet) {

@@ -37,6 +37,7 @@ record TopicDescriptions(LeaderQueries leaders) {
                 .setName(topic.name())
                 .setTopicId(Uuids.toText(topic.id()))
                 .setMode(mode(topic))
+                .setTiered(topic.isTiered())
                 .setLink(topic.mode().link())
                 .setReplicationFactor(topic.replicationFactor())
                 .setDurability(topic.durability().word());
@@ -73,6 +74,9 @@ record TopicDescriptions(LeaderQueries leaders) {
         }
         return leaders.partition(topicId, partition).thenApply(response -> {
             LeaderView view = response.getView();
+            if (view.hasTiers()) {
+                description.setTiers(view.getTiers());
+            }
             return description
                     .setLogStartOffset(view.getLogStartOffset())
                     .setHighWatermark(view.getHighWatermark())

@@ -153,8 +153,11 @@ public final class Diagnostics {
                             Diagnostics::withTransactions)
                     .thenCombine(
                             mirrors.ofTopic(caller, context.image().get(), request.getTopic(), partition),
-                            (explained, ofMode) ->
-                                    explained.toBuilder().mergeFrom(ofMode).build());
+                            Diagnostics::merged)
+                    .thenCombine(
+                            TieringProblems.ofTopic(
+                                    context.image().get(), request.getTopic(), partition, context.nodes()),
+                            Diagnostics::merged);
         }
         if (!request.getGroup().isEmpty()) {
             return explainGroupOrQueue(caller, request.getGroup());
@@ -166,6 +169,10 @@ public final class Diagnostics {
                                 ? new Explanations(cluster, fenced).ofCluster(health(cluster, notices))
                                 : new Explanations(cluster, fenced)
                                         .ofNode(request.getNodeId(), health(cluster, notices)));
+    }
+
+    private static ExplainResponse merged(ExplainResponse explained, ExplainResponse more) {
+        return explained.toBuilder().mergeFrom(more).build();
     }
 
     /** A refused client may have no session that could tell of it, so the nodes' own reports are added. */

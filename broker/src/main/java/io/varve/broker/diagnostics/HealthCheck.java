@@ -108,6 +108,7 @@ final class HealthCheck {
         Set<Integer> voters = voters(quorum).map(QuorumMember::getNodeId).collect(Collectors.toSet());
         int common = FeatureLevels.common(image, voters);
         answer.addAllNotices(DataLossNotices.of(image, System.currentTimeMillis()));
+        answer.addAllNotices(TieringProblems.notices(image));
         answer.addAllNotices(PendingChangeNotices.of(image, common));
         PendingChangeNotices.ofRecoveredQuorum(image, voters).ifPresent(answer::addNotices);
         survey.reports()

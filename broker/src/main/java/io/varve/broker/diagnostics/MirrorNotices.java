@@ -43,7 +43,10 @@ final class MirrorNotices {
 
     /** Returns the problems and notices that the topic's mode adds to its explanation. */
     CompletableFuture<ExplainResponse> ofTopic(Caller caller, MetadataImage image, String name, OptionalInt partition) {
-        TopicMode mode = image.topic(name).map(TopicImage::mode).orElse(TopicMode.WRITABLE);
+        TopicMode mode = image.topic(name)
+                .filter(topic -> !topic.isRestoring())
+                .map(TopicImage::mode)
+                .orElse(TopicMode.WRITABLE);
         if (mode.isWritable()) {
             return CompletableFuture.completedFuture(ExplainResponse.getDefaultInstance());
         }

@@ -20,6 +20,12 @@ public final class NodeProblems {
     /** The active controller reports what healing does or waits for. */
     public static final String HEALING = "HEALING";
 
+    /** The active controller reports that it cannot back up configs and committed offsets (O17). */
+    public static final String CHECKPOINT_STALE = "CHECKPOINT_STALE";
+
+    /** The active controller reports why a restore makes no progress (O18). */
+    public static final String RESTORE_STALLED = "RESTORE_STALLED";
+
     private static final String EXPIRING = "CERTIFICATE_EXPIRING";
     private static final String EXHAUSTED = "_BUDGET_EXHAUSTED";
     private static final String UNPROTECTED = "UNPROTECTED";
@@ -37,6 +43,9 @@ public final class NodeProblems {
             case HANGING_TRANSACTION ->
                 "`varve why TOPIC:PARTITION` finds the cause, and prints the command that ends it";
             case HEALING -> "`varve reassign status` shows the reassignments in progress";
+            case CHECKPOINT_STALE ->
+                "repair the offline partitions, coordinators or store errors that `varve cluster health` lists";
+            case RESTORE_STALLED -> "correct what the message names, or cancel the restore with `varve topic delete`";
             default -> "see the log of node " + nodeId;
         };
         return REPORTED_ELSEWHERE.contains(reason)
@@ -90,6 +99,8 @@ public final class NodeProblems {
         return problem.getReason().equals(UNPROTECTED)
                 || problem.getReason().equals(EXPIRING)
                 || problem.getReason().equals(HEALING)
+                || problem.getReason().equals(CHECKPOINT_STALE)
+                || problem.getReason().equals(RESTORE_STALLED)
                 || isExhaustedBudget(problem);
     }
 

@@ -1,18 +1,24 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.broker.inspection;
 
+import io.varve.metadata.image.TopicImage;
+import io.varve.metadata.topic.TieringConfigs;
 import io.varve.proto.internal.v1.InspectPartitionResponse;
 import io.varve.proto.v1.EpochStart;
 import io.varve.proto.v1.Error;
 import io.varve.proto.v1.LeaderView;
+import io.varve.proto.v1.PartitionTiers;
 import io.varve.proto.v1.ReplicaSession;
 import io.varve.proto.v1.ReplicaState;
 import io.varve.replication.PartitionStatus.Positions;
 import io.varve.replication.PartitionView;
+import io.varve.replication.RemoteLog;
+import io.varve.replication.TierStatus;
 import io.varve.replication.leader.FollowerView;
 import io.varve.replication.leader.FollowerView.CatchUp;
 import io.varve.replication.protocol.PeerStream;
 import io.varve.storage.EpochEntry;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -24,6 +30,9 @@ public final class LeaderDescriptions {
 
     /** A rate that is measured over a shorter time is mostly noise. */
     private static final long MIN_SAMPLE_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+    /** An upload is overdue this long after its second interval, so that a leader change or a short outage is no problem. */
+    private static final Duration UPLOAD_GRACE = Duration.ofMinutes(5);
 
     private LeaderDescriptions() {}
 
@@ -55,6 +64,21 @@ public final class LeaderDescriptions {
                 .build());
         partition.followers().forEach(follower -> response.addReplicas(follower(follower, at, partition.takenNanos())));
         return response.build();
+    }
+
+    public static PartitionTiers tiers(TopicImage topic, TierStatus status, Duration uploadInterval) {
+        RemoteLog.Status remote = status.remote();
+        long allowedMillis = uploadInterval.multipliedBy(2).plus(UPLOAD_GRACE).toMillis();
+        return PartitionTiers.newBuilder()
+                .setLocalStartOffset(status.localStartOffset())
+                .setRemoteEndOffset(remote.endOffset())
+                .setRemoteSizeBytes(remote.isKnown() ? remote.sizeBytes() : UNKNOWN)
+                .setUploadLagBytes(status.lagBytes())
+                .setUploadLagMs(status.lagMillis())
+                .setUploadOverdue(status.lagMillis() > allowedMillis && !TieringConfigs.isCopyDisabled(topic))
+                .setConflict(remote.conflict())
+                .setStoreError(remote.storeError())
+                .build();
     }
 
     /** The response for a partition whose leader cannot describe it. */
@@ -95,7 +119,7 @@ public final class LeaderDescriptions {
 
     /** Estimates from the average record size, because the exact figure would require reading the log. */
     private static long bytes(long records, Positions leader) {
-        long all = leader.logEndOffset() - leader.logStartOffset();
+        long all = leader.logEndOffset() - leader.localStartOffset();
         return all <= 0 ? 0 : (long) ((double) leader.sizeBytes() * records / all);
     }
 

@@ -13,7 +13,10 @@ import io.varve.metadata.command.CommandBody.AlterConfigs;
 import io.varve.metadata.command.MetadataCommand;
 import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.MetadataRecord.FeatureRecord;
+import io.varve.metadata.image.MetadataRecord.RemoteStoreRecord;
 import io.varve.metadata.topic.TopicConfigCatalog;
+import io.varve.proto.v1.AlterTopicConfigsRequest;
+import io.varve.proto.v1.ChangedConfig;
 import io.varve.proto.v1.CreatePartitionsRequest;
 import io.varve.proto.v1.CreateTopicResult;
 import io.varve.proto.v1.CreateTopicsRequest;
@@ -29,10 +32,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.UUID;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
-/** Partition caps and deletion protection, through the real metadata machine. */
+/** Partition caps, deletion protection and the enabling of tiering, through the real metadata machine. */
 class TopicGuardsTest {
     private static final Caller ADMIN = Caller.cluster();
 
@@ -146,6 +150,25 @@ class TopicGuardsTest {
         assertThatThrownBy(() -> cap("a.", 1)).hasMessageContaining("level 9");
         assertThat(create(false, protectedTopic("ledger")).get(0).getError().getMessage())
                 .contains("level 9");
+    }
+
+    @Test
+    void shouldNameTheStoredConfigsThatBeginToApplyWhenTieringIsEnabled() {
+        create(false, topic("a", 1).putConfigs("local.retention.ms", "1h").putConfigs("local.retention.bytes", "-2"));
+        node.image.plus(new RemoteStoreRecord(Optional.of(new UUID(1, 1))));
+        var request = AlterTopicConfigsRequest.newBuilder();
+        request.addChangesBuilder().setTopic("a").putSet("remote.storage.enable", "TRUE");
+
+        var result = node.broker
+                .admin()
+                .configs()
+                .alterTopicConfigs(ADMIN, request.build())
+                .join()
+                .getResults(0);
+
+        assertThat(result.getConfigsList())
+                .extracting(ChangedConfig::getName, ChangedConfig::getAfter)
+                .containsExactly(tuple("remote.storage.enable", "true"), tuple("local.retention.ms", "3600000"));
     }
 
     private static NewTopic.Builder topic(String name, int partitions) {

@@ -11,9 +11,14 @@ import java.util.function.Supplier;
 
 /** What the cluster's health means for a rolling restart. <i>Immutable.</i> */
 public record RestartHealth(DescribeClusterResponse health) {
-    /** A slow node may stay slow, and the remedy for a lack of memory is a restart with more. */
-    private static final Set<String> TOLERATED =
-            Set.of("BROKER_SLOW", "STATE_MEMORY_EXHAUSTED", "DIRECT_MEMORY_EXHAUSTED");
+    /** A slow node may stay slow, and the remedy for a lack of memory or for wrong settings of the remote store is a restart. */
+    private static final Set<String> TOLERATED = Set.of(
+            "BROKER_SLOW",
+            "STATE_MEMORY_EXHAUSTED",
+            "DIRECT_MEMORY_EXHAUSTED",
+            "REMOTE_STORE_ERROR",
+            "REMOTE_CONFLICT",
+            "REMOTE_UPLOAD_BEHIND");
 
     /** Returns the first problem that a restart must wait for. */
     Optional<String> obstacle() {

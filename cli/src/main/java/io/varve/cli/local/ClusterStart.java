@@ -129,7 +129,7 @@ final class ClusterStart {
         launchedNanos = System.nanoTime();
         for (LocalNode node : dead) {
             progress.show(node.id(), "starting");
-            NodeLauncher.Started started = launcher.run(node, local.config(node.id()), local.log(node.id()));
+            NodeLauncher.Started started = launcher.run(node, local);
             all.add(started);
             state = state.with(started.node());
             local.save(state); // at once: whoever stops this command leaves no node that nobody knows of

@@ -27,6 +27,7 @@ import java.util.stream.Stream;
  * local.json        what is known of the nodes: {@link LocalState}
  * .lock             held while a command changes something
  * login/            of a cluster made with --secure: {@link LocalSecurity}
+ * remote-store/     the remote store of the nodes whose node.yaml names none
  * node-1/node.yaml  written once; yours to change
  * node-1/node.log   everything that the process wrote
  * node-1/data/      the node's storage directory
@@ -63,6 +64,10 @@ final class LocalDirectory {
 
     Path data(int id) {
         return nodeDirectory(id).resolve("data");
+    }
+
+    Path remoteStore() {
+        return root.resolve("remote-store");
     }
 
     /** The nodes that were ever started here and not wiped; empty for a directory that is no local cluster. */
@@ -102,6 +107,7 @@ final class LocalDirectory {
         }
         try {
             Files.createDirectories(nodeDirectory(id));
+            Files.createDirectories(remoteStore());
         } catch (IOException e) {
             throw failure(
                     "cannot create the directory " + nodeDirectory(id) + ": " + reasonOf(e),
@@ -140,6 +146,7 @@ final class LocalDirectory {
                 deleteTree(nodeDirectory(node.id()));
             }
             deleteTree(root.resolve("login"));
+            deleteTree(remoteStore());
             Files.deleteIfExists(root.resolve("local.json"));
             Files.deleteIfExists(root.resolve(".lock"));
             try (Stream<Path> left = Files.list(root)) {
@@ -162,11 +169,12 @@ final class LocalDirectory {
         }
     }
 
-    /** Bytes in the nodes' directories. */
+    /** Bytes in the nodes' directories and in the remote store. */
     long sizeBytes() {
-        return nodes().stream()
-                .mapToLong(node -> sizeBytes(nodeDirectory(node.id()).toFile()))
-                .sum();
+        return sizeBytes(remoteStore().toFile())
+                + nodes().stream()
+                        .mapToLong(node -> sizeBytes(nodeDirectory(node.id()).toFile()))
+                        .sum();
     }
 
     /** Counts a file that a running node has just deleted as empty, whereas {@link Files#walk} would fail. */

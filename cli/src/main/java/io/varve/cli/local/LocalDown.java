@@ -31,7 +31,10 @@ final class LocalDown extends Subcommand {
     @Mixin
     private Confirmation confirmation = new Confirmation();
 
-    @Option(names = "--wipe", description = "Also delete the cluster's records, configuration and logs.")
+    @Option(
+            names = "--wipe",
+            description =
+                    "Also delete the cluster's records, configuration and logs, and the backups in its remote-store directory.")
     private boolean wipe;
 
     @Option(

@@ -19,6 +19,9 @@ final class NodeFile {
     private static final Pattern CONSOLE_ACTIONS =
             Pattern.compile("(?im)^console\\.actions:\\s*[\"']?(true|on|yes)\\b");
 
+    private static final Pattern REMOTE_URL =
+            Pattern.compile("(?m)^remote\\.url:|^remote:(?:.*\\R(?:[ \\t#].*\\R|\\R)*[ \\t]+|[^#\\r\\n]*\\b)url:");
+
     private NodeFile() {}
 
     /** @param voters of the cluster; a node that is alone need not be told */
@@ -75,6 +78,11 @@ final class NodeFile {
                         .matcher(Files.readString(first, StandardCharsets.ISO_8859_1))
                         .find();
         return hasActions ? "console.actions: true\n" : "";
+    }
+
+    /** Whether this text of a file sets {@code remote.url}, also as a nested key. */
+    static boolean namesRemoteStore(String text) {
+        return REMOTE_URL.matcher(text).find();
     }
 
     /** All nodes share one directory of source files. A source without credentials needs no file. */

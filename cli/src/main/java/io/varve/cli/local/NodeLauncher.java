@@ -82,14 +82,24 @@ final class NodeLauncher {
     }
 
     /** Starts a node that outlives this command, its terminal and a Ctrl-C typed there. */
-    Started run(LocalNode node, Path config, Path log) {
+    Started run(LocalNode node, LocalDirectory local) {
+        Path config = local.config(node.id());
+        Path log = local.log(node.id());
         try {
             long logged = Files.exists(log) ? Files.size(log) : 0;
             List<String> command = new ArrayList<>();
             // A session of its own. The script and setsid replace themselves, so the pid is that of the node.
             setsid().ifPresent(command::add);
             command.addAll(List.of(launcher, "node", "run", "--config", config.toString()));
-            Process process = children.start(processBuilder(command, node, config, log));
+            ProcessBuilder builder = processBuilder(command, node, config, log);
+            if (!NodeFile.namesRemoteStore(Files.readString(config))) {
+                // A variable also serves files that an older release wrote, and follows a directory that is moved.
+                builder.environment()
+                        .put(
+                                "VARVE_NODE_REMOTE_URL",
+                                local.remoteStore().toUri().toString());
+            }
+            Process process = children.start(builder);
             ProcessStat stat = ProcessStat.of(process.pid())
                     .orElseThrow(() -> failure("node " + node.id() + " did not start", log, logged, 1));
             return new Started(node.startedAs(stat), process, log, logged);

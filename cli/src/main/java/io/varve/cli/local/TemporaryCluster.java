@@ -128,7 +128,7 @@ public final class TemporaryCluster implements AutoCloseable {
     /** Starts one that was killed, without waiting for it. */
     public void restart(int id) {
         LocalNode node = node(id);
-        NodeLauncher.Started started = launcher.run(node, local.config(id), local.log(id));
+        NodeLauncher.Started started = launcher.run(node, local);
         restarted = List.of(started);
         state = state.with(started.node());
         local.save(state);

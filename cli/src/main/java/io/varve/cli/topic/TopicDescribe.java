@@ -8,6 +8,7 @@ import io.varve.cli.Table;
 import io.varve.cli.Units;
 import io.varve.proto.v1.DescribeTopicsResponse;
 import io.varve.proto.v1.PartitionDescription;
+import io.varve.proto.v1.PartitionTiers;
 import io.varve.proto.v1.TopicDescription;
 import java.util.ArrayList;
 import java.util.List;
@@ -80,7 +81,10 @@ final class TopicDescribe extends ReportCommand {
                         topic.getReplicationFactor(),
                         topic.getMinInsyncReplicas(),
                         topic.getDurability());
-        String totals = "RECORDS %s   SIZE %s%n".formatted(Units.grouped(records), Units.humanBytes(bytes));
+        String sizes = topic.getTiered()
+                ? "LOCAL SIZE " + Units.humanBytes(bytes) + "   REMOTE SIZE " + remoteSize(topic.getPartitionsList())
+                : "SIZE " + Units.humanBytes(bytes);
+        String totals = "RECORDS %s   %s%n".formatted(Units.grouped(records), sizes);
         String configs = topic.getConfigsList().stream()
                 .filter(config -> allConfigs || !config.getIsDefault())
                 .map(config -> "CONFIG %s=%s%s%n"
@@ -89,7 +93,60 @@ final class TopicDescribe extends ReportCommand {
         String mode = TopicList.mode(topic.getMode(), topic.getLink())
                 .map(text -> "MODE " + text + "\n")
                 .orElse("");
-        return head + mode + totals + configs + table.render();
+        return head + mode + totals + configs + table.render() + (topic.getTiered() ? "\n" + tiers(topic) : "");
+    }
+
+    private static String tiers(TopicDescription topic) {
+        Table table = new Table(
+                ">PARTITION",
+                ">LOCAL START",
+                ">LOCAL SIZE",
+                ">REMOTE END",
+                ">REMOTE SIZE",
+                ">UPLOAD LAG",
+                "REMOTE STATUS");
+        for (PartitionDescription partition : topic.getPartitionsList()) {
+            PartitionTiers tiers = partition.getTiers();
+            boolean isKnown = knowsRemote(partition);
+            table.row(
+                    partition.getPartition(),
+                    partition.hasTiers() ? tiers.getLocalStartOffset() : "-",
+                    partition.hasTiers() ? Units.humanBytes(partition.getSizeBytes()) : "-",
+                    isKnown ? tiers.getRemoteEndOffset() : "-",
+                    isKnown ? Units.humanBytes(tiers.getRemoteSizeBytes()) : "-",
+                    isKnown ? lag(tiers) : "-",
+                    remoteStatus(partition));
+        }
+        return table.render();
+    }
+
+    private static boolean knowsRemote(PartitionDescription partition) {
+        return partition.hasTiers() && partition.getTiers().getRemoteEndOffset() >= 0;
+    }
+
+    private static String remoteSize(List<PartitionDescription> partitions) {
+        return partitions.stream().allMatch(TopicDescribe::knowsRemote)
+                ? Units.humanBytes(partitions.stream()
+                        .mapToLong(partition -> partition.getTiers().getRemoteSizeBytes())
+                        .sum())
+                : "unknown";
+    }
+
+    private static String lag(PartitionTiers tiers) {
+        return Units.humanBytes(tiers.getUploadLagBytes())
+                + (tiers.getUploadLagBytes() == 0 ? "" : ", " + Units.span(tiers.getUploadLagMs()));
+    }
+
+    private static String remoteStatus(PartitionDescription partition) {
+        PartitionTiers tiers = partition.getTiers();
+        if (!tiers.getConflict().isEmpty()) {
+            return "conflict: " + tiers.getConflict();
+        } else if (!tiers.getStoreError().isEmpty()) {
+            return "store error: " + tiers.getStoreError();
+        } else if (tiers.getUploadOverdue()) {
+            return "behind";
+        }
+        return knowsRemote(partition) ? "ok" : "unknown";
     }
 
     /** What the leader says of itself, unless that is well and a follower is not. */

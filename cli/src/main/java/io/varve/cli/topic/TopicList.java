@@ -61,7 +61,7 @@ final class TopicList extends ReportCommand {
     static Optional<String> mode(TopicMode mode, String link) {
         return switch (mode) {
             case TOPIC_MODE_READ_ONLY -> Optional.of("read-only");
-            case TOPIC_MODE_MIRROR -> Optional.of("mirror of link " + link);
+            case TOPIC_MODE_MIRROR -> Optional.of(link.isEmpty() ? "being restored" : "mirror of link " + link);
             default -> Optional.empty();
         };
     }

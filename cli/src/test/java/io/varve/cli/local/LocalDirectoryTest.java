@@ -89,6 +89,20 @@ class LocalDirectoryTest {
     }
 
     @Test
+    void shouldLeaveTheRemoteStoreToAFileThatNamesOne() {
+        assertThat(List.of(
+                        "a: b\nremote.url: s3://b\n",
+                        "remote:\r\n  s3.region: r\r\n\r\n  url: s3://b",
+                        "remote: {url: /x}"))
+                .allMatch(NodeFile::namesRemoteStore);
+        assertThat(List.of(
+                        "# remote.url: s3://b\n",
+                        "remote.upload.interval.ms: 5s\n",
+                        "remote:\n  # url: /x\nother:\n  url: x"))
+                .noneMatch(NodeFile::namesRemoteStore);
+    }
+
+    @Test
     void shouldRefuseAStateThatItDidNotWrite() throws IOException {
         Files.writeString(root.resolve("local.json"), "hello");
 

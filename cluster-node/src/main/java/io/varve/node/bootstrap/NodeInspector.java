@@ -5,11 +5,13 @@ import io.varve.broker.admin.StaleMetadata;
 import io.varve.broker.data.MemoryBudget;
 import io.varve.broker.diagnostics.NodeProblems;
 import io.varve.broker.diagnostics.ThrottlingNotices;
+import io.varve.broker.diagnostics.TieringProblems;
 import io.varve.broker.error.Refusals;
 import io.varve.broker.inspection.LeaderDescriptions;
 import io.varve.broker.inspection.LocalNodeState;
 import io.varve.broker.inspection.QuorumDescriptions;
 import io.varve.metadata.MetadataRejection;
+import io.varve.metadata.image.TopicImage;
 import io.varve.node.config.NodeConfig;
 import io.varve.node.config.NodeSetting;
 import io.varve.node.health.MemoryWatch;
@@ -23,6 +25,7 @@ import io.varve.proto.internal.v1.InspectDiskResponse;
 import io.varve.proto.internal.v1.InspectPartitionResponse;
 import io.varve.proto.v1.ChangeVotersRequest;
 import io.varve.proto.v1.ChangeVotersResponse;
+import io.varve.proto.v1.ClusterProblem;
 import io.varve.proto.v1.ConfigKey;
 import io.varve.proto.v1.ConfigValue;
 import io.varve.proto.v1.DescribeQuorumResponse;
@@ -31,9 +34,11 @@ import io.varve.proto.v1.ErrorReason;
 import io.varve.proto.v1.NodeCertificate;
 import io.varve.proto.v1.NodeDisk;
 import io.varve.proto.v1.NodeDiskStatus;
+import io.varve.proto.v1.PartitionTiers;
 import io.varve.replication.Partition;
 import io.varve.replication.Role;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -102,7 +107,8 @@ final class NodeInspector implements LocalNodeState {
         return partitions
                 .table()
                 .find(topicId, partition)
-                .map(hosted -> describe(hosted.partition()))
+                .map(hosted -> describe(hosted.partition())
+                        .thenApply(response -> withTiers(response, topicId, hosted.partition())))
                 .orElseGet(() -> CompletableFuture.completedFuture(LeaderDescriptions.missing(
                         notLed("partition %d of topic %s".formatted(partition, Uuids.toText(topicId))))))
                 .exceptionally(failure -> LeaderDescriptions.missing(notLed("partition " + partition)));
@@ -114,6 +120,41 @@ final class NodeInspector implements LocalNodeState {
             return status.map(word -> LeaderDescriptions.of(nodeId, view, epochs, word))
                     .orElseGet(() -> LeaderDescriptions.missing(notLed("partition " + partition.name())));
         });
+    }
+
+    private InspectPartitionResponse withTiers(InspectPartitionResponse response, UUID topicId, Partition partition) {
+        return base.image()
+                .topic(topicId)
+                .filter(topic -> response.hasView())
+                .flatMap(topic -> tiers(topic, partition))
+                .map(tiers -> response.toBuilder()
+                        .setView(response.getView().toBuilder().setTiers(tiers))
+                        .build())
+                .orElse(response);
+    }
+
+    private Optional<PartitionTiers> tiers(TopicImage topic, Partition partition) {
+        Duration interval = config.storage().remote().uploadInterval();
+        return partition.tierStatus().map(status -> LeaderDescriptions.tiers(topic, status, interval));
+    }
+
+    private List<ClusterProblem> tieringProblems() {
+        if (base.image().remoteStoreId().isEmpty()) {
+            return List.of();
+        } else if (config.storage().remote().store() == null) {
+            return List.of(TieringProblems.withoutStore(nodeId));
+        }
+        List<TieringProblems.Led> led = new ArrayList<>();
+        base.image().topics().all().stream()
+                .filter(TopicImage::isTiered)
+                .forEach(topic -> topic.partitions()
+                        .forEach(p -> partitions
+                                .table()
+                                .find(topic.id(), p.partition())
+                                .flatMap(hosted -> tiers(topic, hosted.partition()))
+                                .ifPresent(tiers ->
+                                        led.add(new TieringProblems.Led(topic.name(), p.partition(), tiers)))));
+        return TieringProblems.ofNode(nodeId, led);
     }
 
     /** Returns empty for a replica that is not the leader. */
@@ -153,6 +194,7 @@ final class NodeInspector implements LocalNodeState {
         var report = InspectDiskResponse.newBuilder()
                 .setDisk(disk())
                 .setTraffic(metrics.traffic())
+                .addAllProblems(tieringProblems())
                 .addAllLinkFailures(health.linkFailures())
                 .addAllMemoryProblems(memory.problems())
                 .addAllRefusals(metrics.refusals().notices())

@@ -152,6 +152,11 @@ public final class QuorumRecovery {
     }
 
     private static String nextSteps(NodeConfig config, Path backup) {
+        String tiering = """
+
+                  4. Before clients return, run varve remote list, and enable tiering again for each topic whose prefix is unowned.
+                     Tiered topics now have remote.retention.hold. Check their retention, and unset it.\
+                """; // O15
         return """
                 This node, %d, is now the only voter of the metadata quorum. Its old log is in %s.
                 Next:
@@ -160,7 +165,8 @@ public final class QuorumRecovery {
                      If a node cannot be started: varve partition recover --all
                   2. Add the other voters back, one at a time: varve quorum add NODE
                   3. Read the notices, and check topics, users and ACLs: varve cluster health\
-                """.formatted(config.identity().id(), backup);
+                """.formatted(config.identity().id(), backup)
+                + (config.storage().remote().store() == null ? "" : tiering);
     }
 
     private static String joined(Collection<Integer> ids) {

@@ -173,7 +173,7 @@ public final class ConfigReader {
         var mirror = new MirrorConfig(
                 within(directory, "mirror-sources", values, MirrorConfig.SOURCES_DIRECTORY),
                 values.take(MirrorConfig.ALLOW_BOOTSTRAP));
-        return new StorageConfig(directory, raftDirectory, mirror, scrub);
+        return new StorageConfig(directory, raftDirectory, mirror, scrub, RemoteKeys.take(values));
     }
 
     /** A directory that is in the storage directory unless somebody says where else. */
@@ -289,6 +289,7 @@ public final class ConfigReader {
         MqttKeys.ALL.forEach(key -> names.add(key.name()));
         names.add(MqttKeys.ORIGINS);
         MirrorConfig.KEYS.forEach(key -> names.add(key.name()));
+        RemoteKeys.ALL.forEach(key -> names.add(key.name()));
         names.add(CertificateKeys.MAPPING_RULES.name());
         OidcKeys.ALL.forEach(key -> names.add(key.name()));
         names.add(DIRECTORIES);

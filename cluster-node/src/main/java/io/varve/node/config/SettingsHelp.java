@@ -119,6 +119,9 @@ public final class SettingsHelp {
                             of(SettingKeys.COMPACTION_RATE),
                             of(SettingKeys.COMPACTION_KEY_MAP))),
             new Section(
+                    "Tiered storage",
+                    RemoteKeys.ALL.stream().map(SettingsHelp::of).toList()),
+            new Section(
                     "Consumer groups",
                     List.of(
                             of(SettingKeys.GROUP_SESSION),

@@ -10,5 +10,7 @@ import java.nio.file.Path;
  * @param raftDirectory the metadata quorum's log and snapshots
  * @param mirror where the credentials for the sources of mirror links are
  * @param scrub how it is read again
+ * @param remote where tiered topics are uploaded
  */
-public record StorageConfig(Path directory, Path raftDirectory, MirrorConfig mirror, ScrubConfig scrub) {}
+public record StorageConfig(
+        Path directory, Path raftDirectory, MirrorConfig mirror, ScrubConfig scrub, RemoteConfig remote) {}

@@ -14,6 +14,7 @@ import {
   paged,
   quiet,
   section,
+  state,
   table,
   verbatim,
   views,
@@ -29,10 +30,11 @@ const GROUP_SCAN = { groups: 2000, perCall: 80, millis: 15_000 };
 
 const describe = async (topic) => judged(only((await call("DescribeTopics", { names: [topic] })).topics));
 
-function retention({ configs }) {
+function retention({ configs, tiered }) {
   const value = (name) => configs.find((config) => config.name === name)?.value;
   const policies = value("cleanup.policy") ?? "delete";
   if (!policies.includes("delete")) return "compacted";
+  if (tiered && value("remote.retention.hold") === "true") return "on hold";
   const limits = [
     value("retention.ms") >= 0 && duration(value("retention.ms")),
     value("retention.bytes") >= 0 && `${bytes(value("retention.bytes"))} per partition`,
@@ -40,6 +42,31 @@ function retention({ configs }) {
   const [first = "unlimited", second] = limits.filter(Boolean);
   return [first, second && quiet(` or ${second}`), policies.includes("compact") && quiet(" and compacted")];
 }
+
+/** The sizes of a tiered topic. Uploaded records that are still on disk count in both. */
+function tierFacts(topic) {
+  const total = (field) => bytes(sum(topic.partitions.map((one) => one.tiers?.[field] ?? -1)));
+  return { "Local size": size(topic), "Remote size": total("remoteSizeBytes"), "Upload lag": total("uploadLagBytes") };
+}
+
+function remoteState({ tiers }) {
+  if (tiers?.conflict) return state("bad", "conflict");
+  if (tiers?.storeError) return state("bad", "store error");
+  if (tiers?.uploadOverdue) return state("warn", "behind");
+  return tiers?.remoteEndOffset >= 0 ? state("good", "ok") : state("warn", "unknown");
+}
+
+const TIER_COLUMNS = {
+  "#Partition": (one) => one.partition,
+  State: remoteState,
+  "#Local start offset": ({ tiers }) => count(tiers?.localStartOffset ?? -1),
+  "#Remote end offset": ({ tiers }) => count(tiers?.remoteEndOffset ?? -1),
+  "#Remote size": ({ tiers }) => bytes(tiers?.remoteSizeBytes ?? -1),
+  "#Upload lag": ({ tiers }) => [
+    bytes(tiers?.uploadLagBytes ?? -1),
+    tiers?.uploadLagMs > 0 && quiet(` for ${duration(tiers.uploadLagMs)}`),
+  ],
+};
 
 async function detailsTab(query) {
   const { topic } = query;
@@ -53,7 +80,7 @@ async function detailsTab(query) {
   return [
     facts({
       Records: count(sum(found.partitions.map(offsets))),
-      Size: size(found),
+      ...(found.tiered ? tierFacts(found) : { Size: size(found) }),
       Retention: retention(found),
       Partitions: count(found.partitions.length),
       Replicas: found.replicationFactor,
@@ -78,6 +105,7 @@ async function detailsTab(query) {
       pager,
       h("p", { class: "quiet" }, "Records counts offsets, including transaction markers and compacted records."),
     ),
+    found.tiered && section("Remote store", table("Remote store", rows, TIER_COLUMNS)),
   ];
 }
 

@@ -32,6 +32,7 @@ class HelmChartIT {
             + ",mqtt.service.type=LoadBalancer,mqtt.service.annotations.internal=true";
     private static final String PLATFORM = ",external.enabled=true,external.domain=example.com,rack.enabled=true"
             + ",certManager.enabled=true,certManager.issuerRef.name=ca,monitoring.serviceMonitor=true,monitoring.prometheusRule=true";
+    private static final String BUCKET = ",remote.url=s3://logs/varve,remote.region=eu-west-1";
     private static final String EXTERNAL = "security.open=true,external.enabled=true";
 
     /** The chart of release 0.3.0. */
@@ -52,6 +53,9 @@ class HelmChartIT {
                 "security.open=true,replicas=5 | replicas",
                 "security.open=true,certManager.enabled=true | needs security.secret",
                 "security.open=true,rack.enabled=true,settings.node.rack=a | either rack.enabled or node.rack",
+                "security.open=true,remote.url=s3://b | needs remote.region",
+                "security.open=true,remote.url=s3://b,remote.claimName=c | either remote.url or remote.claimName",
+                "security.open=true,remote.credentialsSecret=s | need remote.url",
                 EXTERNAL + ",external.hosts={a,b} | 2 hosts for 3 nodes",
                 EXTERNAL + ",external.hosts={a,b,c:9092} | hosts/2",
                 EXTERNAL + ",external.hosts={a,b,c},external.domain=d | either external.hosts or external.domain",
@@ -141,6 +145,26 @@ class HelmChartIT {
     }
 
     @Test
+    void shouldGiveTheNodesARemoteStoreOnlyOnRequest() throws IOException {
+        assertThat(render(SECURE + ",remote=null"))
+                .as("the values of an older chart")
+                .doesNotContain("REMOTE");
+        assertThat(render(SECURE + BUCKET + ",remote.endpoint=https://s3.example.com,remote.credentialsSecret=keys"))
+                .contains(
+                        "VARVE_NODE_REMOTE_URL, value: \"s3://logs/varve\"",
+                        "VARVE_NODE_REMOTE_S3_ENDPOINT, value: \"https://s3.example.com\"",
+                        "{secretKeyRef: {name: \"keys\", key: AWS_SECRET_ACCESS_KEY}}")
+                .doesNotContain("S3_CREDENTIALS");
+        assertThat(render(EXTERNAL + BUCKET + ",remote.serviceAccountName=irsa"))
+                .contains(
+                        "S3_CREDENTIALS, value: aws",
+                        "serviceAccountName: \"irsa\"",
+                        "\"kind\":\"ServiceAccount\",\"name\":\"irsa\"");
+        assertThat(render(SECURE + ",remote.claimName=shared"))
+                .contains("file:///var/lib/varve-remote", "mountPath: /var/lib/varve-remote", "claimName: \"shared\"");
+    }
+
+    @Test
     void shouldMountFurtherSecretsForSettingsThatNameAFile() throws IOException {
         assertThat(render(SECURE + ",extraSecrets={sso},settings.oidc\\.issuer=https://id.example.com"))
                 .contains(
@@ -185,10 +209,10 @@ class HelmChartIT {
             kubectl(port, "wait", "--for=condition=Established", "--all", "customresourcedefinitions");
 
             for (String values : List.of(
-                    SECURE + MQTT + PLATFORM
+                    SECURE + MQTT + PLATFORM + BUCKET + ",remote.credentialsSecret=keys,remote.serviceAccountName=irsa"
                             + ",mirror.sourcesSecret=sources,extraSecrets={sso},extraEnv[0].name=A,certManager.caSecret=ca,external.tlsSecret=public",
                     EXTERNAL + ",external.type=NodePort,external.nodePorts.grpc=31100,external.nodePorts.kafka=31200",
-                    "security.open=true,nodes=1,voters=1",
+                    "security.open=true,nodes=1,voters=1,remote.claimName=shared",
                     SECURE
                             + ",nodes=7,voters=5,antiAffinity=preferred,updateStrategy=OnDelete,storage.className=fast,image.pullSecrets={pull},nodeSelector.disk=ssd,tolerations[0].operator=Exists,podAnnotations.port=7180")) {
                 assertThat(validate(port, render(values)))
