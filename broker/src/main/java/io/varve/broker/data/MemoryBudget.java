@@ -84,13 +84,13 @@ public final class MemoryBudget {
     }
 
     private final Kind kind;
-    private final long limitBytes;
-    private final long softBytes;
+    private final long configuredBytes;
     private final DataResources resources;
     private final Set<Account> accounts = new HashSet<>();
     private final Set<Account> overShare = new HashSet<>(); // refused only because of the soft limit
     private final Set<Account> queue = new LinkedHashSet<>();
     private volatile long usedBytes; // volatile: written under the lock, read without it
+    private volatile long limitBytes; // volatile: as above
     private long queuedSinceNanos;
     private long lastQueuedNanos = System.nanoTime() - EXHAUSTED_NANOS;
     private long loggedNanos = System.nanoTime() - LOG_INTERVAL_NANOS;
@@ -100,7 +100,7 @@ public final class MemoryBudget {
     MemoryBudget(Kind kind, long limitBytes, DataResources resources) {
         this.kind = kind;
         this.limitBytes = limitBytes;
-        this.softBytes = (long) (limitBytes * kind.softFraction);
+        this.configuredBytes = limitBytes;
         this.resources = resources;
     }
 
@@ -108,6 +108,17 @@ public final class MemoryBudget {
     public synchronized void lendTo(ReadCache cache) {
         borrower = cache;
         cache.limit(limitBytes - usedBytes);
+    }
+
+    /** Lowers the limit by memory that is used outside the accounts, such as the cache of remote blocks (O12). It replaces an earlier amount. */
+    public synchronized void setAside(long bytes) {
+        limitBytes = configuredBytes - bytes;
+        borrower.limit(limitBytes - usedBytes);
+        wakeFirst();
+    }
+
+    private long softBytes() {
+        return (long) (limitBytes * kind.softFraction);
     }
 
     public Kind kind() {
@@ -143,7 +154,7 @@ public final class MemoryBudget {
 
     /** Whether the use is below the soft limit. */
     boolean isPlentiful() {
-        return usedBytes < softBytes;
+        return usedBytes < softBytes();
     }
 
     /** Whether a connection waits, or did within the last second. */
@@ -153,7 +164,7 @@ public final class MemoryBudget {
 
     /** The part above the soft limit, divided equally among the accounts. */
     synchronized long equalShareBytes() {
-        return (limitBytes - softBytes) / Math.max(1, accounts.size());
+        return (limitBytes - softBytes()) / Math.max(1, accounts.size());
     }
 
     /** @param wake runs under the budget's lock when a refused account should ask again; it must only enqueue */

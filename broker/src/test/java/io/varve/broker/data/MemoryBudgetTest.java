@@ -50,6 +50,20 @@ class MemoryBudgetTest {
     }
 
     @Test
+    void shouldLetAccountsWaitForMemoryThatIsSetAside() {
+        account("large", 80);
+        MemoryBudget.Account small = account("small", 0);
+        budget.setAside(25);
+        assertThat(small.admit(MAX, 10)).isZero();
+        assertThat(woken).isEmpty();
+
+        budget.setAside(0);
+
+        assertThat(woken).containsExactly("small");
+        assertThat(small.admit(MAX, 10)).isEqualTo(10);
+    }
+
+    @Test
     void shouldAdmitOnlyAccountsBelowTheirShareAboveTheSoftLimit() {
         MemoryBudget.Account large = account("large", 74);
         assertThat(large.admit(MAX, 10)).isEqualTo(MAX - 74);

@@ -14,6 +14,7 @@ final class Features {
     final TransactionsFeature transactions;
     final QueuesFeature queues;
     final MqttFeature mqtt;
+    final TieringFeature tiering;
     final List<Feature> all;
     final List<Feature.WithTopic> withTopics;
 
@@ -23,8 +24,9 @@ final class Features {
         this.transactions = new TransactionsFeature(node, groups);
         this.queues = new QueuesFeature(node);
         this.mqtt = new MqttFeature(node);
+        this.tiering = new TieringFeature(node);
         this.all = Stream.<Feature>concat(
-                        Stream.of(groups, transactions, queues, mqtt, new MirrorFeature(node)),
+                        Stream.of(groups, transactions, queues, mqtt, new MirrorFeature(node), tiering),
                         further.stream().map(create -> create.apply(node)))
                 .toList();
         this.withTopics = all.stream()

@@ -19,6 +19,7 @@ import io.varve.replication.NodeFacts;
 import io.varve.replication.Partition;
 import io.varve.replication.PartitionEvents;
 import io.varve.replication.PartitionRuntime;
+import io.varve.replication.RemoteLog;
 import io.varve.replication.ReplicaProbe;
 import io.varve.replication.port.Resignation;
 import io.varve.replication.producer.ProducerMemory;
@@ -240,6 +241,11 @@ final class PartitionsStep implements NodeStep {
         @Override
         public ProducerMemory producerMemory() {
             return base.threads().producerMemory();
+        }
+
+        @Override
+        public RemoteLog.Opener remoteLogs() {
+            return features.tiering.remoteLogs();
         }
 
         @Override

@@ -52,6 +52,11 @@ public record MemoryPlan(long heapBytes, long directBytes) {
         return Math.min(heapBytes / 16, 256 * MIB);
     }
 
+    /** The heap for the objects that are being uploaded (O12). It is used only while the node leads a tiered partition. */
+    public long uploadBytes() {
+        return Math.min(heapBytes / 16, 256 * MIB);
+    }
+
     long stateBytes() {
         return Math.max(heapBytes / 4, heapBytes / 8 * 7 - 48 * MIB);
     }

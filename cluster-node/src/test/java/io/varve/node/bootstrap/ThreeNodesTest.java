@@ -216,6 +216,7 @@ class ThreeNodesTest {
         named.remove("varve_group_lag_seconds"); // there is no group here; MonitoringIT has some, and looks for it
         named.keySet().removeIf(name -> name.startsWith("varve_queue_")); // the same for queues
         named.keySet().removeIf(name -> name.startsWith("varve_mirror_")); // They exist only for a link.
+        named.keySet().removeIf(name -> name.startsWith("varve_remote_")); // They exist only with remote.url.
         named.remove("varve_state_memory_holder_bytes"); // It exists only while a share is exhausted.
         assertThat(named)
                 .as("metrics that the documentation names")

@@ -1,0 +1,197 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.tiering.core;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import io.varve.proto.tiering.v1.Manifest;
+import io.varve.replication.LocalLog;
+import io.varve.replication.RemoteLog;
+import io.varve.replication.WriteMode;
+import io.varve.storage.EpochEntry;
+import io.varve.tiering.format.DataObjectWriter;
+import io.varve.tiering.format.Keys;
+import io.varve.tiering.store.StoreException;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.stream.Stream;
+
+/** One attempt of a leader to commit its epoch, after comparing the manifest with its log (O4, O5). <i>Confined to the loop.</i> */
+final class Claim {
+    /** The reason why a leader must not use the manifest. The message is a sentence for an operator. */
+    static final class Conflict extends RuntimeException {
+        private static final long serialVersionUID = 1L;
+
+        enum Kind {
+            /** The manifest has a higher epoch, which is normal for a leader that is about to learn of its successor. */
+            FENCED,
+            /** The manifest is missing or corrupt, so the remote end is unknown. */
+            UNREADABLE,
+            /** There is a gap, which is acceptable if the remote records have expired (O8); the first maintenance will tell. */
+            UNDECIDED,
+            MISMATCH
+        }
+
+        final Kind kind;
+
+        Conflict(Kind kind, String message) {
+            super(message, null, false, false);
+            this.kind = kind;
+        }
+    }
+
+    private final ManifestStore manifests;
+    private final Tiering node;
+    private final LocalLog local;
+    private final Expiry expiry;
+    private final long decidedStart;
+    private final long trimOffset;
+    private final boolean reconciles;
+
+    /**
+     * @param decidedStart the log start that this leader has decided, or -1 if it has never committed
+     * @param trimOffset the highest trim that waits, or -1
+     * @param reconciles whether the local log can be reset (O5)
+     */
+    Claim(ManifestStore manifests, Expiry expiry, long decidedStart, long trimOffset, boolean reconciles) {
+        this.manifests = manifests;
+        this.node = manifests.node;
+        this.local = manifests.local;
+        this.expiry = expiry;
+        this.decidedStart = decidedStart;
+        this.trimOffset = trimOffset;
+        this.reconciles = reconciles;
+    }
+
+    /**
+     * Completes with the offset to which the local log must be reset, or {@link RemoteLog#NO_RESET}. It can fail with a {@link Conflict}.
+     *
+     * @param onRead receives the manifest before it is compared
+     */
+    CompletableFuture<Long> run(Consumer<Manifest> onRead) {
+        return manifests
+                .read()
+                .handle((manifest, failure) -> {
+                    if (failure != null) {
+                        return withoutManifest(failure);
+                    }
+                    onRead.accept(manifest);
+                    return compare(manifest);
+                })
+                .thenCompose(Function.identity());
+    }
+
+    private CompletableFuture<Long> withoutManifest(Throwable failure) {
+        StoreException cause = StoreException.of(failure);
+        if (cause.kind() == StoreException.Kind.CORRUPT) {
+            throw new Conflict(Conflict.Kind.UNREADABLE, String.valueOf(cause.getMessage()));
+        }
+        if (cause.kind() != StoreException.Kind.NOT_FOUND) {
+            throw new CompletionException(cause);
+        }
+        long start = local.startOffset();
+        return manifests.isPrefixEmpty(null).thenCompose(isEmpty -> {
+            boolean hasLostRecords = decidedStart >= 0 && decidedStart < start && !isCompacted();
+            if (trimOffset < start && (!isEmpty || hasLostRecords)) { // O4
+                throw new Conflict(
+                        Conflict.Kind.UNREADABLE,
+                        "the manifest " + manifests.key() + " is missing from the remote store" + remedy(start));
+            }
+            Manifest.Builder created = Manifest.newBuilder().setRewrittenAtMs(node.loop.nowMillis());
+            return commit(created, start);
+        });
+    }
+
+    private CompletableFuture<Long> compare(Manifest manifest) {
+        if (manifest.getLeaderEpoch() > local.leaderEpoch()) { // O4
+            throw new Conflict(
+                    Conflict.Kind.FENCED,
+                    "the manifest " + manifests.key() + " has leader epoch " + manifest.getLeaderEpoch()
+                            + ", but this leader has " + local.leaderEpoch()
+                            + "; check whether a copy of this cluster writes to the same store");
+        }
+        long start = local.startOffset();
+        long end = manifest.getEndOffset();
+        if (cut() >= Math.max(start, end)) { // Whatever differs is being deleted.
+            return commit(manifest.toBuilder(), start);
+        }
+        if (start > end) {
+            if (expiry.coversAll(manifest, local)) { // O8
+                return commit(manifest.toBuilder(), start);
+            }
+            throw new Conflict(
+                    expiry.lacksTime(local) ? Conflict.Kind.UNDECIDED : Conflict.Kind.MISMATCH,
+                    "the remote records end at offset " + end + ", but the local ones start at " + start
+                            + remedy(start));
+        }
+        return difference(manifest, Math.max(start, manifest.getLogStartOffset()))
+                .thenCompose(difference -> {
+                    if (difference.isEmpty()) {
+                        return commit(manifest.toBuilder(), 0);
+                    }
+                    if (!reconciles) {
+                        throw new Conflict(Conflict.Kind.MISMATCH, difference + remedy(end));
+                    }
+                    return takeOver(manifest.toBuilder());
+                });
+    }
+
+    /** Says how the local log differs from the manifest from {@code from} on, or returns an empty string (O4). */
+    private CompletableFuture<String> difference(Manifest manifest, long from) {
+        long end = manifest.getEndOffset();
+        if (local.endOffset() < end) {
+            return completedFuture(
+                    "the remote records end at offset " + end + ", but the local ones already at " + local.endOffset());
+        }
+        List<EpochEntry> remote = Manifests.epochs(manifest);
+        List<EpochEntry> own = local.epochs();
+        String epochs = Stream.concat(remote.stream(), own.stream())
+                .map(epoch -> Math.max(from, epoch.startOffset()))
+                .filter(at -> at < end && EpochEntry.epochAt(remote, at) != EpochEntry.epochAt(own, at))
+                .min(Long::compare)
+                .map(at -> "offset " + at + " has leader epoch " + EpochEntry.epochAt(remote, at)
+                        + " in the remote store, but " + EpochEntry.epochAt(own, at) + " in the local log")
+                .orElse("");
+        if (!epochs.isEmpty() || from >= end || !manifest.hasLastBatchCrc() || isCompacted()) { // O16
+            return completedFuture(epochs);
+        }
+        return node.onLoop(local.crcBefore(end))
+                .thenApply(crc -> crc == Integer.toUnsignedLong(manifest.getLastBatchCrc())
+                        ? ""
+                        : "the remote store and the local log have different batches before offset " + end);
+    }
+
+    /** O5: the manifest stays whole, and the local log will continue after it. */
+    private CompletableFuture<Long> takeOver(Manifest.Builder manifest) {
+        CompletableFuture<Void> markers = completedFuture(null);
+        if (manifest.getSpanningCount() > 0 && local.mode() != WriteMode.MIRROR) { // O20
+            DataObjectWriter.Finished object = Manifests.endTransactions(
+                    manifest, local.leaderEpoch(), node.random.nextLong(), node.loop.nowMillis());
+            markers = node.onLoop(node.store.put(Keys.object(manifests.prefix, object.entry()), object.bytes()));
+        }
+        return markers.thenCompose(none -> manifests.commit(manifest)).thenApply(none -> manifest.getEndOffset());
+    }
+
+    private CompletableFuture<Long> commit(Manifest.Builder manifest, long start) {
+        Manifests.advanceStart(manifest, Math.max(start, cut()));
+        return manifests.commit(manifest).thenApply(none -> RemoteLog.NO_RESET);
+    }
+
+    /** Returns the offset below which the records are deleted on purpose. A compacted log is never deleted otherwise (O16). */
+    private long cut() {
+        return isCompacted() ? local.startOffset() : Math.max(decidedStart, trimOffset);
+    }
+
+    private boolean isCompacted() {
+        return local.settings().compaction().enabled();
+    }
+
+    private String remedy(long offset) {
+        return isCompacted()
+                ? "; repair the bucket, or restore the backup under another name and disable tiering"
+                : "; repair the bucket, delete the records below offset " + offset
+                        + (offset > local.endOffset() ? " once the log has reached it" : "") + ", or disable tiering";
+    }
+}

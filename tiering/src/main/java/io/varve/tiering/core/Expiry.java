@@ -1,0 +1,58 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.tiering.core;
+
+import io.varve.proto.tiering.v1.ManifestOrBuilder;
+import io.varve.proto.tiering.v1.ObjectEntry;
+import io.varve.replication.LocalLog;
+import io.varve.replication.WriteMode;
+import io.varve.storage.LogSettings;
+import io.varve.storage.RetentionClock;
+
+/**
+ * Total retention across both tiers, as of one maintenance of the local log (O7, O8). <i>Immutable.</i>
+ *
+ * @param nowMillis the time of the {@link RetentionClock}
+ * @param localExpiredOffset what total retention would delete of the local log alone, under {@code settings}
+ */
+record Expiry(long nowMillis, long localExpiredOffset, LogSettings settings) {
+    /** Nothing expires by time before the first maintenance. */
+    static Expiry none(LocalLog local) {
+        return new Expiry(RetentionClock.NO_TIME, 0, local.settings());
+    }
+
+    /** Returns the log start that the current settings call for. It accepts a manifest or its summary. */
+    long start(ManifestOrBuilder manifest, LocalLog local) {
+        LogSettings current = local.settings();
+        long start = manifest.getLogStartOffset();
+        if (local.mode() == WriteMode.MIRROR || current.compaction().enabled()) { // O20, O16
+            return start;
+        }
+        // O7: the local bytes below the remote end are in the manifest too, and count once.
+        long remainingBytes = Manifests.sizeBytes(manifest.getEntriesList())
+                + local.bytesFrom(Math.max(manifest.getEndOffset(), local.startOffset()));
+        for (ObjectEntry entry : manifest.getEntriesList()) {
+            remainingBytes -= entry.getSizeBytes();
+            boolean isBeyondSize =
+                    current.retentionBytes() != LogSettings.UNLIMITED && remainingBytes >= current.retentionBytes();
+            boolean isBeyondAge = current.retentionMillis() != LogSettings.UNLIMITED
+                    && Manifests.newestMillis(entry) < nowMillis - current.retentionMillis();
+            if (!isBeyondSize && !isBeyondAge) {
+                return start;
+            }
+            start = Math.max(start, entry.getEndOffset());
+        }
+        return current.equals(settings) ? Math.max(start, localExpiredOffset) : start; // O8
+    }
+
+    /** Whether records may have expired that {@link #start} cannot know of yet. */
+    boolean lacksTime(LocalLog local) {
+        return nowMillis == RetentionClock.NO_TIME
+                && local.mode() != WriteMode.MIRROR
+                && local.settings().retentionMillis() != LogSettings.UNLIMITED;
+    }
+
+    /** Whether no remote record is retained any longer. */
+    boolean coversAll(ManifestOrBuilder manifest, LocalLog local) {
+        return start(manifest, local) >= manifest.getEndOffset();
+    }
+}
