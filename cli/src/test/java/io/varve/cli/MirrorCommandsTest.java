@@ -169,6 +169,20 @@ class MirrorCommandsTest {
     }
 
     @Test
+    void shouldAskForAPageThreeTimesAtMostAndOnlyOnceIfThatCannotHelp() {
+        var lost = ErrorReasons.error(ErrorReason.ERROR_REASON_REQUEST_TIMED_OUT, "slow").toBuilder()
+                .setOutcome(Outcome.OUTCOME_INDETERMINATE);
+        var page = VerifyMirrorResponse.newBuilder().setCursor(ByteString.copyFromUtf8("next"));
+        node.respond(lost, lost, page, lost, lost, lost);
+        assertThat(varve("mirror", "verify", "old").err()).contains("REQUEST_TIMED_OUT");
+        assertThat(node.requests).hasSize(6);
+
+        node.respond(ErrorReasons.error(ErrorReason.ERROR_REASON_SOURCE_UNAVAILABLE, "no permission").toBuilder());
+        assertThat(varve("mirror", "verify", "old").err()).contains("no permission");
+        assertThat(node.requests).hasSize(7);
+    }
+
+    @Test
     void shouldListWhatAForcedPromotionMayLoseAndPromoteOnlyWhenConfirmed() {
         var preview = PromoteMirrorResponse.newBuilder();
         preview.addTopicsBuilder()

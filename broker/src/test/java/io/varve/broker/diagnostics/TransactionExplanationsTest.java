@@ -12,12 +12,14 @@ import io.varve.broker.fixture.TestProducer;
 import io.varve.broker.security.Caller;
 import io.varve.proto.v1.ClusterProblem;
 import io.varve.proto.v1.GroupDescription;
+import io.varve.record.BatchCopy;
 import io.varve.record.BatchHeader;
 import io.varve.record.CoordinatorPosition;
 import io.varve.replication.AckLevel;
 import io.varve.replication.Append;
 import io.varve.replication.AppendResult;
 import io.varve.replication.CoordinatorCheck;
+import io.varve.replication.WriteMode;
 import io.varve.replication.protocol.PartitionState;
 import io.varve.storage.Chunk;
 import java.nio.ByteBuffer;
@@ -228,5 +230,29 @@ class TransactionExplanationsTest {
         assertThat(explain(Caller.cluster(), later))
                 .extracting(ClusterProblem::getReason)
                 .containsExactly("COORDINATOR_NOT_AVAILABLE");
+    }
+
+    @Test
+    void shouldNotCallACopiedTransactionHangingAlthoughNoCoordinatorKnowsIt() {
+        data.transactions.start();
+        int epoch = TestDataPlane.EPOCH + 1;
+        data.partition(0)
+                .onMetadata(SoleNode.leads(epoch).withMode(WriteMode.MIRROR), SoleNode.ONE)
+                .join();
+        ByteBuffer batch = ByteBuffer.wrap(TestBatch.of(1, 10));
+        BatchHeader.setProducer(batch, 0, 77, (short) 0, 0, true);
+        BatchCopy copy = new BatchCopy(0, TestDataPlane.MAX_BATCH);
+        copy.addAll(batch);
+        CompletableFuture<AppendResult> result = new CompletableFuture<>();
+        data.plane.writer().appendCopy(data.partition(0), copy.batches(), epoch, 60_000, result::complete);
+        assertThat(result.join()).isInstanceOf(AppendResult.Appended.class);
+
+        assertThat(explain(Caller.cluster(), startMillis(0) + 43_000))
+                .singleElement()
+                .satisfies(found -> {
+                    assertThat(found.getReason()).isEqualTo("OPEN_TRANSACTION");
+                    assertThat(found.getMessage()).contains("a copied transaction");
+                    assertThat(found.getNextStep()).contains("end the transaction on the source");
+                });
     }
 }

@@ -2,6 +2,7 @@
 package io.varve.node.bootstrap;
 
 import io.grpc.ServiceDescriptor;
+import io.varve.broker.checkpoint.NamedPartition;
 import io.varve.broker.coordinator.InternalTopic;
 import io.varve.broker.diagnostics.TopicPurpose;
 import io.varve.broker.transaction.NodeTransactions;
@@ -64,7 +65,7 @@ final class TransactionsFeature implements Feature.WithTopic {
         node.every(
                 "checking for hanging transactions",
                 HANGING_CHECK,
-                () -> check.update(oldestTransactions(), System.currentTimeMillis()));
+                () -> check.update(oldestTransactions(), node.image(), System.currentTimeMillis()));
     }
 
     @Override
@@ -78,23 +79,15 @@ final class TransactionsFeature implements Feature.WithTopic {
         return transactions().local().topic();
     }
 
-    private Map<String, Long> oldestTransactions() {
-        Map<String, Long> startMillis = new HashMap<>();
+    private Map<NamedPartition, Long> oldestTransactions() {
+        Map<NamedPartition, Long> startMillis = new HashMap<>();
         for (HostedPartition hosted : node.replicas()) {
             long oldest = hosted.partition().oldestTransactionMillis();
-            if (oldest >= 0 && hosted.partition().status().state() == Role.LEADING && !isMirror(hosted)) {
-                startMillis.put(hosted.topic() + ":" + hosted.number(), oldest);
+            if (oldest >= 0 && hosted.partition().status().state() == Role.LEADING) {
+                startMillis.put(new NamedPartition(hosted.topic(), hosted.number()), oldest);
             }
         }
         return startMillis;
-    }
-
-    /** A mirror's transactions end on its source, and the link reports one that blocks a checkpoint (X16). */
-    private boolean isMirror(HostedPartition hosted) {
-        return node.image()
-                .topic(hosted.topic())
-                .filter(topic -> topic.mode().isMirror())
-                .isPresent();
     }
 
     NodeTransactions transactions() {

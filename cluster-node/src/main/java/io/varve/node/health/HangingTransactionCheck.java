@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.health;
 
+import io.varve.broker.checkpoint.NamedPartition;
 import io.varve.broker.diagnostics.NodeProblems;
+import io.varve.metadata.image.MetadataImage;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -11,11 +13,18 @@ public record HangingTransactionCheck(NodeHealth health, Duration maxTimeout) {
     private static final String COMPONENT = "transactions";
     private static final Duration GRACE = Duration.ofMinutes(5);
 
-    /** @param startMillis for each led partition that has an open transaction, as TOPIC:PARTITION, when its oldest one began */
-    public void update(Map<String, Long> startMillis, long nowMillis) {
+    /**
+     * A mirror's transactions end on its source, and the link reports one that blocks a checkpoint (X16), so mirrors are left out.
+     *
+     * @param startMillis for each led partition that has an open transaction, when its oldest one began
+     */
+    public void update(Map<NamedPartition, Long> startMillis, MetadataImage image, long nowMillis) {
         long limitMillis = maxTimeout.plus(GRACE).toMillis();
-        List<Map.Entry<String, Long>> hanging = startMillis.entrySet().stream()
+        List<Map.Entry<NamedPartition, Long>> hanging = startMillis.entrySet().stream()
                 .filter(one -> nowMillis - one.getValue() > limitMillis)
+                .filter(one -> image.topic(one.getKey().topic())
+                        .filter(topic -> topic.mode().isMirror())
+                        .isEmpty())
                 .sorted(Map.Entry.comparingByValue())
                 .toList();
         if (hanging.isEmpty()) {

@@ -199,6 +199,34 @@ class FetchCoreTest {
     }
 
     @Test
+    void shouldPauseIfTheSameBrokerRewroteTheLastBatchInANewEpoch() { // X5
+        copy("a", "b");
+        orders.sourceEpoch++;
+        orders.source.truncate(1).write("other").write("c");
+
+        world.settle();
+
+        assertThat(orders.pause()).contains(PauseReason.DIVERGED);
+        assertThat(orders.mirror.records()).containsExactly("0=a", "1=b");
+    }
+
+    @Test
+    void shouldNotTakeTheLowerEndOfADeposedLeaderForADivergence() {
+        orders.sourceEpoch = 5;
+        copy("a", "b");
+
+        world.outage(500, () -> {
+            orders.sourceEpoch = 4;
+            orders.source.truncate(1);
+        });
+        assertThat(orders.progress().getBlocker()).isEqualTo("the source reports leader epoch 4 after 5");
+        assertThat(orders.pause()).isEmpty();
+
+        world.run(FetchWorld.SILENCE_MILLIS); // By now it is a source that was restored from an older copy.
+        assertThat(orders.pause()).contains(PauseReason.DIVERGED);
+    }
+
+    @Test
     void shouldPauseIfTheSourceRewroteTheLastBatchWhileNothingWasFetched() {
         copy("a", "b");
         world.diskRefusal = "the disk is full";

@@ -50,6 +50,8 @@ final class FetchWorld implements FetchPort {
         final TestLog mirror = new TestLog();
         final String name;
         UUID sourceId = new UUID(2, 2);
+        int sourceEpoch;
+
         int appends;
         int reads;
 
@@ -77,7 +79,7 @@ final class FetchWorld implements FetchPort {
         }
 
         private SourcePartition leader() {
-            return new SourcePartition(name, sourceId, 0, 1, 0);
+            return new SourcePartition(name, sourceId, 0, 1, sourceEpoch);
         }
     }
 
@@ -202,7 +204,13 @@ final class FetchWorld implements FetchPort {
         List<Answer<Fetched.Partition>> partitions = new ArrayList<>();
         int bytes = 0;
         for (Fetch.Position position : fetch.positions()) {
-            TestLog log = topics.get(position.partition().topic()).source;
+            Topic topic = topics.get(position.partition().topic());
+            TestLog log = topic.source;
+            int epoch = position.partition().leaderEpoch();
+            if (epoch != SourcePartition.NONE && epoch != topic.sourceEpoch) {
+                partitions.add(Answer.failed(Reason.NOT_LEADER, "the epoch is another"));
+                continue;
+            }
             if (position.offset() < log.start || position.offset() > log.end) {
                 partitions.add(Answer.failed(Reason.OFFSET_OUT_OF_RANGE, "out of range"));
                 continue;
