@@ -23,6 +23,7 @@ import io.varve.storage.PartitionLog;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /** Connects a {@link Replica} to its log, its readers and its loop. <i>Confined to the partition loop</i>, except for the volatile fields. */
@@ -429,11 +430,14 @@ final class ReplicaShell extends LoopMember {
         }
 
         @Override
-        public RemoteLog openRemoteLog(PartitionState state, TierSettings tiering, boolean reconciles) {
+        public void openRemoteLog(
+                PartitionState state, TierSettings tiering, boolean reconciles, LongConsumer onReconciled) {
             tiers.setLeader(null); // The previous epoch may have ended in this same event.
             LeaderTier tier = new LeaderTier(partition, readers, state, tiering, reconciles);
             tiers.setLeader(tier);
-            return tier.remote();
+            if (reconciles) {
+                var unused = tier.remote().reconcile().thenAccept(offset -> post(() -> onReconciled.accept(offset)));
+            }
         }
 
         @Override

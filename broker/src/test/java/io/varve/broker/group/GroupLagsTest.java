@@ -6,11 +6,13 @@ import static org.awaitility.Awaitility.await;
 
 import io.varve.broker.fixture.TestDataPlane;
 import io.varve.broker.fixture.TestProducer;
+import io.varve.broker.fixture.TestRemoteLogs;
 import io.varve.broker.security.Caller;
 import io.varve.proto.v1.GroupDescription;
 import io.varve.proto.v1.GroupOffset;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -28,6 +30,20 @@ class GroupLagsTest {
             assertThat(lag(node, 2, inTime)).isZero();
             node.fill(0, 1, 10);
             assertThat(lag(node, 2, inTime)).isOne();
+        }
+    }
+
+    @Test
+    void shouldCountTheLagWhileTheObjectStoreIsDown(@TempDir Path path) { // O9
+        TestDataPlane.Setup setup = new TestDataPlane.Setup();
+        setup.tiering = TestRemoteLogs.SETTINGS;
+        try (TestDataPlane node = new TestDataPlane(path, setup)) {
+            node.fill(0, 10, 10);
+            TestRemoteLogs.Remote remote = setup.remote.offload(node.partition(0), 8);
+            remote.isKnown = false;
+            remote.storeError = "the store is down";
+
+            assertThat(lag(node, 3, true)).isEqualTo(7);
         }
     }
 

@@ -1,14 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.broker.mqtt;
 
+import static io.varve.broker.fixture.Polling.soon;
 import static io.varve.broker.fixture.TestDataPlane.EPOCH;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.varve.broker.fixture.TestBatch;
 import io.varve.broker.fixture.TestDataPlane;
+import io.varve.broker.fixture.TestRemoteLogs;
 import io.varve.mqttcoordinator.dispatch.DataLogs;
 import io.varve.mqttcoordinator.route.DataPartition;
+import io.varve.replication.Partition;
+import io.varve.replication.ReplicaSettings;
+import io.varve.storage.Durability;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -30,6 +35,8 @@ class PartitionLogsTest {
     private final List<Long> parsedEnds = new ArrayList<>();
     private final AtomicInteger endedReads = new AtomicInteger();
 
+    private final TestDataPlane.Setup setup = new TestDataPlane.Setup();
+
     @AutoClose
     private TestDataPlane node;
 
@@ -37,7 +44,7 @@ class PartitionLogsTest {
 
     @BeforeEach
     void open(@TempDir Path directory) {
-        node = new TestDataPlane(directory);
+        node = new TestDataPlane(directory, setup);
         logs = new PartitionLogs(
                 (topic, number) -> node.partition(number), node.image, node.plane.writer(), node.codecs, parsing::add);
     }
@@ -72,14 +79,41 @@ class PartitionLogsTest {
         await().until(() -> parsing.size() >= PartitionLogs.UNPARSED_READS_MAX);
         assertThat(parsing).hasSize(PartitionLogs.UNPARSED_READS_MAX);
 
-        await().pollInSameThread().until(() -> {
+        parseUntil(20);
+
+        assertThat(parsedEnds).hasSize(20).containsOnly(1L);
+    }
+
+    @Test
+    void shouldGiveNoTurnToReadsThatWaitForTheObjectStore() { // O10
+        append(EPOCH, 10);
+        Partition partition = node.partition(0);
+        partition.configure(new ReplicaSettings(1, Durability.FLUSHED, false, 1 << 20, 1 << 20)
+                .withTiering(TestRemoteLogs.SETTINGS));
+        node.reelect(0);
+        TestRemoteLogs.Remote remote = setup.remote.offload(partition, 1);
+        append(EPOCH + 1, 10);
+        int turns = PartitionLogs.UNPARSED_READS_MAX;
+        IntStream.range(0, 2 * turns).forEach(unused -> read(EPOCH + 1, 0));
+        partition.end().join();
+        soon().until(() -> parsing.size() == turns && node.cold.isIdle());
+        remote.gate = new CompletableFuture<>();
+
+        read(EPOCH + 1, 1);
+        parseUntil(turns + 1);
+
+        assertThat(parsedEnds).as("the local record has overtaken the others").endsWith(2L);
+        remote.gate.complete(null);
+        parseUntil(2 * turns + 1);
+    }
+
+    private void parseUntil(int reads) {
+        soon().pollInSameThread().until(() -> {
             while (!parsing.isEmpty()) {
                 parsing.remove().run();
             }
-            return endedReads.get() == 20;
+            return endedReads.get() == reads;
         });
-
-        assertThat(parsedEnds).hasSize(20).containsOnly(1L);
     }
 
     @Test
@@ -92,10 +126,14 @@ class PartitionLogsTest {
     }
 
     private Runnable read() {
+        return read(EPOCH, 0);
+    }
+
+    private Runnable read(int epoch, long offset) {
         return logs.read(
                 PARTITION,
-                EPOCH,
-                0,
+                epoch,
+                offset,
                 true,
                 (batches, end) -> {
                     parsedEnds.add(end);

@@ -2,12 +2,12 @@
 package io.varve.replication.port;
 
 import io.varve.replication.InvariantException;
-import io.varve.replication.RemoteLog;
 import io.varve.replication.TierSettings;
 import io.varve.replication.protocol.InSyncProposal;
 import io.varve.replication.protocol.PartitionState;
 import io.varve.replication.protocol.PeerStream;
 import io.varve.replication.protocol.ReplicaMessage;
+import java.util.function.LongConsumer;
 
 /**
  * A replica's interface to its node. It is called on the replica's loop. An implementation only enqueues, and never
@@ -80,8 +80,13 @@ public interface ReplicaPort {
         return false;
     }
 
-    /** Opens the remote log of a tiered partition that this replica is about to lead. The node closes it when the epoch ends. */
-    default RemoteLog openRemoteLog(PartitionState state, TierSettings tiering, boolean reconciles) {
+    /**
+     * Opens the remote log of a tiered partition that this replica is about to lead. The node closes it when the epoch ends.
+     *
+     * @param onReconciled if {@code reconciles} is set, gets the result of {@link io.varve.replication.RemoteLog#reconcile} in a later event (O5)
+     */
+    default void openRemoteLog(
+            PartitionState state, TierSettings tiering, boolean reconciles, LongConsumer onReconciled) {
         throw new InvariantException("this node cannot lead tiered partitions");
     }
 

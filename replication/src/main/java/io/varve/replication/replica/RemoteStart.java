@@ -54,14 +54,12 @@ final class RemoteStart {
         // O5: the leader that wrote a record in that epoch or a later one had taken this step.
         boolean reconciles = log.spansStore()
                 && state.lastUncleanEpoch() > EpochEntry.epochAt(log.epochChain(), log.stagedEndOffset() - 1);
-        RemoteLog remote = port.openRemoteLog(state, tiering, reconciles);
+        port.openRemoteLog(state, tiering, reconciles, offset -> events.accept(() -> reconciled(epoch, offset)));
         if (!reconciles) {
             readyEpoch = epoch;
             return true;
         }
         current.problem = WAITING;
-        var unused = remote.reconcile()
-                .thenAccept(resetOffset -> port.post(() -> events.accept(() -> reconciled(epoch, resetOffset))));
         return false;
     }
 
