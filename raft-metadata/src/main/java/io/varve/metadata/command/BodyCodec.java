@@ -221,6 +221,11 @@ final class BodyCodec {
         return new ReportFreshStart(ref(in.getBroker()), RecordCodec.replicas(in.getReplicasList()));
     }
 
+    private static NoOp noOp(ByteString payload) throws InvalidProtocolBufferException {
+        var in = io.varve.proto.metadata.v1.NoOp.parseFrom(payload);
+        return new NoOp(in.getImageCrc(), in.getImageIndex());
+    }
+
     static CommandBody decode(CommandType type, ByteString payload) throws InvalidProtocolBufferException {
         return switch (type) {
             case COMMAND_TYPE_ACTIVATE_CONTROLLER -> activateController(payload);
@@ -241,10 +246,7 @@ final class BodyCodec {
             case COMMAND_TYPE_ALLOCATE_PRODUCER_IDS ->
                 new AllocateProducerIds(ref(io.varve.proto.metadata.v1.AllocateProducerIds.parseFrom(payload)
                         .getBroker()));
-            case COMMAND_TYPE_NO_OP -> {
-                var in = io.varve.proto.metadata.v1.NoOp.parseFrom(payload);
-                yield new NoOp(in.getImageCrc(), in.getImageIndex());
-            }
+            case COMMAND_TYPE_NO_OP -> noOp(payload);
             case COMMAND_TYPE_CREATE_TOPICS -> TopicBodyCodec.createTopics(payload);
             case COMMAND_TYPE_DELETE_TOPICS -> TopicBodyCodec.deleteTopics(payload);
             case COMMAND_TYPE_CREATE_PARTITIONS -> TopicBodyCodec.createPartitions(payload);
