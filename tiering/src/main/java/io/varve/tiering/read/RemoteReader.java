@@ -112,7 +112,7 @@ public final class RemoteReader implements AutoCloseable {
                                 }
                                 CompletableFuture<Block> block = cache.get(block(place));
                                 if (isSequential) {
-                                    readAhead(prefix, manifest, place.block.getEndOffset());
+                                    readAhead(prefix, manifest, place.block);
                                 }
                                 return block;
                             });
@@ -284,11 +284,11 @@ public final class RemoteReader implements AutoCloseable {
         return Optional.empty();
     }
 
-    /** Starts the loads of the next blocks as far as their indexes are cached, and of the indexes beyond, with which a later read continues. */
-    private void readAhead(String prefix, Manifest manifest, long fromOffset) {
-        long from = fromOffset;
+    /** Starts the loads of the next blocks as far as their indexes are cached. Indexes are loaded twice as far ahead, so that they arrive in time. */
+    private void readAhead(String prefix, Manifest manifest, FooterBlock current) {
+        long from = current.getEndOffset();
         boolean isGapless = true;
-        for (int i = 0; i < readAheadBlocks; i++) {
+        for (long blocks = 0; blocks < 2L * readAheadBlocks; blocks++) {
             ObjectEntry entry = first(manifest.getEntriesList(), from, ANY_TIME);
             if (entry != null && entry.getPageEntries() > 0) {
                 List<ObjectEntry> page = cache.ahead(page(prefix, entry));
@@ -300,11 +300,12 @@ public final class RemoteReader implements AutoCloseable {
             Footer footer = cache.ahead(footer(prefix, entry));
             if (footer == null) {
                 isGapless = false;
+                blocks += Math.max(0, entry.getSizeBytes() / current.getSizeBytes() - 1); // an estimate
                 from = entry.getEndOffset();
                 continue;
             }
             Place place = place(prefix, entry, footer, from, ANY_TIME).orElseThrow();
-            if (isGapless) {
+            if (isGapless && blocks < readAheadBlocks) {
                 cache.ahead(block(place));
             }
             from = place.block.getEndOffset();

@@ -20,7 +20,10 @@ import java.util.Base64;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
 import software.amazon.awssdk.auth.credentials.AwsCredentials;
 import software.amazon.awssdk.auth.credentials.DefaultCredentialsProvider;
@@ -39,6 +42,8 @@ import software.amazon.awssdk.services.s3.model.S3Exception;
 
 /** A store in an S3 bucket. It uses only what compatible stores have: no multipart upload, no batch delete, and no checksum but Content-MD5. */
 final class S3Store implements BlockingStore {
+    private static final Logger LOG = LoggerFactory.getLogger(S3Store.class);
+
     /** Servers close idle connections, and a request on a closed one would fail, because nothing is retried. */
     private static final Duration IDLE_MAX = Duration.ofSeconds(4);
 
@@ -47,6 +52,7 @@ final class S3Store implements BlockingStore {
     private final String root;
     private final @Nullable DefaultCredentialsProvider chain;
     private final S3Client client;
+    private final AtomicBoolean hasLoggedChain = new AtomicBoolean();
 
     private S3Store(StoreSettings settings, Duration deadline) {
         this.settings = settings;
@@ -84,12 +90,18 @@ final class S3Store implements BlockingStore {
             return AwsBasicCredentials.create(settings.accessKeyId(), settings.secretAccessKey());
         }
         try {
-            return chain.resolveCredentials();
+            AwsCredentials found = chain.resolveCredentials();
+            hasLoggedChain.set(false);
+            return found;
         } catch (RuntimeException e) {
+            // The SDK's message has the failure of each of its sources, which is too long for a client.
+            if (!hasLoggedChain.getAndSet(true)) {
+                LOG.warn("the AWS SDK found no credentials: {}", e.getMessage());
+            }
             throw new StoreException(
                     Kind.MISCONFIGURED,
-                    "the AWS SDK found no credentials for the remote store " + settings + "; give the node a role"
-                            + " that it can assume, or set remote.s3.credentials=static",
+                    "the AWS SDK found no credentials for the remote store " + settings + ", and the node's log says"
+                            + " why; give the node a role that it can assume, or set remote.s3.credentials=static",
                     e);
         }
     }
@@ -229,10 +241,17 @@ final class S3Store implements BlockingStore {
 
     @Override
     public void copy(String fromKey, String toKey) {
-        client.copyObject(request -> request.sourceBucket(bucket)
-                .sourceKey(root + fromKey)
-                .destinationBucket(bucket)
-                .destinationKey(root + toKey));
+        try {
+            client.copyObject(request -> request.sourceBucket(bucket)
+                    .sourceKey(root + fromKey)
+                    .destinationBucket(bucket)
+                    .destinationKey(root + toKey));
+        } catch (S3Exception e) {
+            if (e.statusCode() == 400) { // SeaweedFS reports a missing source as an invalid argument, but a read tells.
+                read(fromKey, 0, Unpooled.wrappedBuffer(new byte[1]).clear());
+            }
+            throw e;
+        }
     }
 
     @Override

@@ -71,7 +71,15 @@ class FormatsTest {
 
         assertThat(hex(identity) + "\n" + hex(object) + "\n" + hex(page.bytes()) + "\n" + hex(Formats.encode(manifest)))
                 .isEqualTo("""
-                        GOLDEN""");
+                        0a1000000000000000010000000000000002000000120153a883df5756525654
+                        000000000000000a000000410000000302fc047e0500000000000100000000000003e800000000000003edffffffffff
+                          ffffffffffffffffff000000020e000000010200000e000a0201020000000000000000000c000000390000000302873f
+                          3c3c00000000000000000000000003ea00000000000003eaffffffffffffffffffffffffffff000000010e0000000102
+                          00000a29080d10920118ed072503b59b8e2a0c080c104d18ed072513ba87022a0c080d104518ea07257f935c69120608
+                          07100a1828000000330146e6b97ea656525654
+                        0a1a080a100319bc0a000000000000200d28920130ed07384148d00f0000001c01509ac6777256525654
+                        08051004180b200d2a040803100a353c3c3f873a0808081001180c2001421c080a100419ffffffffffffffff200d2892
+                          0130ed07382a400148d00f48d10f0000003e014dd7bb0a3556525654""");
         assertThat(Formats.manifest("m", Formats.encode(manifest))).isEqualTo(manifest);
         assertThat(Formats.page("p", page.entry(), ByteBuffer.wrap(page.bytes())))
                 .containsExactly(entry);

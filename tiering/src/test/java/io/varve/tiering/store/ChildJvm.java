@@ -14,6 +14,7 @@ final class ChildJvm {
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-XX:TieredStopAtLevel=1",
                 "-Duser.home=" + home,
+                "-Dvarve.test.log=WARN",
                 "-cp",
                 System.getProperty("java.class.path"),
                 main.getName()));

@@ -54,7 +54,7 @@ class S3StoreTest {
             String path = call.getRequestURI().getPath();
             String body = new String(call.getRequestBody().readAllBytes(), UTF_8);
             requests.add(new Request(path, call.getRequestHeaders(), body));
-            Answer next = path.startsWith("/sts") ? new Answer(200, ASSUMED_ROLE, Map.of()) : answer;
+            Answer next = call.getRequestMethod().equals("POST") ? new Answer(200, ASSUMED_ROLE, Map.of()) : answer;
             next.headers.forEach(call.getResponseHeaders()::add);
             byte[] bytes = next.body.getBytes(UTF_8);
             call.sendResponseHeaders(next.status, bytes.length == 0 ? -1 : bytes.length);
@@ -157,7 +157,7 @@ class S3StoreTest {
                 "AWS_REGION",
                 "eu-west-1",
                 "AWS_ENDPOINT_URL_STS",
-                endpoint + "/sts");
+                endpoint.toString());
 
         assertThat(writeWithTheChain(home, pod)).contains("written");
 

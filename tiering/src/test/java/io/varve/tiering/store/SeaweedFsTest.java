@@ -15,6 +15,7 @@ import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -33,6 +34,7 @@ class SeaweedFsTest extends ObjectStoreContract {
     private static final AtomicInteger PREFIXES = new AtomicInteger();
 
     private static Process server;
+    private static int[] ports;
     private static URI endpoint;
 
     private ThreadedStore store;
@@ -43,9 +45,9 @@ class SeaweedFsTest extends ObjectStoreContract {
                 new ProcessBuilder("sh", "-c", "command -v weed").start().waitFor() == 0,
                 "skipped: SeaweedFS's weed is not on the PATH; .ci/run installs it from conda-forge");
         System.setProperty("aws.disableEc2Metadata", "true");
-        int[] ports = freePorts(8);
+        ports = freePorts(8);
         endpoint = URI.create("http://127.0.0.1:" + ports[0]);
-        server = start(directory, ports);
+        server = start(directory);
         try (ThreadedStore first = open("s3://varve", "key", "secret")) {
             // SeaweedFS creates a bucket at an administrator's first write.
             Awaitility.await()
@@ -58,18 +60,18 @@ class SeaweedFsTest extends ObjectStoreContract {
 
     private static int[] freePorts(int count) throws IOException {
         ServerSocket[] sockets = new ServerSocket[count];
-        int[] ports = new int[count];
+        int[] free = new int[count];
         for (int i = 0; i < count; i++) {
             sockets[i] = new ServerSocket(0, 1, InetAddress.getByName("127.0.0.1"));
-            ports[i] = sockets[i].getLocalPort();
+            free[i] = sockets[i].getLocalPort();
         }
         for (ServerSocket socket : sockets) {
             socket.close();
         }
-        return ports;
+        return free;
     }
 
-    private static Process start(Path directory, int[] ports) throws IOException {
+    private static Process start(Path directory) throws IOException {
         Path identities = Files.writeString(directory.resolve("s3.json"), """
                 {"identities": [
                   {"name": "varve", "credentials": [{"accessKey": "key", "secretKey": "secret"}],
@@ -104,14 +106,19 @@ class SeaweedFsTest extends ObjectStoreContract {
                 .redirectOutput(directory.resolve("weed.log").toFile());
         weed.environment().keySet().removeIf(name -> name.startsWith("AWS_"));
         weed.environment().put("AWS_EC2_METADATA_DISABLED", "true");
-        weed.environment().put("TMPDIR", directory.toString());
         return weed.start();
     }
 
     @AfterAll
-    static void stopServer() throws InterruptedException {
+    static void stopServer() throws Exception {
         if (server != null) {
             server.destroyForcibly().waitFor();
+            // No option moves these sockets into the test's directory.
+            List<String> services = List.of("s3", "master", "volume", "filer");
+            for (int i = 0; i < services.size(); i++) {
+                Files.deleteIfExists(
+                        Path.of("/tmp/seaweedfs-" + services.get(i) + "-grpc-" + ports[2 * i + 1] + ".sock"));
+            }
         }
     }
 
