@@ -363,6 +363,7 @@ final class TierCore implements RemoteLog {
             sweepUntilOffset = Math.max(sweepUntilOffset, start - 1);
         }
         decidedStart = Math.max(decidedStart, start);
+        retryAtNanos = node.loop.nowNanos(); // A trim does not wait for the backoff.
         isClaimed = true;
         conflict = "";
         remember(manifest);

@@ -1,0 +1,202 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.tiering.core;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.varve.record.BatchHeader;
+import io.varve.record.TransactionMarker;
+import io.varve.replication.RemoteLog;
+import io.varve.replication.WriteMode;
+import io.varve.storage.AbortedRange;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+
+class ClaimTest extends TieringFixture {
+    private final FakeLog first = new FakeLog(0, 1).append(8, 1);
+
+    @Test
+    void shouldContinueThePreviousLeadersManifestAndFenceThatLeader() {
+        RemoteLog deposed = lead(first);
+        FakeLog second = first.successor(8).append(2, 1);
+        RemoteLog remote = lead(second);
+        first.append(9, 1);
+
+        pass(TICK_MILLIS * 3);
+        assertThat(deposed.status().isClaimed()).isFalse();
+        assertThat(deposed.status().conflict()).isEmpty();
+        pass(3 * INTERVAL_MILLIS);
+
+        assertThat(deposed.status().conflict()).contains("has leader epoch 2, but this leader has 1");
+        assertThat(remote.status().epochs()).isEqualTo(second.epochs());
+        assertThat(remoteBatches()).isEqualTo(second.batches);
+    }
+
+    @Test
+    void shouldReportNothingAsKnownUntilTheStoreAnswers() {
+        store.failWith(OUTAGE);
+        RemoteLog remote = lead(new FakeLog(0, 1));
+        assertThat(remote.status().isKnown()).isFalse();
+        assertThat(remote.status().storeError()).isEqualTo("the store is down");
+
+        store.failWith(null);
+        pass(INTERVAL_MILLIS);
+
+        assertThat(remote.status()).isEqualTo(new RemoteLog.Status(0, 0, 0, List.of(), true, "", ""));
+    }
+
+    @Test
+    void shouldFenceItsOwnLateWriteAndKeepOneThatArrivedInTime() {
+        RemoteLog remote = lead(first);
+        store.delaysNextManifest = true;
+        first.append(4, 1);
+        pass(INTERVAL_MILLIS);
+        assertThat(store.lateWrite.get()).isCompletedExceptionally();
+
+        store.delaysNextManifest = true;
+        first.append(4, 1);
+        pass(TICK_MILLIS);
+        assertThat(remote.status().endOffset()).isEqualTo(12);
+        assertThat(store.lateWrite.get()).isCompleted();
+        pass(INTERVAL_MILLIS);
+
+        assertThat(remote.status().endOffset()).isEqualTo(16);
+        assertThat(remoteBatches()).isEqualTo(first.batches);
+    }
+
+    @Test
+    void shouldChangeNothingIfTheLogIsShorterOrDiffers() {
+        uploaded(first);
+        FakeLog otherBatch = first.successor(7);
+        otherBatch.add(FakeLog.batch(1, -1));
+        BatchHeader.assign(otherBatch.batches.get(7), 0, 7, 1);
+
+        assertConflict(first.successor(5), "end at offset 8, but the local ones already at 5");
+        assertConflict(first.successor(5).append(9, 1), "offset 5 has leader epoch 1 in the remote store, but 2");
+        assertConflict(otherBatch, "different batches before offset 8");
+    }
+
+    @Test
+    void shouldEndAConflictAboutAGapOnlyByATrimPastIt() {
+        FakeLog second = uploaded(first).successor(8).append(8, 1);
+        second.start = 12;
+        assertConflict(second, "end at offset 8, but the local ones start at 12");
+        RemoteLog remote = lead(second);
+
+        CompletableFuture<Void> tooLow = remote.trim(10);
+        loop.runUntilIdle();
+        assertThat(tooLow).isCompletedExceptionally();
+        CompletableFuture<Void> past = remote.trim(12);
+        loop.runUntilIdle();
+
+        assertThat(past).isCompleted();
+        assertThat(remote.status().conflict()).isEmpty();
+        assertThat(remoteBatches()).isEqualTo(second.batches.subList(12, 16));
+        assertThat(storedKeys()).isEqualTo(listedKeys());
+    }
+
+    @Test
+    void shouldNotReplaceAMissingOrCorruptManifestAndContinueWhenItIsRepaired() {
+        uploaded(first);
+        byte[] intact = store.objects().remove(MANIFEST);
+        assertConflict(first.successor(8), "is missing from the remote store");
+        store.objects().put(MANIFEST, new byte[40]);
+        assertConflict(first.successor(8), "is corrupt");
+        RemoteLog remote = open(first.successor(2), true);
+        pass(3 * INTERVAL_MILLIS);
+        assertThat(remote.reconcile()).isNotDone();
+
+        store.objects().put(MANIFEST, intact);
+        pass(INTERVAL_MILLIS);
+
+        assertThat(remote.reconcile()).isCompletedWithValue(8L);
+        assertThat(remote.status().conflict()).isEmpty();
+    }
+
+    @Test
+    void shouldReportThatTheOnlyCopyOfRecordsHasVanished() {
+        RemoteLog remote = lead(first);
+        first.start = 8;
+        store.objects().clear();
+        first.append(4, 1);
+
+        pass(INTERVAL_MILLIS);
+
+        assertThat(remote.status().conflict()).contains("is missing");
+        assertThat(store.objects()).isEmpty();
+    }
+
+    @Test
+    void shouldEndSpanningTransactionsWithTheirOutcomesAfterAnUncleanElection() {
+        uploadSpanningTransactions();
+        store.failWith(OUTAGE);
+        RemoteLog remote = open(withoutLease(first.successor(3)), true);
+        pass(INTERVAL_MILLIS);
+        assertThat(remote.reconcile()).isNotDone();
+
+        store.failWith(null);
+        pass(INTERVAL_MILLIS);
+
+        assertThat(remote.reconcile()).isCompletedWithValue(12L);
+        List<ByteBuffer> batches = remoteBatches();
+        assertThat(batches.subList(0, 10)).isEqualTo(first.batches.subList(0, 10));
+        assertThat(batches.subList(10, 12))
+                .extracting(batch -> TransactionMarker.decode(batch, 0))
+                .containsExactly(
+                        new TransactionMarker(11, (short) 3, true, 0), new TransactionMarker(12, (short) 3, false, 0));
+        RemoteLog.Block markers = remote.read(11, false).join();
+        assertThat(markers.aborted()).containsExactly(new AbortedRange(12, 9, 11));
+        markers.release();
+        assertThat(manifest().getSpanningList()).isEmpty();
+    }
+
+    @Test
+    void shouldLeaveTheMarkersOfAMirrorToItsSource() {
+        first.mode = WriteMode.MIRROR;
+        uploadSpanningTransactions();
+
+        assertThat(open(withoutLease(first.successor(3)), true).reconcile()).isCompletedWithValue(10L);
+        assertThat(manifest().getSpanningCount()).isEqualTo(2);
+    }
+
+    @Test
+    void shouldKeepALogThatHasAllRemoteRecordsAfterAnUncleanElection() {
+        assertThat(open(uploaded(first).successor(8), true).reconcile()).isCompletedWithValue(RemoteLog.NO_RESET);
+    }
+
+    @Test
+    void shouldPreserveTheBackupOfACompactedLogThatLostRecords() {
+        RemoteLog remote = open(uploaded(first.compacted()).successor(3), true);
+
+        assertThat(remote.reconcile()).isCompletedWithValue(RemoteLog.NO_RESET);
+        assertThat(remote.status().conflict()).contains("restore the backup under another name");
+        assertThat(remoteBatches()).isEqualTo(first.batches);
+    }
+
+    private void uploadSpanningTransactions() {
+        first.appendTransactional(11);
+        first.appendTransactional(12);
+        first.endTransaction(12, 9, false);
+        first.endTransaction(11, 8, true);
+        first.stableMax = 10;
+        uploaded(first);
+    }
+
+    private static FakeLog withoutLease(FakeLog log) {
+        log.stableMax = -1;
+        return log;
+    }
+
+    private void assertConflict(FakeLog log, String message) {
+        store.calls().clear();
+        RemoteLog remote = lead(log);
+        remote.expire(Long.MAX_VALUE / 2, 0);
+        pass(SWEEP_MILLIS);
+        assertThat(remote.status().conflict()).contains(message);
+        assertThat(remote.status().isClaimed()).isFalse();
+        assertThat(store.calls()).allMatch(call -> call.startsWith("get ") || call.startsWith("list "));
+        remote.close();
+        loop.runUntilIdle();
+    }
+}
