@@ -1,18 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.mirror;
 
+import io.varve.broker.security.Caller;
+import io.varve.group.GroupSettings;
 import io.varve.loop.Loop;
 import io.varve.loop.LoopThread;
 import io.varve.memory.StateMemory;
 import io.varve.memory.StateShare;
 import io.varve.metadata.image.MirrorLink;
-import io.varve.mirror.api.Source;
+import io.varve.mirror.MirrorLinks.Sample;
 import io.varve.mirror.fetch.Fetcher;
 import io.varve.mirror.fetch.core.FetchSettings;
 import io.varve.mirror.fetch.core.FetchTotals;
+import io.varve.mirror.link.MirrorCore;
+import io.varve.mirror.link.TaskSettings;
 import io.varve.mirror.source.KafkaSource;
 import io.varve.mirror.source.KafkaSources;
-import io.varve.mirror.task.LinkTask;
+import io.varve.mirror.task.BrokerTaskPort;
+import io.varve.mirror.task.TaskCalls;
 import io.varve.mirror.task.TaskContext;
 import io.varve.proto.internal.v1.ReadMirrorProgressResponse;
 import java.util.concurrent.CompletableFuture;
@@ -35,8 +40,8 @@ final class LinkRuntime {
     private final Loop loop;
     private final AtomicBoolean hasNewImage = new AtomicBoolean();
     private final AtomicBoolean isStopping = new AtomicBoolean();
-    private volatile @Nullable LinkTask task; // volatile: created on the loop, read by requests and scrapes
-    private volatile FetchTotals totals = FetchTotals.NONE; // volatile: sampled on the loop, read by scrapes
+    private volatile @Nullable MirrorCore task; // volatile: created on the loop, read by requests
+    private volatile Sample sample; // volatile: taken on the loop, read by scrapes
     private @Nullable Fetcher fetcher; // confined to the loop
     private long ticks; // confined to the loop
 
@@ -50,15 +55,17 @@ final class LinkRuntime {
             Consumer<LinkRuntime> onFailure) {
         this.openedFor = link;
         this.node = node;
-        this.source = sources.open(link.name(), String.join(",", link.spec().bootstrap()), link.sourceClusterId());
+        this.sample = new Sample(link.name(), FetchTotals.NONE, -1, 0);
+        this.source = sources.open(link.name(), link.spec().bootstrap(), link.sourceClusterId());
         this.memory = memory;
         this.account = memory.open(StateShare.PARTITIONS, "mirror link " + link.name());
         this.loop = LoopThread.polling(
                 "mirror-" + link.name(), new SourcePoller(source), failure -> onFailure.accept(this));
-        var settings = FetchSettings.forBatchesUpTo(node.broker().node().maxBatchBytes());
+        int maxBatchBytes = node.broker().node().maxBatchBytes();
+        var port = new BrokerTaskPort(node, link.name());
         loop.post(() -> {
-            fetcher = new Fetcher(link.name(), settings, loop, source, host);
-            task = new LinkTask(link.name(), loop, source, node);
+            fetcher = new Fetcher(link.name(), FetchSettings.forBatchesUpTo(maxBatchBytes), loop, source, host);
+            task = new MirrorCore(link.name(), host.nodeId(), TaskSettings.of(maxBatchBytes), loop, source, port);
             tick();
         });
         imageChanged();
@@ -91,8 +98,17 @@ final class LinkRuntime {
             loop.schedule(TICK_NANOS, this::tick);
             task.tick();
             if (ticks++ % TICKS_PER_SAMPLE == 0) {
-                totals = fetcher.totals();
+                sample = new Sample(
+                        name(), fetcher.totals(), task.checkpointAgeMillis(), task.sourceWritesAfterPromotion());
                 charge(fetcher.heapBytes() + task.heapBytes());
+                if (node.broker()
+                        .image()
+                        .get()
+                        .topic(GroupSettings.TOPIC.name())
+                        .isEmpty()) {
+                    // This creates the offsets topic, without which the link has no coordinator.
+                    var unused = node.broker().groups().findCoordinator(Caller.cluster(), name());
+                }
             }
         }
     }
@@ -103,13 +119,13 @@ final class LinkRuntime {
         account.set(bytes);
     }
 
-    @Nullable
-    LinkTask task() {
-        return task;
+    TaskCalls.@Nullable Running task() {
+        MirrorCore core = task;
+        return core == null ? null : new TaskCalls.Running(core, loop::post);
     }
 
-    FetchTotals totals() {
-        return totals;
+    Sample sample() {
+        return sample;
     }
 
     CompletableFuture<ReadMirrorProgressResponse> progress() {
@@ -119,8 +135,8 @@ final class LinkRuntime {
     }
 
     /** Begins a call on the link's thread. */
-    <T> CompletableFuture<T> withSource(Function<Source, CompletableFuture<T>> call) {
-        return CompletableFuture.<Source>completedFuture(source).thenComposeAsync(call, loop::post);
+    <T> CompletableFuture<T> withSource(Function<KafkaSource, CompletableFuture<T>> call) {
+        return CompletableFuture.completedFuture(source).thenComposeAsync(call, loop::post);
     }
 
     /** Ends the thread, and does not wait for that. Returns false if it was asked before. */
@@ -133,7 +149,7 @@ final class LinkRuntime {
                     StateMemory.Account closedAccount = account;
                     KafkaSource closedSource = source;
                     Fetcher closedFetcher = fetcher;
-                    LinkTask closedTask = task) {
+                    MirrorCore closedTask = task) {
                 fetcher = null;
                 task = null;
                 charge(0);

@@ -7,11 +7,11 @@ import io.varve.memory.StateMemory;
 import io.varve.memory.StateShare;
 import io.varve.metadata.Controller;
 import io.varve.metadata.image.MirrorLink;
-import io.varve.mirror.api.Source;
 import io.varve.mirror.fetch.Fetcher;
 import io.varve.mirror.fetch.core.FetchTotals;
+import io.varve.mirror.source.KafkaSource;
 import io.varve.mirror.source.KafkaSources;
-import io.varve.mirror.task.LinkTask;
+import io.varve.mirror.task.TaskCalls;
 import io.varve.mirror.task.TaskContext;
 import io.varve.proto.internal.v1.ReadMirrorProgressResponse;
 import io.varve.proto.v1.ErrorReason;
@@ -47,8 +47,7 @@ public final class MirrorLinks implements AutoCloseable {
 
     public MirrorLinks(
             Broker broker, Controller controller, KafkaSources sources, Fetcher.Host host, StateMemory memory) {
-        this.node = new TaskContext(
-                broker, controller, new MirrorProgress(broker.data().router(), this::localProgress));
+        this.node = new TaskContext(broker, controller, this::localProgress);
         this.sources = sources;
         this.host = host;
         this.memory = memory;
@@ -117,13 +116,13 @@ public final class MirrorLinks implements AutoCloseable {
     }
 
     /** Returns null unless the link runs on this node. */
-    public @Nullable LinkTask task(String link) {
+    public TaskCalls.@Nullable Running task(String link) {
         LinkRuntime runtime = runtimes.get(link);
         return runtime == null ? null : runtime.task();
     }
 
     /** Begins a call on a link's thread, which alone may use its source. */
-    public <T> CompletableFuture<T> withSource(String link, Function<Source, CompletableFuture<T>> call) {
+    public <T> CompletableFuture<T> withSource(String link, Function<KafkaSource, CompletableFuture<T>> call) {
         imageChanged(); // A request can see a new link in the image before the node reports that image.
         LinkRuntime runtime = runtimes.get(link);
         if (runtime == null) {
@@ -144,14 +143,7 @@ public final class MirrorLinks implements AutoCloseable {
     }
 
     public List<Sample> samples() {
-        return runtimes.values().stream()
-                .map(runtime -> {
-                    LinkTask task = runtime.task();
-                    long ageMillis = task == null ? -1 : task.checkpointAgeMillis();
-                    long writes = task == null ? 0 : task.sourceWritesAfterPromotion();
-                    return new Sample(runtime.name(), runtime.totals(), ageMillis, writes);
-                })
-                .toList();
+        return runtimes.values().stream().map(LinkRuntime::sample).toList();
     }
 
     @Override

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.mirror.acl;
 
+import com.google.common.collect.Lists;
 import io.varve.broker.Broker;
 import io.varve.broker.admin.SecurityProtos;
 import io.varve.broker.error.BrokerException;
@@ -10,12 +11,12 @@ import io.varve.metadata.command.CommandBody.ChangeRules;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.machine.SecurityCommands;
 import io.varve.mirror.api.Answer;
-import io.varve.mirror.api.Source;
+import io.varve.mirror.api.Findings;
 import io.varve.mirror.api.SourceAcl;
 import io.varve.mirror.api.SourceFailure;
+import io.varve.mirror.source.KafkaSource;
 import io.varve.proto.v1.CopyMirrorAclsResponse;
 import io.varve.proto.v1.ErrorReason;
-import io.varve.proto.v1.MirrorFinding;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
@@ -34,7 +35,7 @@ public final class AclCopy {
      * Call this on the thread of {@code source}, after authorizing the caller. It does not block. The future fails with a {@link BrokerException} if the
      * source's ACLs cannot be read or a change is refused; the call can then be repeated.
      */
-    public CompletableFuture<CopyMirrorAclsResponse> run(Caller caller, Source source, boolean apply) {
+    public CompletableFuture<CopyMirrorAclsResponse> run(Caller caller, KafkaSource source, boolean apply) {
         return source.acls()
                 .thenCompose(acls -> source.scramUsers().thenCompose(users -> run(caller, acls, users, apply)));
     }
@@ -47,8 +48,7 @@ public final class AclCopy {
                     "cannot read the source's ACLs: " + acls.failure().message()));
         }
         MetadataImage image = broker.image().get();
-        var difference = new AclDifference(
-                image, acls.isOk() ? acls.value() : List.of(), users.isOk() ? users.value() : List.of());
+        var difference = new AclDifference(image, acls.orElse(List.of()), users.orElse(List.of()));
         List<AclEntry> missing = List.copyOf(difference.missing);
         var response = CopyMirrorAclsResponse.newBuilder()
                 .addAllMissing(missing.stream().map(SecurityProtos::rule).toList())
@@ -57,21 +57,20 @@ public final class AclCopy {
                 .addAllSkipped(difference.skipped)
                 .addAllMissingUsers(difference.missingUsers);
         if (!acls.isOk()) {
-            response.addSkipped(finding("ACLS_DISABLED", "the source has no authorizer, so it has no ACLs to copy"));
+            response.addSkipped(
+                    Findings.of("ACLS_DISABLED", "", "the source has no authorizer, so it has no ACLs to copy", ""));
         }
         if (!users.isOk()) {
-            response.addSkipped(finding(
-                    "USERS_UNKNOWN",
-                    "only users that an ACL names are listed: "
-                            + users.failure().message()));
+            String message = "only users that an ACL names are listed: "
+                    + users.failure().message();
+            response.addSkipped(Findings.of("USERS_UNKNOWN", "", message, ""));
         }
         int total = image.security().rules().size() + missing.size();
         if (total > SecurityCommands.MOST_RULES) {
-            response.addProblems(finding(
-                            "TOO_MANY_ACLS",
-                            "the cluster would have " + total + " ACLs, and the limit is "
-                                    + SecurityCommands.MOST_RULES)
-                    .setNextStep("cover several resources with one prefixed ACL"));
+            String message =
+                    "the cluster would have " + total + " ACLs, and the limit is " + SecurityCommands.MOST_RULES;
+            response.addProblems(
+                    Findings.of("TOO_MANY_ACLS", "", message, "cover several resources with one prefixed ACL"));
         }
         if (!apply || missing.isEmpty() || response.getProblemsCount() > 0) {
             return CompletableFuture.completedFuture(response.build());
@@ -83,14 +82,9 @@ public final class AclCopy {
     private CompletableFuture<?> add(Caller caller, List<AclEntry> acls) {
         var changes = broker.admin().security().aclChanges(caller);
         CompletableFuture<?> done = CompletableFuture.completedFuture(null);
-        for (int from = 0; from < acls.size(); from += ACLS_PER_COMMAND) {
-            var change = new ChangeRules(acls.subList(from, Math.min(acls.size(), from + ACLS_PER_COMMAND)), List.of());
-            done = done.thenCompose(previous -> changes.submit(change));
+        for (List<AclEntry> part : Lists.partition(acls, ACLS_PER_COMMAND)) {
+            done = done.thenCompose(previous -> changes.submit(new ChangeRules(part, List.of())));
         }
         return done;
-    }
-
-    private static MirrorFinding.Builder finding(String reason, String message) {
-        return MirrorFinding.newBuilder().setReason(reason).setMessage(message);
     }
 }

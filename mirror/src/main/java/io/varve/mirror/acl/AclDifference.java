@@ -7,6 +7,7 @@ import io.varve.metadata.image.EntityType;
 import io.varve.metadata.image.MetadataError;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.machine.SecurityCommands;
+import io.varve.mirror.api.Findings;
 import io.varve.mirror.api.SourceAcl;
 import io.varve.proto.AclWords;
 import io.varve.proto.v1.MirrorFinding;
@@ -140,13 +141,9 @@ final class AclDifference {
     }
 
     private static MirrorFinding finding(String reason, SourceAcl acl, String cause, String nextStep) {
-        return MirrorFinding.newBuilder()
-                .setReason(reason)
-                .setSubject("principal=" + acl.principal())
-                .setMessage("the ACL that " + (acl.allows() ? "allows " : "denies ") + acl.principal() + " from host "
-                        + acl.host() + " " + acl.operation() + " on " + acl.patternType() + " " + acl.resourceType()
-                        + " " + acl.name() + " is not copied: " + cause)
-                .setNextStep(nextStep)
-                .build();
+        String message = "the ACL that " + (acl.allows() ? "allows " : "denies ") + acl.principal() + " from host "
+                + acl.host() + " " + acl.operation() + " on " + acl.patternType() + " " + acl.resourceType() + " "
+                + acl.name() + " is not copied: " + cause;
+        return Findings.of(reason, "principal=" + acl.principal(), message, nextStep);
     }
 }

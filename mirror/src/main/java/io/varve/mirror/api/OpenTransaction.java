@@ -6,4 +6,4 @@ package io.varve.mirror.api;
  *
  * @param lastTimestampMillis the timestamp of the producer's last batch, or -1
  */
-public record OpenTransaction(long producerId, int producerEpoch, long firstOffset, long lastTimestampMillis) {}
+public record OpenTransaction(long producerId, long firstOffset, long lastTimestampMillis) {}

@@ -4,7 +4,6 @@ package io.varve.mirror.api;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -52,10 +51,6 @@ public interface Source {
     CompletableFuture<Map<SourcePartition, Answer<Long>>> listOffsets(
             Collection<SourcePartition> partitions, OffsetKind kind);
 
-    /** Returns the open transactions of each partition, from the leader that it names. It needs the permission to read the topic. */
-    CompletableFuture<Map<SourcePartition, Answer<List<OpenTransaction>>>> openTransactions(
-            Collection<SourcePartition> partitions);
-
     /** Returns the effective configs of each resource. */
     CompletableFuture<Map<String, Answer<SourceConfigs>>> configs(ConfigKind kind, Collection<String> names);
 
@@ -82,16 +77,4 @@ public interface Source {
 
     /** Returns the start offsets of each share group (X18), with empty metadata. A group that does not exist has none. */
     CompletableFuture<Map<String, Answer<List<GroupOffset>>>> shareStartOffsets(Collection<String> groups);
-
-    /** Returns all ACLs. It fails as {@code ACLS_DISABLED} if the source has no authorizer. */
-    CompletableFuture<Answer<List<SourceAcl>>> acls();
-
-    /** Returns the sorted names of the users that have SCRAM credentials. */
-    CompletableFuture<Answer<List<String>>> scramUsers();
-
-    /** Returns what the link's principal may do with each topic, as Kafka's names of operations, such as READ and DESCRIBE_CONFIGS. */
-    CompletableFuture<Map<String, Answer<Set<String>>>> authorizedOperations(Collection<String> topics);
-
-    /** Makes one round trip to a broker at its advertised address, and returns the broker's cluster id. */
-    CompletableFuture<Answer<String>> probe(int broker);
 }

@@ -6,12 +6,8 @@ import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/**
- * A group as the source lists it.
- *
- * @param hasMembers whether its state is other than Empty or Dead. {@link Source#members} asks the coordinator, and is the basis for decisions.
- */
-public record SourceGroup(String name, Type type, boolean hasMembers) {
+/** A group as the source lists it. */
+public record SourceGroup(String name, Type type) {
     public enum Type {
         /** A group with committed offsets: a classic, consumer or streams group, or one whose consumers assign partitions themselves. */
         CONSUMER,

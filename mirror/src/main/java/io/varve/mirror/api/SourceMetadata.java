@@ -23,5 +23,5 @@ public record SourceMetadata(String clusterId, List<Broker> brokers, Map<String,
      * @param id null if the source has no topic ids
      * @param partitions all of them, with partition N at index N
      */
-    public record Topic(String name, @Nullable UUID id, boolean isInternal, List<SourcePartition> partitions) {}
+    public record Topic(String name, @Nullable UUID id, List<SourcePartition> partitions) {}
 }

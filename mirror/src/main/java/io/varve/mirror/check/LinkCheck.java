@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.mirror.check;
 
+import io.netty.util.concurrent.DefaultThreadFactory;
 import io.varve.broker.error.BrokerException;
 import io.varve.broker.peer.PeerCalls;
 import io.varve.metadata.image.BrokerImage;
@@ -8,9 +9,11 @@ import io.varve.metadata.image.LinkSpec;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.MirrorLink;
 import io.varve.mirror.api.Answer;
+import io.varve.mirror.api.Findings;
 import io.varve.mirror.api.SourceFailure;
 import io.varve.mirror.api.SourceMetadata;
 import io.varve.mirror.link.LinkDescriptions;
+import io.varve.mirror.source.BlockingSource;
 import io.varve.mirror.source.KafkaSources;
 import io.varve.proto.internal.v1.MirrorProbeFailure;
 import io.varve.proto.internal.v1.ProbeMirrorSourceRequest;
@@ -24,6 +27,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
@@ -49,6 +53,7 @@ public final class LinkCheck {
     private final Supplier<MetadataImage> image;
     private final int maxBatchBytes;
     private final LongSupplier freeBytes;
+    private final ThreadFactory threads = new DefaultThreadFactory("mirror-check", true);
     private final Semaphore checks = new Semaphore(CHECKS_MAX);
     private final Semaphore probes = new Semaphore(PROBES_MAX);
 
@@ -79,15 +84,10 @@ public final class LinkCheck {
         return onThread(checks, name, spec.bootstrap(), clusterId, CHECK_TIMEOUT, source -> {
             Answer<SourceMetadata> metadata = source.await(source.calls.metadata(null));
             if (!metadata.isOk()) {
-                var problems = new Findings();
                 SourceFailure failure = metadata.failure();
-                problems.add(
-                        failure.reason().name(),
-                        "node=" + peers.self(),
-                        "on node " + peers.self() + ", " + failure.message(),
-                        "");
+                String message = "on node " + peers.self() + ", " + failure.message();
                 return CheckMirrorResponse.newBuilder()
-                        .addAllProblems(problems.toList())
+                        .addProblems(Findings.of(failure.reason().name(), "node=" + peers.self(), message, ""))
                         .build();
             }
             var probe = ProbeMirrorSourceRequest.newBuilder()
@@ -174,17 +174,18 @@ public final class LinkCheck {
                     "node " + peers.self() + " is busy with other checks of sources",
                     "try again in a minute"));
         }
+        var timedOut = new BrokerException(
+                ErrorReason.ERROR_REASON_SOURCE_UNAVAILABLE,
+                "the source did not answer all requests of the check within " + timeout.toSeconds() + " s",
+                "check the source's health and the network, or select fewer topics and groups");
         Supplier<T> work = () -> {
-            try (var source = new BlockingSource(sources.open(link, String.join(",", bootstrap), clusterId), timeout)) {
+            try (var source = new BlockingSource(sources.open(link, bootstrap, clusterId), timeout, timedOut)) {
                 return task.apply(source);
             } finally {
                 slots.release();
             }
         };
-        return CompletableFuture.supplyAsync(work, runnable -> {
-            var thread = new Thread(runnable, "mirror-check");
-            thread.setDaemon(true);
-            thread.start();
-        });
+        return CompletableFuture.supplyAsync(
+                work, runnable -> threads.newThread(runnable).start());
     }
 }

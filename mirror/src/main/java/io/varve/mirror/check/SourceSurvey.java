@@ -10,6 +10,7 @@ import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.MirrorLink;
 import io.varve.metadata.topic.TopicLimits;
 import io.varve.mirror.api.Answer;
+import io.varve.mirror.api.Findings;
 import io.varve.mirror.api.Source.ConfigKind;
 import io.varve.mirror.api.SourceAcl;
 import io.varve.mirror.api.SourceFailure.Reason;
@@ -17,6 +18,7 @@ import io.varve.mirror.api.SourceGroup;
 import io.varve.mirror.api.SourceMetadata;
 import io.varve.mirror.api.SourceMetadata.Topic;
 import io.varve.mirror.api.SourcePartition;
+import io.varve.mirror.source.BlockingSource;
 import io.varve.proto.internal.v1.MirrorProbeFailure;
 import io.varve.proto.internal.v1.ProbeMirrorSourceResponse;
 import io.varve.proto.v1.CheckMirrorResponse;
@@ -45,8 +47,8 @@ final class SourceSurvey {
     private final MetadataImage local;
     private final LinkSpec spec;
     private final int maxBatchBytes;
-    private final Findings problems = new Findings();
-    private final Findings warnings = new Findings();
+    private final Findings problems = Findings.perReason();
+    private final Findings warnings = Findings.perReason();
     private final TopicSurvey topicSurvey;
 
     SourceSurvey(
@@ -265,7 +267,7 @@ final class SourceSurvey {
         if (acls.failedAs(Reason.ACLS_DISABLED)) {
             return "";
         }
-        FenceCommand.firstWithoutAcl(topics, acls.isOk() ? acls.value() : List.of())
+        FenceCommand.firstWithoutAcl(topics, acls.orElse(List.of()))
                 .ifPresent(topic -> warnings.add(
                         "FENCE_MAY_BLOCK_READS",
                         "",

@@ -9,6 +9,7 @@ import io.varve.metadata.image.TopicMode;
 import io.varve.metadata.topic.TopicConfigCatalog;
 import io.varve.metadata.topic.TopicNames;
 import io.varve.mirror.api.Answer;
+import io.varve.mirror.api.Findings;
 import io.varve.mirror.api.OpenTransaction;
 import io.varve.mirror.api.Source.ConfigKind;
 import io.varve.mirror.api.Source.OffsetKind;
@@ -19,6 +20,7 @@ import io.varve.mirror.api.SourceMetadata;
 import io.varve.mirror.api.SourceMetadata.Topic;
 import io.varve.mirror.api.SourcePartition;
 import io.varve.mirror.link.CopiedConfigs;
+import io.varve.mirror.source.BlockingSource;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -172,12 +174,8 @@ final class TopicSurvey {
 
     private void checkConfigs(String name, SourceConfigs configs, int maxBatchBytes) {
         CopiedConfigs.of(configs, spec.configs(), local.featureLevel(), maxBatchBytes)
-                .refused()
-                .forEach((config, why) -> warnings.add(
-                        "CONFIG_REFUSED",
-                        subject(name),
-                        "topic " + name + " does not get the source's " + config + ": " + why,
-                        ""));
+                .findings(name)
+                .forEach(warnings::add);
         String retention = configs.values().getOrDefault(TopicConfigCatalog.DELETE_RETENTION_MS, "");
         if (configs.values().getOrDefault(TopicConfigCatalog.CLEANUP_POLICY, "").contains("compact")
                 && retention.matches("\\d{1,18}")
@@ -206,7 +204,7 @@ final class TopicSurvey {
         });
         long nowMillis = System.currentTimeMillis();
         source.await(source.calls.openTransactions(behind)).forEach((partition, open) -> {
-            for (OpenTransaction transaction : open.isOk() ? open.value() : List.<OpenTransaction>of()) {
+            for (OpenTransaction transaction : open.orElse(List.of())) {
                 long idleMillis = nowMillis - transaction.lastTimestampMillis();
                 if (transaction.lastTimestampMillis() >= 0 && idleMillis > HANGING.toMillis()) {
                     warnings.add(

@@ -12,7 +12,7 @@ import io.varve.metadata.image.MirrorLink;
 import io.varve.metadata.image.TopicImage;
 import io.varve.metadata.image.TopicMode;
 import io.varve.mirror.api.Answer;
-import io.varve.mirror.api.Source;
+import io.varve.mirror.api.Source.OffsetKind;
 import io.varve.mirror.api.SourceMetadata;
 import io.varve.mirror.api.SourcePartition;
 import io.varve.mirror.link.GroupReader.Sides;
@@ -175,7 +175,7 @@ final class Checkpoints {
                 .thenCompose(metadata -> {
                     List<SourcePartition> partitions = new ArrayList<>();
                     topics.forEach((name, mirror) -> partitions.addAll(partitions(mirror, metadata)));
-                    return run.await(task.source().listOffsets(partitions, Source.OffsetKind.HIGH_WATERMARK));
+                    return run.await(task.source().listOffsets(partitions, OffsetKind.HIGH_WATERMARK));
                 })
                 .thenApply(found -> {
                     SortedMap<NamedPartition, End> ends = new TreeMap<>();
@@ -217,32 +217,26 @@ final class Checkpoints {
         var reached = run.until(task.settings().pollMillis(), () -> {
             lost.getNow(null); // This throws if the ends cannot be reached any more.
             requireRunning(link, topics);
-            List<NamedPartition> asked = List.copyOf(waiting.keySet());
-            return run.local(task.port().offsets(asked, Source.OffsetKind.LAST_STABLE))
-                    .thenCompose(stable -> {
-                        for (int i = 0; i < asked.size(); i++) {
-                            if (stable.get(i)
-                                    >= Objects.requireNonNull(waiting.get(asked.get(i)))
-                                            .offset()) { // X16
-                                waiting.remove(asked.get(i));
-                            }
-                        }
-                        if (waiting.isEmpty()) {
-                            run.blocker = "";
-                            return CompletableFuture.completedFuture(true);
-                        }
-                        NamedPartition first = waiting.firstKey();
-                        long lastStable = stable.get(asked.indexOf(first));
-                        long end = Objects.requireNonNull(waiting.get(first)).offset();
-                        return run.local(task.port().offsets(List.of(first), Source.OffsetKind.HIGH_WATERMARK))
-                                .thenApply(copied -> {
-                                    run.blocker = blocker(first, lastStable, copied.get(0), end)
-                                            + (waiting.size() > 1
-                                                    ? " (" + waiting.size() + " partitions are awaited)"
-                                                    : "");
-                                    return false;
-                                });
-                    });
+            return task.offsets(run, waiting.keySet(), OffsetKind.LAST_STABLE).thenCompose(stable -> {
+                stable.forEach((partition, offset) -> {
+                    if (offset >= Objects.requireNonNull(ends.get(partition)).offset()) { // X16
+                        waiting.remove(partition);
+                    }
+                });
+                if (waiting.isEmpty()) {
+                    run.blocker = "";
+                    return CompletableFuture.completedFuture(true);
+                }
+                NamedPartition first = waiting.firstKey();
+                long lastStable = Objects.requireNonNull(stable.get(first));
+                long end = Objects.requireNonNull(waiting.get(first)).offset();
+                String others = waiting.size() > 1 ? " (" + waiting.size() + " partitions are awaited)" : "";
+                return run.local(task.port().offsets(List.of(first), OffsetKind.HIGH_WATERMARK))
+                        .thenApply(copied -> {
+                            run.blocker = blocker(first, lastStable, copied.get(0), end) + others;
+                            return false;
+                        });
+            });
         });
         return reached.whenComplete((done, failure) -> waiting.clear());
     }

@@ -5,7 +5,9 @@ import io.varve.metadata.topic.KafkaConfigs;
 import io.varve.metadata.topic.MirrorConfigs;
 import io.varve.metadata.topic.TopicConfigCatalog;
 import io.varve.metadata.topic.TopicConfigKey;
+import io.varve.mirror.api.Findings;
 import io.varve.mirror.api.SourceConfigs;
+import io.varve.proto.v1.MirrorFinding;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -74,6 +76,14 @@ public record CopiedConfigs(SortedMap<String, String> values, SortedMap<String, 
         } else if (!value.equals(key.defaultValue())) {
             values.put(name, value);
         }
+    }
+
+    /** Returns a finding for each refused config. */
+    public List<MirrorFinding> findings(String topic) {
+        return refused.entrySet().stream()
+                .map(one -> "topic " + topic + " does not get the source's " + one.getKey() + ": " + one.getValue())
+                .map(message -> Findings.of("CONFIG_REFUSED", "topic=" + topic, message, ""))
+                .toList();
     }
 
     /** Returns the sentence of a refused config that decides which records are kept (X20). */

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.mirror.link;
 
+import io.varve.broker.checkpoint.NamedPartition;
 import io.varve.broker.error.BrokerException;
 import io.varve.metadata.image.LinkSpec;
+import io.varve.metadata.image.MetadataError;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.MirrorLink;
 import io.varve.metadata.image.TopicImage;
@@ -138,6 +140,31 @@ public final class LinkDescriptions {
             selected.addAll(matches);
         }
         return selected;
+    }
+
+    /** Returns a link's mirror topics by name, as far as {@link #select} selects them. */
+    public static SortedMap<String, TopicImage> mirrors(MetadataImage image, String link, List<String> patterns) {
+        SortedMap<String, TopicImage> topics = new TreeMap<>();
+        image.mirrorTopics(link).forEach(topic -> topics.put(topic.name(), topic));
+        if (!patterns.isEmpty()) {
+            String hint = "list its topics with varve mirror status " + link;
+            topics.keySet().retainAll(select(topics.keySet(), patterns, "no mirror topic of link " + link, hint));
+        }
+        return topics;
+    }
+
+    public static List<NamedPartition> partitions(Collection<TopicImage> topics) {
+        return topics.stream()
+                .flatMap(topic ->
+                        topic.partitions().stream().map(one -> new NamedPartition(topic.name(), one.partition())))
+                .toList();
+    }
+
+    /** @throws BrokerException if the controller has refused a command, or would */
+    public static void unlessRefused(Optional<MetadataError> refusal) {
+        refusal.ifPresent(error -> {
+            throw new BrokerException(BrokerException.errorOf(error, Outcome.OUTCOME_NOT_APPLIED));
+        });
     }
 
     /** @throws BrokerException if there is no such link */

@@ -11,7 +11,8 @@ import io.varve.metadata.command.MirrorCommand.TopicToPromote;
 import io.varve.metadata.image.MirrorLink;
 import io.varve.metadata.image.PartitionImage;
 import io.varve.metadata.image.TopicImage;
-import io.varve.mirror.api.Source;
+import io.varve.mirror.api.Findings;
+import io.varve.mirror.api.Source.OffsetKind;
 import io.varve.mirror.link.Checkpoints.Taken;
 import io.varve.proto.v1.ErrorReason;
 import io.varve.proto.v1.MirrorFinding;
@@ -221,21 +222,18 @@ final class PlannedPromotion {
 
     /** A longer mirror means that the source was written after the checkpoint, or that it has lost records. */
     private CompletableFuture<Void> requireNothingBeyond(Taken taken) {
-        List<NamedPartition> partitions = List.copyOf(taken.ends().keySet());
-        return run.local(task.port().offsets(partitions, Source.OffsetKind.HIGH_WATERMARK))
-                .thenAccept(copied -> {
-                    for (int i = 0; i < partitions.size(); i++) {
-                        long end = Objects.requireNonNull(taken.ends().get(partitions.get(i)))
-                                .offset();
-                        if (copied.get(i) == TaskPort.UNKNOWN) {
-                            throw noLeader(partitions.get(i));
-                        }
-                        if (copied.get(i) != end) {
-                            throw TaskFailure.blocked("partition " + partitions.get(i) + " ends at offset "
-                                    + copied.get(i) + " here, but ended at " + end + " on the source");
-                        }
+        return task.offsets(run, taken.ends().keySet(), OffsetKind.HIGH_WATERMARK)
+                .thenAccept(all -> all.forEach((partition, copied) -> {
+                    long end =
+                            Objects.requireNonNull(taken.ends().get(partition)).offset();
+                    if (copied == TaskPort.UNKNOWN) {
+                        throw noLeader(partition);
                     }
-                });
+                    if (copied != end) {
+                        throw TaskFailure.blocked("partition " + partition + " ends at offset " + copied
+                                + " here, but ended at " + end + " on the source");
+                    }
+                }));
     }
 
     private static TaskFailure noLeader(NamedPartition partition) {
@@ -294,7 +292,7 @@ final class PlannedPromotion {
 
     private CompletableFuture<Void> requireRetained(SortedMap<NamedPartition, Map.Entry<String, Long>> slowest) {
         List<NamedPartition> partitions = List.copyOf(slowest.keySet());
-        return run.local(task.port().offsets(partitions, Source.OffsetKind.LOG_START))
+        return run.local(task.port().offsets(partitions, OffsetKind.LOG_START))
                 .thenCompose(starts -> run.local(task.port().retainedFrom(partitions))
                         .thenAccept(kept -> {
                             for (int i = 0; i < partitions.size(); i++) {
@@ -329,7 +327,7 @@ final class PlannedPromotion {
                 .toList();
         PromoteMirrorResponse.Builder response = promotions.response(ends);
         if (!promotions.isOfGroup()) {
-            response.addAllGroups(groups(round.taken())).addAllWarnings(TaskState.bounded(promotions.notCopied()));
+            response.addAllGroups(groups(round.taken())).addAllWarnings(Findings.bounded(promotions.notCopied()));
             response.getTopicsBuilderList()
                     .forEach(topic -> topic.setState(MirrorTopicState.MIRROR_TOPIC_STATE_PROMOTED)
                             .setLag(0));

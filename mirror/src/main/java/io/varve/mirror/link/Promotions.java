@@ -9,12 +9,12 @@ import io.varve.metadata.command.MirrorCommand.TopicToPromote;
 import io.varve.metadata.image.LinkSpec;
 import io.varve.metadata.image.MirrorLink;
 import io.varve.metadata.image.TopicImage;
+import io.varve.mirror.api.Findings;
 import io.varve.mirror.api.Source;
 import io.varve.proto.v1.MirrorFinding;
 import io.varve.proto.v1.MirrorPartitionDescription;
 import io.varve.proto.v1.MirrorTopicDescription;
 import io.varve.proto.v1.MirrorTopicState;
-import io.varve.proto.v1.Outcome;
 import io.varve.proto.v1.PromoteMirrorRequest;
 import io.varve.proto.v1.PromoteMirrorResponse;
 import java.util.ArrayList;
@@ -27,7 +27,6 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
-import java.util.stream.IntStream;
 
 /** What planned and forced promotions share, and the forced promotion itself (X22). <i>Confined to the loop.</i> */
 record Promotions(TaskState state, PromoteMirrorRequest request) {
@@ -39,13 +38,17 @@ record Promotions(TaskState state, PromoteMirrorRequest request) {
         return !request.getGroup().isEmpty();
     }
 
+    private List<String> patterns() {
+        return request.getTopicsList().isEmpty() ? List.of("*") : request.getTopicsList();
+    }
+
     /** Returns the selected mirror topics and promoted topics, so that a promotion can be repeated. */
     SortedSet<String> selected() {
         Set<String> names = new TreeSet<>(task().mirrors().keySet());
         names.addAll(task().link().promotedTopics().keySet());
         return LinkDescriptions.select(
                 names,
-                request.getTopicsList().isEmpty() ? List.of("*") : request.getTopicsList(),
+                patterns(),
                 "no topic of link " + task().name(),
                 "list its topics with varve mirror status " + task().name());
     }
@@ -63,8 +66,7 @@ record Promotions(TaskState state, PromoteMirrorRequest request) {
         if (isOfGroup()) {
             return link.promotedGroups().contains(request.getGroup());
         }
-        List<String> patterns = request.getTopicsList().isEmpty() ? List.of("*") : request.getTopicsList();
-        return patterns.stream()
+        return patterns().stream()
                         .allMatch(pattern -> link.promotedTopics().keySet().stream()
                                 .anyMatch(name -> LinkSpec.Selection.matches(pattern, name)))
                 && mirrors().isEmpty();
@@ -105,13 +107,12 @@ record Promotions(TaskState state, PromoteMirrorRequest request) {
     /** X22: it needs neither the source nor this node's being the coordinator. */
     CompletableFuture<PromoteMirrorResponse> force(Run run) {
         SortedMap<String, TopicImage> topics = isOfGroup() ? new TreeMap<>() : mirrors();
-        List<NamedPartition> partitions = Task.partitions(topics.values());
+        List<NamedPartition> partitions = LinkDescriptions.partitions(topics.values());
         // Read before the entry, the ends cannot include records of local producers, so an application that is lowered
         // to them skips nothing.
         return run.await(task().port().offsets(partitions, Source.OffsetKind.HIGH_WATERMARK))
                 .thenCompose(found -> {
-                    SortedMap<NamedPartition, Long> ends = new TreeMap<>();
-                    IntStream.range(0, partitions.size()).forEach(i -> ends.put(partitions.get(i), found.get(i)));
+                    SortedMap<NamedPartition, Long> ends = Task.byPartition(partitions, found);
                     PromoteMirrorResponse.Builder response = response(ends);
                     if (!isOfGroup()) {
                         addLosses(response, topics.values());
@@ -140,7 +141,7 @@ record Promotions(TaskState state, PromoteMirrorRequest request) {
         MirrorLink link = task().link();
         List<MirrorFinding> warnings = new ArrayList<>();
         if (state.checkpoints.takenMillis.isEmpty() && !topics.isEmpty()) {
-            warnings.add(Task.finding(
+            warnings.add(Findings.of(
                     "GROUPS_UNKNOWN",
                     "",
                     "the link has completed no checkpoint since its task last started, so it cannot list the groups, and checkpoints may be newer than shown",
@@ -148,7 +149,7 @@ record Promotions(TaskState state, PromoteMirrorRequest request) {
         }
         for (TopicImage topic : topics) {
             if (state.times.checkpointMillis(topic) == 0) {
-                warnings.add(Task.finding(
+                warnings.add(Findings.of(
                         "NO_CHECKPOINT",
                         "topic=" + topic.name(),
                         "topic " + topic.name()
@@ -161,15 +162,13 @@ record Promotions(TaskState state, PromoteMirrorRequest request) {
         state.checkpoints.known.keySet().stream()
                 .filter(group -> link.copiesGroup(group) && !state.checkpoints.skipped.containsKey(group))
                 .forEach(response::addGroups);
-        response.addAllWarnings(TaskState.bounded(warnings));
+        response.addAllWarnings(Findings.bounded(warnings));
     }
 
     /** Returns the findings about the requested topics that the link does not copy completely. */
     List<MirrorFinding> notCopied() {
         TopicSync sync = state.synced;
-        var requested = request.getTopicsList().isEmpty()
-                ? LinkSpec.Selection.ALL
-                : new LinkSpec.Selection(request.getTopicsList(), List.of());
+        var requested = new LinkSpec.Selection(patterns(), List.of());
         return sync == null
                 ? List.of()
                 : sync.skipped.stream()
@@ -179,7 +178,7 @@ record Promotions(TaskState state, PromoteMirrorRequest request) {
     }
 
     static List<Long> endsOf(TopicImage topic, Map<NamedPartition, Long> ends) {
-        return Task.partitions(List.of(topic)).stream()
+        return LinkDescriptions.partitions(List.of(topic)).stream()
                 .map(one -> ends.getOrDefault(one, TaskPort.UNKNOWN))
                 .toList();
     }
@@ -189,8 +188,6 @@ record Promotions(TaskState state, PromoteMirrorRequest request) {
         List<String> groups = isOfGroup() ? List.of(request.getGroup()) : List.of();
         var command = new MirrorCommand.Promote(task().name(), version, topics, groups, run.loop.nowMillis());
         return Futures.withBrokerErrors(run.await(task().port().submit(command)))
-                .thenAccept(result -> result.rejection().ifPresent(error -> {
-                    throw new BrokerException(BrokerException.errorOf(error, Outcome.OUTCOME_NOT_APPLIED));
-                }));
+                .thenAccept(result -> LinkDescriptions.unlessRefused(result.rejection()));
     }
 }

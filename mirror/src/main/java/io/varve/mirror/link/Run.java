@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.mirror.link;
 
+import com.google.common.collect.Lists;
 import io.varve.broker.error.BrokerException;
 import io.varve.loop.Loop;
 import io.varve.mirror.api.Answer;
@@ -100,8 +101,7 @@ final class Run {
     static <I> CompletableFuture<Void> inParts(
             List<I> items, int size, Function<List<I>, CompletableFuture<Void>> step) {
         CompletableFuture<Void> all = done();
-        for (int from = 0; from < items.size(); from += size) {
-            List<I> part = items.subList(from, Math.min(items.size(), from + size));
+        for (List<I> part : Lists.partition(items, size)) {
             all = all.thenCompose(previous -> step.apply(part));
         }
         return all;

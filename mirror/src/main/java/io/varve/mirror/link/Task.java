@@ -7,12 +7,13 @@ import io.varve.metadata.image.TopicImage;
 import io.varve.metadata.image.TopicMode;
 import io.varve.mirror.api.Source;
 import io.varve.mirror.api.SourceMetadata;
-import io.varve.proto.v1.MirrorFinding;
 import java.util.Collection;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
 
 /** What the parts of a link's task share. */
 record Task(String name, TaskSettings settings, Source source, TaskPort port) {
@@ -23,9 +24,7 @@ record Task(String name, TaskSettings settings, Source source, TaskPort port) {
 
     /** Returns the link's mirror topics by name. */
     SortedMap<String, TopicImage> mirrors() {
-        SortedMap<String, TopicImage> topics = new TreeMap<>();
-        port.image().mirrorTopics(name).forEach(topic -> topics.put(topic.name(), topic));
-        return topics;
+        return LinkDescriptions.mirrors(port.image(), name, List.of());
     }
 
     /** Returns whether the source's topic of the same name is another one than the mirror's. Without ids, that cannot be seen. */
@@ -33,19 +32,16 @@ record Task(String name, TaskSettings settings, Source source, TaskPort port) {
         return now.id() != null && !sourceTopicId.equals(TopicMode.NO_ID) && !sourceTopicId.equals(now.id());
     }
 
-    static List<NamedPartition> partitions(Collection<TopicImage> topics) {
-        return topics.stream()
-                .flatMap(topic ->
-                        topic.partitions().stream().map(one -> new NamedPartition(topic.name(), one.partition())))
-                .toList();
+    /** Asks this cluster's leaders for one offset of each partition. */
+    CompletableFuture<SortedMap<NamedPartition, Long>> offsets(
+            Run run, Collection<NamedPartition> partitions, Source.OffsetKind kind) {
+        List<NamedPartition> asked = List.copyOf(partitions);
+        return run.local(port.offsets(asked, kind)).thenApply(found -> byPartition(asked, found));
     }
 
-    static MirrorFinding finding(String reason, String subject, String message, String nextStep) {
-        return MirrorFinding.newBuilder()
-                .setReason(reason)
-                .setSubject(subject)
-                .setMessage(message)
-                .setNextStep(nextStep)
-                .build();
+    static SortedMap<NamedPartition, Long> byPartition(List<NamedPartition> partitions, List<Long> offsets) {
+        SortedMap<NamedPartition, Long> all = new TreeMap<>();
+        IntStream.range(0, partitions.size()).forEach(i -> all.put(partitions.get(i), offsets.get(i)));
+        return all;
     }
 }

@@ -3,6 +3,7 @@ package io.varve.mirror.link;
 
 import io.varve.loop.Loop;
 import io.varve.metadata.image.MirrorLink;
+import io.varve.mirror.api.Findings;
 import io.varve.proto.v1.MirrorDescription;
 import io.varve.proto.v1.MirrorFinding;
 import java.util.ArrayList;
@@ -13,9 +14,6 @@ import org.jspecify.annotations.Nullable;
 
 /** What a node remembers while it runs a link's task. Another node starts without it. <i>Confined to the loop.</i> */
 final class TaskState {
-    /** Bounds a description, whatever the source has. */
-    private static final int FINDINGS_MAX = 1_000;
-
     final Task task;
     final Checkpoints checkpoints;
     final StoredTimes times;
@@ -84,36 +82,26 @@ final class TaskState {
                 .map(Job::failure)
                 .filter(failure -> failure != null && !failure.reason.isEmpty())
                 .findFirst()
-                .ifPresent(failure -> description.addErrors(Task.finding(failure.reason, "", failure.sentence, "")));
-        return description.addAllSkipped(bounded(skipped)).build();
+                .ifPresent(failure -> description.addErrors(Findings.of(failure.reason, "", failure.sentence, "")));
+        return description.addAllSkipped(Findings.bounded(skipped)).build();
     }
 
     List<MirrorFinding> skippedGroups(MirrorLink link) {
         return checkpoints.skipped.entrySet().stream()
                 .filter(group -> link.copiesGroup(group.getKey()))
                 .map(group -> checkpoints.failed.contains(group.getKey())
-                        ? Task.finding(
+                        ? Findings.of(
                                 "GROUP_FAILED",
                                 "group=" + group.getKey(),
                                 group.getValue(),
                                 "if this lasts, remove the cause, or select other groups with varve mirror alter "
                                         + link.name() + " --groups")
-                        : Task.finding(
+                        : Findings.of(
                                 "GROUP_SKIPPED",
                                 "group=" + group.getKey(),
                                 group.getValue(),
                                 "if it has moved to this cluster, run varve mirror promote " + link.name() + " --group "
                                         + group.getKey() + " --force"))
                 .toList();
-    }
-
-    static List<MirrorFinding> bounded(List<MirrorFinding> findings) {
-        if (findings.size() <= FINDINGS_MAX) {
-            return findings;
-        }
-        List<MirrorFinding> first = new ArrayList<>(findings.subList(0, FINDINGS_MAX));
-        first.add(Task.finding(
-                "NOT_LISTED", "", (findings.size() - FINDINGS_MAX) + " further findings are not listed", ""));
-        return first;
     }
 }

@@ -15,7 +15,9 @@ import io.varve.metadata.image.TopicMode.Pause;
 import io.varve.metadata.image.TopicMode.PauseReason;
 import io.varve.metadata.topic.MirrorConfigs;
 import io.varve.mirror.api.Answer;
+import io.varve.mirror.api.Findings;
 import io.varve.mirror.api.Source;
+import io.varve.mirror.api.Source.OffsetKind;
 import io.varve.mirror.api.SourceConfigs;
 import io.varve.mirror.api.SourceFailure;
 import io.varve.mirror.api.SourceMetadata.Topic;
@@ -36,7 +38,6 @@ import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /** One comparison of the local topics with the source's (X14, X15, X21, X23). <i>Confined to the loop.</i> */
@@ -188,7 +189,7 @@ final class TopicSync {
                 .isPresent();
         String message = "topic " + topic
                 + (isMirror ? " does not follow the source's partitions and configs: " : " is not copied: ") + why;
-        skipped.add(Task.finding(reason, "topic=" + topic, message, nextStep));
+        skipped.add(Findings.of(reason, "topic=" + topic, message, nextStep));
         if (isMirror) {
             behind.put(topic, message);
         }
@@ -198,55 +199,50 @@ final class TopicSync {
         List<String> names = topics.stream().map(Topic::name).toList();
         return withOpenTransactions(names)
                 .thenCompose(open -> run.await(task.source().configs(Source.ConfigKind.TOPIC, names))
-                        .thenCompose(configs -> {
-                            List<SourceTopic> changes = new ArrayList<>();
-                            for (Topic topic : topics) {
-                                Answer<SourceConfigs> found = Objects.requireNonNull(configs.get(topic.name()));
-                                if (open.contains(topic.name())) {
-                                    skip(
-                                            "OPEN_TRANSACTION",
-                                            topic.name(),
-                                            "it cannot be adopted while a partition has an open transaction or no leader",
-                                            "wait for varve mirror demote to complete");
-                                } else if (found.isOk()) {
-                                    change(topic, found.value()).ifPresent(changes::add);
-                                } else {
-                                    skip(
-                                            found.failure().reason().name(),
-                                            topic.name(),
-                                            found.failure().message(),
-                                            "");
-                                }
-                            }
-                            // The controller refuses a whole command for lack of memory, which must not hold up
-                            // existing mirrors.
-                            Map<Boolean, List<SourceTopic>> byExistence = changes.stream()
-                                    .collect(Collectors.partitioningBy(one -> task.port()
-                                            .image()
-                                            .topic(one.topic().name())
-                                            .isPresent()));
-                            return submit(byExistence.getOrDefault(true, List.of()))
-                                    .thenCompose(done -> submit(byExistence.getOrDefault(false, List.of())));
-                        }));
+                        .thenCompose(configs -> follow(topics, open, configs)));
+    }
+
+    private CompletableFuture<Void> follow(
+            List<Topic> topics, Set<String> open, Map<String, Answer<SourceConfigs>> configs) {
+        // The controller refuses a whole command for lack of memory, which must not hold up existing mirrors.
+        List<SourceTopic> existing = new ArrayList<>();
+        List<SourceTopic> created = new ArrayList<>();
+        for (Topic topic : topics) {
+            String name = topic.name();
+            Answer<SourceConfigs> found = Objects.requireNonNull(configs.get(name));
+            if (open.contains(name)) {
+                String why = "it cannot be adopted while a partition has an open transaction or no leader";
+                skip("OPEN_TRANSACTION", name, why, "wait for varve mirror demote to complete");
+            } else if (found.isOk()) {
+                change(topic, found.value())
+                        .ifPresent((task.port().image().topic(name).isPresent() ? existing : created)::add);
+            } else {
+                skip(found.failure().reason().name(), name, found.failure().message(), "");
+            }
+        }
+        return submit(existing).thenCompose(done -> submit(created));
     }
 
     /** X23: on a mirror, no marker could end a transaction that this cluster's producers have left open. */
     private CompletableFuture<Set<String>> withOpenTransactions(List<String> names) {
         MetadataImage image = task.port().image();
-        List<NamedPartition> partitions = Task.partitions(names.stream()
+        List<NamedPartition> partitions = LinkDescriptions.partitions(names.stream()
                 .flatMap(name -> image.topic(name).stream())
                 .filter(topic -> !topic.mode().isMirror())
                 .toList());
         if (partitions.isEmpty()) {
             return CompletableFuture.completedFuture(Set.of());
         }
-        return run.local(task.port().offsets(partitions, Source.OffsetKind.LAST_STABLE))
-                .thenCompose(stable -> run.local(task.port().offsets(partitions, Source.OffsetKind.HIGH_WATERMARK))
-                        .thenApply(ends -> IntStream.range(0, partitions.size())
-                                .filter(i -> stable.get(i) == TaskPort.UNKNOWN
-                                        || !stable.get(i).equals(ends.get(i)))
-                                .mapToObj(i -> partitions.get(i).topic())
-                                .collect(Collectors.toSet())));
+        return task.offsets(run, partitions, OffsetKind.LAST_STABLE)
+                .thenCompose(stable -> task.offsets(run, partitions, OffsetKind.HIGH_WATERMARK)
+                        .thenApply(ends -> {
+                            stable.entrySet()
+                                    .removeIf(one -> one.getValue() != TaskPort.UNKNOWN
+                                            && one.getValue().equals(ends.get(one.getKey())));
+                            return stable.keySet().stream()
+                                    .map(NamedPartition::topic)
+                                    .collect(Collectors.toSet());
+                        }));
     }
 
     private Optional<SourceTopic> change(Topic there, SourceConfigs configs) {
@@ -257,12 +253,7 @@ final class TopicSync {
                 link.spec().configs(),
                 image.featureLevel(),
                 task.settings().maxBatchBytes());
-        copied.refused()
-                .forEach((config, why) -> skipped.add(Task.finding(
-                        "CONFIG_REFUSED",
-                        "topic=" + name,
-                        "topic " + name + " does not get the source's " + config + ": " + why,
-                        "")));
+        skipped.addAll(copied.findings(name));
         copied.refusedRetention().ifPresent(why -> refusedRetention.put(name, why));
         TopicImage here = image.topic(name).orElse(null);
         UUID sourceId = there.id() == null ? TopicMode.NO_ID : there.id();
@@ -329,7 +320,7 @@ final class TopicSync {
                                 finalEnds.put(one, one.partition() < ends.size() ? ends.get(one.partition()) : 0));
             }
         });
-        return run.await(task.source().listOffsets(finalEnds.keySet(), Source.OffsetKind.HIGH_WATERMARK))
+        return run.await(task.source().listOffsets(finalEnds.keySet(), OffsetKind.HIGH_WATERMARK))
                 .thenAccept(ends -> {
                     SortedMap<String, Long> gained = new TreeMap<>();
                     finalEnds.forEach((partition, end) -> {

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.mirror.source;
 
+import com.google.common.collect.Lists;
+import io.varve.broker.error.Futures;
 import io.varve.mirror.api.Answer;
 import io.varve.mirror.api.SourceFailure.Reason;
 import java.util.ArrayList;
@@ -50,8 +52,7 @@ final class Batches {
             Function<List<K>, CompletableFuture<Answer<Map<K, Answer<V>>>>> ask) {
         List<K> distinct = List.copyOf(new LinkedHashSet<>(keys));
         var parts = new ArrayList<CompletableFuture<Map<K, Answer<V>>>>();
-        for (int from = 0; from < distinct.size(); from += size) {
-            List<K> part = distinct.subList(from, Math.min(distinct.size(), from + size));
+        for (List<K> part : Lists.partition(distinct, size)) {
             parts.add(ask.apply(part)
                     .thenApply(answer -> each(
                             part,
@@ -90,11 +91,10 @@ final class Batches {
 
     private static <K, V> CompletableFuture<Map<K, V>> join(
             Collection<K> order, List<CompletableFuture<Map<K, V>>> parts) {
-        return CompletableFuture.allOf(parts.toArray(CompletableFuture<?>[]::new))
-                .thenApply(unused -> {
-                    Map<K, V> all = new HashMap<>();
-                    parts.forEach(part -> all.putAll(part.join()));
-                    return each(order, all::get);
-                });
+        return Futures.all(parts).thenApply(answers -> {
+            Map<K, V> all = new HashMap<>();
+            answers.forEach(all::putAll);
+            return each(order, all::get);
+        });
     }
 }

@@ -41,7 +41,6 @@ import org.apache.kafka.common.message.MetadataRequestData.MetadataRequestTopic;
 import org.apache.kafka.common.message.MetadataResponseData;
 import org.apache.kafka.common.message.MetadataResponseData.MetadataResponsePartition;
 import org.apache.kafka.common.message.MetadataResponseData.MetadataResponseTopic;
-import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.requests.DescribeConfigsResponse.ConfigSource;
 import org.apache.kafka.common.resource.PatternType;
 import org.apache.kafka.common.resource.ResourceType;
@@ -51,33 +50,24 @@ import org.jspecify.annotations.Nullable;
 final class ClusterRequests {
     /** Version 4 can forbid the creation of topics, 8 has authorized operations, and 10 has topic ids. */
     private static final Api<MetadataResponseData> METADATA =
-            new Api<>(ApiKeys.METADATA, 4, 12, MetadataResponseData.class, MetadataResponseData::throttleTimeMs);
+            new Api<>(MetadataResponseData::new, MetadataResponseData::throttleTimeMs, 4, 12);
 
     private static final int METADATA_WITH_OPERATIONS = 8;
 
     /** Brokers that have only older versions report stale epochs during a reassignment. */
     private static final int METADATA_WITH_RELIABLE_EPOCHS = 9;
 
-    private static final Api<DescribeConfigsResponseData> DESCRIBE_CONFIGS = new Api<>(
-            ApiKeys.DESCRIBE_CONFIGS,
-            1,
-            4,
-            DescribeConfigsResponseData.class,
-            DescribeConfigsResponseData::throttleTimeMs);
-    private static final Api<ListConfigResourcesResponseData> LIST_CONFIG_RESOURCES = new Api<>(
-            ApiKeys.LIST_CONFIG_RESOURCES,
-            1,
-            1,
-            ListConfigResourcesResponseData.class,
-            ListConfigResourcesResponseData::throttleTimeMs);
-    private static final Api<DescribeAclsResponseData> DESCRIBE_ACLS = new Api<>(
-            ApiKeys.DESCRIBE_ACLS, 1, 3, DescribeAclsResponseData.class, DescribeAclsResponseData::throttleTimeMs);
+    private static final Api<DescribeConfigsResponseData> DESCRIBE_CONFIGS =
+            new Api<>(DescribeConfigsResponseData::new, DescribeConfigsResponseData::throttleTimeMs, 1, 4);
+    private static final Api<ListConfigResourcesResponseData> LIST_CONFIG_RESOURCES =
+            new Api<>(ListConfigResourcesResponseData::new, ListConfigResourcesResponseData::throttleTimeMs, 1, 1);
+    private static final Api<DescribeAclsResponseData> DESCRIBE_ACLS =
+            new Api<>(DescribeAclsResponseData::new, DescribeAclsResponseData::throttleTimeMs, 1, 3);
     private static final Api<DescribeUserScramCredentialsResponseData> DESCRIBE_USERS = new Api<>(
-            ApiKeys.DESCRIBE_USER_SCRAM_CREDENTIALS,
+            DescribeUserScramCredentialsResponseData::new,
+            DescribeUserScramCredentialsResponseData::throttleTimeMs,
             0,
-            0,
-            DescribeUserScramCredentialsResponseData.class,
-            DescribeUserScramCredentialsResponseData::throttleTimeMs);
+            0);
 
     private static final String CLUSTER = "the cluster";
 
@@ -87,7 +77,7 @@ final class ClusterRequests {
     static <T> Request<?, T> metadata(
             KnownCluster cluster, @Nullable Collection<String> topics, Function<SourceMetadata, T> result) {
         MetadataRequestData body = metadataBody(topics);
-        return new Request<>(METADATA, version -> body, response -> {
+        Function<Request.Response<MetadataResponseData>, Answer<T>> reader = response -> {
             String clusterId = cluster.accept(response.data(), response.from());
             Map<String, Answer<SourceMetadata.Topic>> found = new TreeMap<>();
             for (MetadataResponseTopic topic : response.data().topics()) {
@@ -106,7 +96,8 @@ final class ClusterRequests {
             }
             var brokers = cluster.brokers().stream().map(Endpoint::toBroker).toList();
             return Answer.of(result.apply(new SourceMetadata(clusterId, brokers, Collections.unmodifiableMap(found))));
-        });
+        };
+        return new Request<>(METADATA, body, reader, Request.FIELDS_MAX, 0);
     }
 
     // X1: a broker would otherwise create a topic that is asked for by name.
@@ -143,7 +134,7 @@ final class ClusterRequests {
             isComplete &= partitions.get(index).partition() == index;
         }
         return isComplete
-                ? Answer.of(new SourceMetadata.Topic(topic.name(), id, topic.isInternal(), partitions))
+                ? Answer.of(new SourceMetadata.Topic(topic.name(), id, partitions))
                 : Failures.omitted("partitions of topic " + topic.name());
     }
 

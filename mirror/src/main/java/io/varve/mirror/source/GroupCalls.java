@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.mirror.source;
 
+import io.varve.broker.error.Futures;
 import io.varve.mirror.api.Answer;
 import io.varve.mirror.api.GroupOffset;
 import io.varve.mirror.api.SourceFailure.Reason;
@@ -36,24 +37,19 @@ final class GroupCalls {
             var lists = router.cluster().brokers().stream()
                     .map(broker -> router.send(broker.broker(), GroupRequests.list(budget)))
                     .toList();
-            return CompletableFuture.allOf(lists.toArray(CompletableFuture<?>[]::new))
-                    .thenApply(unused -> {
-                        if (lists.isEmpty()) {
-                            return Failures.omitted("the brokers"); // The source file changed after the refresh.
-                        }
-                        Map<String, SourceGroup> all = new TreeMap<>();
-                        for (var list : lists) {
-                            if (!list.join().isOk()) {
-                                return list.join();
-                            }
-                            // Two brokers list a group while its coordinator moves.
-                            list.join()
-                                    .value()
-                                    .forEach(group -> all.merge(
-                                            group.name(), group, (one, other) -> one.hasMembers() ? one : other));
-                        }
-                        return Answer.of(List.copyOf(all.values()));
-                    });
+            return Futures.all(lists).thenApply(answers -> {
+                if (answers.isEmpty()) {
+                    return Failures.omitted("the brokers"); // The source file changed after the refresh.
+                }
+                Map<String, SourceGroup> all = new TreeMap<>(); // Two brokers list a group while its coordinator moves.
+                for (var list : answers) {
+                    if (!list.isOk()) {
+                        return list;
+                    }
+                    list.value().forEach(group -> all.put(group.name(), group));
+                }
+                return Answer.of(List.copyOf(all.values()));
+            });
         });
     }
 

@@ -8,7 +8,6 @@ import io.varve.mirror.source.Request.Api;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Function;
@@ -31,7 +30,6 @@ import org.apache.kafka.common.message.ShareGroupDescribeRequestData;
 import org.apache.kafka.common.message.ShareGroupDescribeResponseData;
 import org.apache.kafka.common.message.StreamsGroupDescribeRequestData;
 import org.apache.kafka.common.message.StreamsGroupDescribeResponseData;
-import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
@@ -41,52 +39,28 @@ final class GroupRequests {
     static final int OTHER_TYPE = -1;
 
     /** These versions take many groups. Kafka 2.8 has only the older ones, which take one. */
-    static final Api<FindCoordinatorResponseData> FIND_COORDINATORS = new Api<>(
-            ApiKeys.FIND_COORDINATOR,
-            4,
-            4,
-            FindCoordinatorResponseData.class,
-            FindCoordinatorResponseData::throttleTimeMs);
+    static final Api<FindCoordinatorResponseData> FIND_COORDINATORS =
+            new Api<>(FindCoordinatorResponseData::new, FindCoordinatorResponseData::throttleTimeMs, 4, 4);
 
     /** Version 10 would name topics by id only. */
-    static final Api<OffsetFetchResponseData> FETCH_OFFSETS = new Api<>(
-            ApiKeys.OFFSET_FETCH, 8, 9, OffsetFetchResponseData.class, OffsetFetchResponseData::throttleTimeMs);
+    static final Api<OffsetFetchResponseData> FETCH_OFFSETS =
+            new Api<>(OffsetFetchResponseData::new, OffsetFetchResponseData::throttleTimeMs, 8, 9);
 
     private static final int OFFSET_FETCH_ALL_TOPICS = 2;
     private static final int OFFSET_FETCH_STABLE = 7;
 
     private static final Api<ListGroupsResponseData> LIST_GROUPS =
-            new Api<>(ApiKeys.LIST_GROUPS, 1, 5, ListGroupsResponseData.class, ListGroupsResponseData::throttleTimeMs);
-    private static final Api<DescribeGroupsResponseData> DESCRIBE_CLASSIC = new Api<>(
-            ApiKeys.DESCRIBE_GROUPS,
-            1,
-            5,
-            DescribeGroupsResponseData.class,
-            DescribeGroupsResponseData::throttleTimeMs);
-    private static final Api<ConsumerGroupDescribeResponseData> DESCRIBE_CONSUMER = new Api<>(
-            ApiKeys.CONSUMER_GROUP_DESCRIBE,
-            0,
-            1,
-            ConsumerGroupDescribeResponseData.class,
-            ConsumerGroupDescribeResponseData::throttleTimeMs);
-    private static final Api<ShareGroupDescribeResponseData> DESCRIBE_SHARE = new Api<>(
-            ApiKeys.SHARE_GROUP_DESCRIBE,
-            1,
-            1,
-            ShareGroupDescribeResponseData.class,
-            ShareGroupDescribeResponseData::throttleTimeMs);
-    private static final Api<StreamsGroupDescribeResponseData> DESCRIBE_STREAMS = new Api<>(
-            ApiKeys.STREAMS_GROUP_DESCRIBE,
-            0,
-            0,
-            StreamsGroupDescribeResponseData.class,
-            StreamsGroupDescribeResponseData::throttleTimeMs);
+            new Api<>(ListGroupsResponseData::new, ListGroupsResponseData::throttleTimeMs, 1, 5);
+    private static final Api<DescribeGroupsResponseData> DESCRIBE_CLASSIC =
+            new Api<>(DescribeGroupsResponseData::new, DescribeGroupsResponseData::throttleTimeMs, 1, 5);
+    private static final Api<ConsumerGroupDescribeResponseData> DESCRIBE_CONSUMER =
+            new Api<>(ConsumerGroupDescribeResponseData::new, ConsumerGroupDescribeResponseData::throttleTimeMs, 0, 1);
+    private static final Api<ShareGroupDescribeResponseData> DESCRIBE_SHARE =
+            new Api<>(ShareGroupDescribeResponseData::new, ShareGroupDescribeResponseData::throttleTimeMs, 1, 1);
+    private static final Api<StreamsGroupDescribeResponseData> DESCRIBE_STREAMS =
+            new Api<>(StreamsGroupDescribeResponseData::new, StreamsGroupDescribeResponseData::throttleTimeMs, 0, 0);
     private static final Api<DescribeShareGroupOffsetsResponseData> SHARE_OFFSETS = new Api<>(
-            ApiKeys.DESCRIBE_SHARE_GROUP_OFFSETS,
-            0,
-            0,
-            DescribeShareGroupOffsetsResponseData.class,
-            DescribeShareGroupOffsetsResponseData::throttleTimeMs);
+            DescribeShareGroupOffsetsResponseData::new, DescribeShareGroupOffsetsResponseData::throttleTimeMs, 0, 0);
 
     /** Each type of group has its own request, and a coordinator treats a group of another type as unknown. */
     static final List<Function<List<String>, Request<?, Map<String, Answer<Integer>>>>> MEMBERS_BY_TYPE = List.of(
@@ -117,7 +91,6 @@ final class GroupRequests {
 
     private static final String DESCRIBE = "DESCRIBE";
     private static final Set<String> CONSUMING_PROTOCOLS = Set.of("", "consumer", "streams");
-    private static final Set<String> STATES_WITHOUT_MEMBERS = Set.of("", "empty", "dead");
 
     private record Described(String group, short errorCode, String state, List<?> members) {}
 
@@ -144,11 +117,7 @@ final class GroupRequests {
                         DESCRIBE,
                         "the groups",
                         () -> Answer.of(response.groups().stream()
-                                .map(group -> new SourceGroup(
-                                        budget.keep(group.groupId()),
-                                        type(group),
-                                        !STATES_WITHOUT_MEMBERS.contains(
-                                                group.groupState().toLowerCase(Locale.ROOT))))
+                                .map(group -> new SourceGroup(budget.keep(group.groupId()), type(group)))
                                 .toList())));
     }
 

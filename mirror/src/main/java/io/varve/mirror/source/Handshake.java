@@ -18,7 +18,6 @@ import org.apache.kafka.common.message.SaslAuthenticateRequestData;
 import org.apache.kafka.common.message.SaslAuthenticateResponseData;
 import org.apache.kafka.common.message.SaslHandshakeRequestData;
 import org.apache.kafka.common.message.SaslHandshakeResponseData;
-import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
@@ -26,12 +25,12 @@ import org.jspecify.annotations.Nullable;
 final class Handshake {
     /** Every broker answers version 0, so no second attempt is needed. */
     private static final Api<ApiVersionsResponseData> API_VERSIONS =
-            new Api<>(ApiKeys.API_VERSIONS, 0, 0, ApiVersionsResponseData.class, r -> 0);
+            new Api<>(ApiVersionsResponseData::new, r -> 0, 0, 0);
 
     private static final Api<SaslHandshakeResponseData> SASL_HANDSHAKE =
-            new Api<>(ApiKeys.SASL_HANDSHAKE, 1, 1, SaslHandshakeResponseData.class, r -> 0);
+            new Api<>(SaslHandshakeResponseData::new, r -> 0, 1, 1);
     private static final Api<SaslAuthenticateResponseData> SASL_AUTHENTICATE =
-            new Api<>(ApiKeys.SASL_AUTHENTICATE, 0, 2, SaslAuthenticateResponseData.class, r -> 0);
+            new Api<>(SaslAuthenticateResponseData::new, r -> 0, 0, 2);
 
     private final Endpoint endpoint;
     private final @Nullable Login login;

@@ -79,7 +79,7 @@ public final class KafkaSource implements Source, AutoCloseable {
         return atLeaders(partitions, OFFSETS_PER_REQUEST, part -> PartitionRequests.listOffsets(part, kind));
     }
 
-    @Override
+    /** Returns the open transactions of each partition, from the leader that it names. It needs the permission to read the topic. */
     public CompletableFuture<Map<SourcePartition, Answer<List<OpenTransaction>>>> openTransactions(
             Collection<SourcePartition> partitions) {
         var budget = new Batches.Budget();
@@ -150,17 +150,17 @@ public final class KafkaSource implements Source, AutoCloseable {
         return groups.shareStartOffsets(names);
     }
 
-    @Override
+    /** Returns all ACLs. It fails as {@code ACLS_DISABLED} if the source has no authorizer. */
     public CompletableFuture<Answer<List<SourceAcl>>> acls() {
         return router.send(Router.ANY, ClusterRequests.acls());
     }
 
-    @Override
+    /** Returns the sorted names of the users that have SCRAM credentials. */
     public CompletableFuture<Answer<List<String>>> scramUsers() {
         return router.send(Router.ANY, ClusterRequests.scramUsers());
     }
 
-    @Override
+    /** Returns what the link's principal may do with each topic, as Kafka's names of operations, such as READ and DESCRIBE_CONFIGS. */
     public CompletableFuture<Map<String, Answer<Set<String>>>> authorizedOperations(Collection<String> topics) {
         return Batches.split(
                 topics,
@@ -169,7 +169,7 @@ public final class KafkaSource implements Source, AutoCloseable {
                 part -> router.send(Router.ANY, ClusterRequests.authorizedOperations(part)));
     }
 
-    @Override
+    /** Makes one round trip to a broker at its advertised address, and returns the broker's cluster id. */
     public CompletableFuture<Answer<String>> probe(int broker) {
         return router.send(broker, ClusterRequests.metadata(router.cluster(), List.of(), SourceMetadata::clusterId));
     }

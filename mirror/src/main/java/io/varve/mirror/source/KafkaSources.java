@@ -8,6 +8,7 @@ import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.nio.channels.Selector;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
@@ -51,14 +52,14 @@ public final class KafkaSources {
     /**
      * Returns a client that connects when it is first used. If the link's source file is missing or invalid, its calls fail until that is corrected.
      *
-     * @param bootstrap addresses with commas between them, or empty to read the file {@code NAME.properties} (X2)
+     * @param bootstrap the addresses, or none to read the file {@code NAME.properties} (X2)
      * @param clusterId what every connection must report (X3), or null to accept the first that a broker reports
      */
-    public KafkaSource open(String name, String bootstrap, @Nullable String clusterId) {
+    public KafkaSource open(String name, List<String> bootstrap, @Nullable String clusterId) {
         return open(name, bootstrap, clusterId, () -> TimeUnit.NANOSECONDS.toMillis(System.nanoTime()));
     }
 
-    KafkaSource open(String name, String bootstrap, @Nullable String clusterId, LongSupplier clockMillis) {
+    KafkaSource open(String name, List<String> bootstrap, @Nullable String clusterId, LongSupplier clockMillis) {
         try {
             var shared = new Connection.Shared(
                     Selector.open(),
@@ -68,7 +69,8 @@ public final class KafkaSources {
                     controlPool,
                     clockMillis,
                     sessions::incrementAndGet);
-            return new KafkaSource(new Router(shared, configs(name, bootstrap)), fetchPool.capacityBytes());
+            return new KafkaSource(
+                    new Router(shared, configs(name, String.join(",", bootstrap))), fetchPool.capacityBytes());
         } catch (IOException e) {
             throw new UncheckedIOException("cannot open a selector for link " + name, e);
         }

@@ -33,7 +33,6 @@ import org.apache.kafka.common.message.ListOffsetsRequestData;
 import org.apache.kafka.common.message.ListOffsetsRequestData.ListOffsetsPartition;
 import org.apache.kafka.common.message.ListOffsetsRequestData.ListOffsetsTopic;
 import org.apache.kafka.common.message.ListOffsetsResponseData;
-import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.requests.ListOffsetsRequest;
 
@@ -41,27 +40,19 @@ import org.apache.kafka.common.requests.ListOffsetsRequest;
 final class PartitionRequests {
     /** Version 10 allows zstd. Version 13 names topics by id, so that a recreated topic cannot answer for the old one. */
     private static final Api<FetchResponseData> FETCH =
-            new Api<>(ApiKeys.FETCH, 10, 13, FetchResponseData.class, FetchResponseData::throttleTimeMs);
+            new Api<>(FetchResponseData::new, FetchResponseData::throttleTimeMs, 10, 13);
 
     private static final int FETCH_BY_ID = 13;
 
     /** Version 4 checks the leader epoch. From version 5, a new leader reports no high watermark that is lower than its predecessor's. */
-    private static final Api<ListOffsetsResponseData> LIST_OFFSETS = new Api<>(
-            ApiKeys.LIST_OFFSETS, 4, 6, ListOffsetsResponseData.class, ListOffsetsResponseData::throttleTimeMs);
+    private static final Api<ListOffsetsResponseData> LIST_OFFSETS =
+            new Api<>(ListOffsetsResponseData::new, ListOffsetsResponseData::throttleTimeMs, 4, 6);
 
-    private static final Api<DescribeProducersResponseData> DESCRIBE_PRODUCERS = new Api<>(
-            ApiKeys.DESCRIBE_PRODUCERS,
-            0,
-            0,
-            DescribeProducersResponseData.class,
-            DescribeProducersResponseData::throttleTimeMs);
+    private static final Api<DescribeProducersResponseData> DESCRIBE_PRODUCERS =
+            new Api<>(DescribeProducersResponseData::new, DescribeProducersResponseData::throttleTimeMs, 0, 0);
 
-    private static final Api<DescribeLogDirsResponseData> DESCRIBE_LOG_DIRS = new Api<>(
-            ApiKeys.DESCRIBE_LOG_DIRS,
-            1,
-            3,
-            DescribeLogDirsResponseData.class,
-            DescribeLogDirsResponseData::throttleTimeMs);
+    private static final Api<DescribeLogDirsResponseData> DESCRIBE_LOG_DIRS =
+            new Api<>(DescribeLogDirsResponseData::new, DescribeLogDirsResponseData::throttleTimeMs, 1, 3);
 
     private static final int CONSUMER_REPLICA_ID = -1;
 
@@ -102,7 +93,7 @@ final class PartitionRequests {
                 .setTopics(fetchTopics(positions));
         return new Request<>(
                 hasIds ? FETCH : FETCH.versions(FETCH.oldest(), FETCH_BY_ID - 1),
-                version -> body,
+                body,
                 response -> Failures.unless(
                         response.data().errorCode(),
                         "READ",
@@ -239,10 +230,7 @@ final class PartitionRequests {
                         if (producer.currentTxnStartOffset() >= 0) {
                             budget.keep("");
                             open.add(new OpenTransaction(
-                                    producer.producerId(),
-                                    producer.producerEpoch(),
-                                    producer.currentTxnStartOffset(),
-                                    producer.lastTimestamp()));
+                                    producer.producerId(), producer.currentTxnStartOffset(), producer.lastTimestamp()));
                         }
                     }
                     found.put(

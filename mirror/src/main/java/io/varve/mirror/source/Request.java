@@ -3,7 +3,7 @@ package io.varve.mirror.source;
 
 import io.varve.mirror.api.Answer;
 import java.util.function.Function;
-import java.util.function.IntFunction;
+import java.util.function.Supplier;
 import java.util.function.ToIntFunction;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
@@ -11,17 +11,12 @@ import org.apache.kafka.common.protocol.ApiMessage;
 /**
  * A request, and how to read its response.
  *
- * @param body builds the request for the version that was negotiated
  * @param reader may throw on a response that makes no sense, which then fails as MALFORMED
  * @param fieldsMax see {@link BoundedReader}
  * @param waitMillis how long the broker may hold the request on purpose
  */
 record Request<R extends ApiMessage, T>(
-        Api<R> api,
-        IntFunction<ApiMessage> body,
-        Function<Response<R>, Answer<T>> reader,
-        int fieldsMax,
-        int waitMillis) {
+        Api<R> api, ApiMessage body, Function<Response<R>, Answer<T>> reader, int fieldsMax, int waitMillis) {
 
     /** This is enough for the metadata of about 60,000 partitions, and parses into about 25 MiB at most. */
     static final int FIELDS_MAX = 1_000_000;
@@ -30,10 +25,13 @@ record Request<R extends ApiMessage, T>(
      * A request type. A connection uses the newest version in the range that its broker supports. The ranges end at the newest version that adds
      * something useful, so that a new release of kafka-clients does not change what is sent.
      */
-    record Api<R extends ApiMessage>(
-            ApiKeys key, int oldest, int newest, Class<R> responseType, ToIntFunction<R> throttleMillis) {
+    record Api<R extends ApiMessage>(Supplier<R> response, ToIntFunction<R> throttleMillis, int oldest, int newest) {
+        ApiKeys key() {
+            return ApiKeys.forId(response.get().apiKey());
+        }
+
         Api<R> versions(int from, int to) {
-            return new Api<>(key, from, to, responseType, throttleMillis);
+            return new Api<>(response, throttleMillis, from, to);
         }
     }
 
@@ -43,13 +41,9 @@ record Request<R extends ApiMessage, T>(
      */
     record Response<R>(R data, int version, Endpoint from, long connection, Runnable release) {}
 
-    Request(Api<R> api, IntFunction<ApiMessage> body, Function<Response<R>, Answer<T>> reader) {
-        this(api, body, reader, FIELDS_MAX, 0);
-    }
-
-    /** Returns a request that is the same in all versions. */
+    /** Returns a request whose reader needs only the response's fields. */
     static <R extends ApiMessage, T> Request<R, T> of(Api<R> api, ApiMessage body, Function<R, Answer<T>> reader) {
-        return new Request<>(api, version -> body, response -> reader.apply(response.data()));
+        return new Request<>(api, body, response -> reader.apply(response.data()), FIELDS_MAX, 0);
     }
 
     boolean isFetch() {

@@ -99,8 +99,7 @@ final class Session {
         }
         var header = new RequestHeader(api.key(), (short) version, config.clientId(), nextCorrelationId++);
         try {
-            wire.send(RequestUtils.serialize(
-                    header.data(), header.headerVersion(), request.body().apply(version), (short) version));
+            wire.send(RequestUtils.serialize(header.data(), header.headerVersion(), request.body(), (short) version));
         } catch (RuntimeException e) {
             done.accept(Answer.failed(
                     Reason.UNSUPPORTED,
@@ -268,7 +267,7 @@ final class Session {
             var in = new BoundedReader(frame.bytes(), request.fieldsMax(), () -> now() > parsedByMillis);
             try {
                 new ResponseHeaderData().read(in, key.responseHeaderVersion(version));
-                R data = request.api().responseType().cast(key.messageType.newResponse());
+                R data = request.api().response().get();
                 data.read(in, version);
                 // A broker stops reading from a connection that exceeds its quota, so an earlier request would only
                 // time out.

@@ -16,6 +16,7 @@ import io.varve.metadata.image.TopicImage;
 import io.varve.metadata.topic.MirrorConfigs;
 import io.varve.metadata.topic.TopicConfigCatalog;
 import io.varve.mirror.api.Source;
+import io.varve.mirror.link.LinkDescriptions;
 import io.varve.mirror.link.TaskPort;
 import io.varve.proto.internal.v1.MirrorPartitionProgress;
 import io.varve.proto.internal.v1.PartitionLeaderState;
@@ -23,6 +24,7 @@ import io.varve.proto.v1.Isolation;
 import io.varve.proto.v1.NewTopic;
 import io.varve.proto.v1.OffsetQuery;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -33,7 +35,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
-import java.util.stream.IntStream;
 
 /** Serves a link's task from the node's broker. <i>Thread-safe.</i> */
 public record BrokerTaskPort(TaskContext node, String link) implements TaskPort {
@@ -109,21 +110,16 @@ public record BrokerTaskPort(TaskContext node, String link) implements TaskPort 
                     ? query.setBeginning(true)
                     : query.setTimestampMs(nowMillis - retentionMillis);
         });
-        return new LeaderStates(node)
-                .read(partitions)
-                .thenCombine(
-                        byTime,
-                        (states, young) -> IntStream.range(0, partitions.size())
-                                .mapToObj(i -> states.get(i).getLeaderEpoch() == 0 || young.get(i) == UNKNOWN
-                                        ? UNKNOWN
-                                        : Math.max(
-                                                young.get(i),
-                                                retainedBySize(
-                                                        states.get(i),
-                                                        retention(
-                                                                partitions.get(i),
-                                                                TopicConfigCatalog.RETENTION_BYTES))))
-                                .toList());
+        return new LeaderStates(node).read(partitions).thenCombine(byTime, (states, young) -> {
+            List<Long> kept = new ArrayList<>();
+            for (int i = 0; i < partitions.size(); i++) {
+                long bySize =
+                        retainedBySize(states.get(i), retention(partitions.get(i), TopicConfigCatalog.RETENTION_BYTES));
+                boolean isKnown = states.get(i).getLeaderEpoch() != 0 && young.get(i) != UNKNOWN;
+                kept.add(isKnown ? Math.max(young.get(i), bySize) : UNKNOWN);
+            }
+            return kept;
+        });
     }
 
     /** Returns a retention limit, or -1 if there is none. */
@@ -144,11 +140,11 @@ public record BrokerTaskPort(TaskContext node, String link) implements TaskPort 
     @Override
     public CompletableFuture<Map<UUID, Long>> caughtUpMillis() {
         List<TopicImage> topics = image().mirrorTopics(link);
-        return node.progress().gather(link, TIMEOUT).thenApply(nodes -> {
+        return node.progress(link, TIMEOUT).thenApply(nodes -> {
             Map<NamedPartition, MirrorPartitionProgress> reports = TaskContext.byPartition(nodes);
             Map<UUID, Long> times = new TreeMap<>();
             for (TopicImage topic : topics) {
-                TaskContext.partitions(topic).stream()
+                LinkDescriptions.partitions(List.of(topic)).stream()
                         .mapToLong(one -> reports.getOrDefault(one, MirrorPartitionProgress.getDefaultInstance())
                                 .getCaughtUpMillis())
                         .min()

@@ -6,6 +6,7 @@ import io.varve.broker.error.Futures;
 import io.varve.broker.peer.LeaderRouter;
 import io.varve.broker.peer.LeaderRouter.Effect;
 import io.varve.metadata.image.MetadataImage;
+import io.varve.mirror.link.LinkDescriptions;
 import io.varve.proto.internal.v1.PartitionLeaderState;
 import io.varve.proto.internal.v1.ReadLeaderStatesRequest;
 import io.varve.proto.internal.v1.ReadLeaderStatesResponse;
@@ -90,10 +91,8 @@ record LeaderStates(TaskContext node) {
     CompletableFuture<String> await(
             Collection<String> topics, Function<PartitionLeaderState, String> check, Duration timeout) {
         MetadataImage image = node.image();
-        List<NamedPartition> partitions = topics.stream()
-                .flatMap(name -> image.topic(name).stream())
-                .flatMap(topic -> TaskContext.partitions(topic).stream())
-                .toList();
+        List<NamedPartition> partitions = LinkDescriptions.partitions(
+                topics.stream().flatMap(name -> image.topic(name).stream()).toList());
         return await(partitions, check, System.nanoTime() + timeout.toNanos());
     }
 

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.mirror.task;
 
+import static io.varve.mirror.link.LinkDescriptions.unlessRefused;
+
 import com.google.common.collect.Maps;
 import io.varve.broker.error.BrokerException;
 import io.varve.broker.error.Futures;
@@ -8,9 +10,7 @@ import io.varve.broker.mirror.MirrorOperations;
 import io.varve.broker.security.Caller;
 import io.varve.metadata.command.MirrorCommand;
 import io.varve.metadata.controller.TopicRequests;
-import io.varve.metadata.image.CommandResult;
 import io.varve.metadata.image.LinkSpec;
-import io.varve.metadata.image.MetadataError;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.MirrorLink;
 import io.varve.metadata.image.TopicImage;
@@ -34,7 +34,6 @@ import io.varve.proto.v1.DemoteTopicsResponse;
 import io.varve.proto.v1.DescribeMirrorsRequest;
 import io.varve.proto.v1.DescribeMirrorsResponse;
 import io.varve.proto.v1.MirrorSettings;
-import io.varve.proto.v1.Outcome;
 import io.varve.proto.v1.PauseMirrorRequest;
 import io.varve.proto.v1.PauseMirrorResponse;
 import io.varve.proto.v1.PromoteMirrorRequest;
@@ -47,7 +46,6 @@ import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
 import java.util.SortedMap;
-import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
@@ -101,7 +99,7 @@ public final class LinkOperations implements MirrorOperations {
     /** The name selects a file, and so it is validated, with the settings, before any node uses it. */
     private CompletableFuture<CheckMirrorResponse> check(
             Caller caller, MetadataImage image, String name, LinkSpec spec) {
-        LinkCommands.refusal(image, name, spec).ifPresent(LinkOperations::refuse);
+        unlessRefused(LinkCommands.refusal(image, name, spec));
         var request = CheckMirrorRequest.newBuilder().setName(name).setSettings(LinkDescriptions.settings(spec));
         return comparisons.check().apply(caller, request.build());
     }
@@ -113,8 +111,8 @@ public final class LinkOperations implements MirrorOperations {
         LinkSpec spec = LinkDescriptions.spec(request.getSettings());
         MirrorLink existing = image.link(name).orElse(null);
         if (existing != null) {
-            unlessRefused(TopicRequests.dryRun(
-                    image, new MirrorCommand.SetLink(name, MirrorCommand.NEW_LINK, existing.sourceClusterId(), spec)));
+            var same = new MirrorCommand.SetLink(name, MirrorCommand.NEW_LINK, existing.sourceClusterId(), spec);
+            unlessRefused(TopicRequests.dryRun(image, same).rejection());
             return CompletableFuture.completedFuture(CreateMirrorResponse.getDefaultInstance());
         }
         return check(caller, image, name, spec).thenCompose(check -> {
@@ -171,7 +169,7 @@ public final class LinkOperations implements MirrorOperations {
             return change(caller, new MirrorCommand.PauseLink(name, true), "paused link " + name)
                     .thenApply(done -> PauseMirrorResponse.getDefaultInstance());
         }
-        SortedMap<String, TopicImage> topics = mirrors(name, request.getTopicsList());
+        SortedMap<String, TopicImage> topics = LinkDescriptions.mirrors(node.image(), name, request.getTopicsList());
         var pause = new Pause(PauseReason.OPERATOR, "an operator paused it");
         return change(
                         caller,
@@ -186,7 +184,7 @@ public final class LinkOperations implements MirrorOperations {
     public CompletableFuture<ResumeMirrorResponse> resumeMirror(Caller caller, ResumeMirrorRequest request) {
         MirrorLink link = link(request.getName());
         String name = link.name();
-        SortedMap<String, TopicImage> topics = mirrors(name, request.getTopicsList());
+        SortedMap<String, TopicImage> topics = LinkDescriptions.mirrors(node.image(), name, request.getTopicsList());
         boolean resumesLink = link.paused() && request.getTopicsCount() == 0;
         List<String> paused = topics.values().stream()
                 .filter(topic -> topic.mode().pause().isPresent())
@@ -196,8 +194,8 @@ public final class LinkOperations implements MirrorOperations {
         if (!(resumesLink && request.getAcceptLoss())) {
             topics.keySet().retainAll(new HashSet<>(paused));
         }
-        String what = "resumed topics " + (request.getTopicsCount() == 0 ? List.of("*") : request.getTopicsList())
-                + " of link " + name + (request.getAcceptLoss() ? ", accepting loss" : "");
+        String what = "resumed " + topics(request.getTopicsList()) + " of link " + name
+                + (request.getAcceptLoss() ? ", accepting loss" : "");
         CompletableFuture<Void> resumed = topics.isEmpty()
                 ? CompletableFuture.completedFuture(null)
                 : change(
@@ -235,25 +233,22 @@ public final class LinkOperations implements MirrorOperations {
 
     @Override
     public CompletableFuture<PromoteMirrorResponse> promoteMirror(Caller caller, PromoteMirrorRequest request) {
+        String what = "promoted "
+                + (request.getGroup().isEmpty() ? topics(request.getTopicsList()) : "group " + request.getGroup())
+                + " of link " + request.getName() + (request.getForce() ? ", by force" : "")
+                + (request.getAcceptLoss() ? ", accepting loss" : "");
         return new ModeChanges(calls)
                 .promote(caller, link(request.getName()), request)
                 .thenApply(response -> {
                     if (!request.getPreview()) {
-                        audit.accept(
-                                caller,
-                                "promoted "
-                                        + (request.getGroup().isEmpty()
-                                                ? "topics "
-                                                        + (request.getTopicsCount() == 0
-                                                                ? List.of("*")
-                                                                : request.getTopicsList())
-                                                : "group " + request.getGroup())
-                                        + " of link " + request.getName()
-                                        + (request.getForce() ? ", by force" : "")
-                                        + (request.getAcceptLoss() ? ", accepting loss" : ""));
+                        audit.accept(caller, what);
                     }
                     return response;
                 });
+    }
+
+    private static String topics(List<String> patterns) {
+        return "topics " + (patterns.isEmpty() ? List.of("*") : patterns);
     }
 
     @Override
@@ -265,24 +260,12 @@ public final class LinkOperations implements MirrorOperations {
     /** @throws BrokerException below the feature level of mirroring */
     private MetadataImage image() {
         MetadataImage image = node.image();
-        FeatureLevels.mirrorRefusal(image).ifPresent(LinkOperations::refuse);
+        unlessRefused(FeatureLevels.mirrorRefusal(image));
         return image;
     }
 
     private MirrorLink link(String name) {
         return LinkDescriptions.require(image(), name);
-    }
-
-    private SortedMap<String, TopicImage> mirrors(String link, List<String> patterns) {
-        SortedMap<String, TopicImage> topics = new TreeMap<>();
-        node.image().mirrorTopics(link).forEach(topic -> topics.put(topic.name(), topic));
-        topics.keySet()
-                .retainAll(LinkDescriptions.select(
-                        topics.keySet(),
-                        patterns,
-                        "no mirror topic of link " + link,
-                        "list its topics with varve mirror status " + link));
-        return topics;
     }
 
     private static List<UUID> ids(SortedMap<String, TopicImage> topics) {
@@ -294,17 +277,9 @@ public final class LinkOperations implements MirrorOperations {
         return Futures.withBrokerErrors(node.controller().by(caller.principal()).mirror(command))
                 .thenAcceptAsync(
                         result -> {
-                            unlessRefused(result);
+                            unlessRefused(result.rejection());
                             audit.accept(caller, what);
                         },
                         node.calls());
-    }
-
-    private static void unlessRefused(CommandResult result) {
-        result.rejection().ifPresent(LinkOperations::refuse);
-    }
-
-    private static void refuse(MetadataError error) {
-        throw new BrokerException(BrokerException.errorOf(error, Outcome.OUTCOME_NOT_APPLIED));
     }
 }

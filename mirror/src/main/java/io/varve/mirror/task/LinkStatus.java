@@ -3,14 +3,12 @@ package io.varve.mirror.task;
 
 import io.varve.broker.checkpoint.NamedPartition;
 import io.varve.broker.error.BrokerException;
-import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.MirrorLink;
-import io.varve.metadata.image.PartitionImage;
+import io.varve.mirror.api.Findings;
 import io.varve.mirror.link.LinkDescriptions;
 import io.varve.proto.internal.v1.MirrorPartitionProgress;
 import io.varve.proto.internal.v1.ReadMirrorProgressResponse;
 import io.varve.proto.v1.MirrorDescription;
-import io.varve.proto.v1.MirrorFinding;
 import io.varve.proto.v1.MirrorPartitionDescription;
 import io.varve.proto.v1.MirrorTopicDescription;
 import io.varve.proto.v1.MirrorTopicState;
@@ -18,7 +16,6 @@ import java.time.Duration;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -28,6 +25,7 @@ import java.util.concurrent.CompletableFuture;
  */
 record LinkStatus(TaskCalls calls, boolean keepsLastLag) {
     static final String NODE_UNAVAILABLE = "NODE_UNAVAILABLE";
+    static final String FIND_CAUSE = "find the cause with varve cluster health";
 
     private static final Duration TIMEOUT = Duration.ofSeconds(2);
     private static final long UNKNOWN = -1;
@@ -46,24 +44,17 @@ record LinkStatus(TaskCalls calls, boolean keepsLastLag) {
             }
             var error = BrokerException.errorOf(failure);
             var stored = LinkDescriptions.stored(node.image(), link, System.currentTimeMillis())
-                    .addErrors(MirrorFinding.newBuilder()
-                            .setReason(NODE_UNAVAILABLE)
-                            .setMessage(error.getMessage())
-                            .setNextStep(error.getHint()));
+                    .addErrors(Findings.of(NODE_UNAVAILABLE, "", error.getMessage(), error.getHint()));
             return new Described(stored.build(), false);
         });
         return ofTask.thenCombineAsync(
-                node.progress().gather(link.name(), TIMEOUT),
-                (task, nodes) ->
-                        new Described(withProgress(task.link(), nodes, node.image(), withPartitions), task.hasTask()),
+                node.progress(link.name(), TIMEOUT),
+                (task, nodes) -> new Described(withProgress(task.link(), nodes, withPartitions), task.hasTask()),
                 node.calls());
     }
 
     private MirrorDescription withProgress(
-            MirrorDescription link,
-            Map<Integer, ReadMirrorProgressResponse> nodes,
-            MetadataImage image,
-            boolean withPartitions) {
+            MirrorDescription link, Map<Integer, ReadMirrorProgressResponse> nodes, boolean withPartitions) {
         MirrorDescription.Builder all = link.toBuilder();
         Map<NamedPartition, MirrorPartitionProgress> reports = TaskContext.byPartition(nodes);
         for (MirrorTopicDescription.Builder topic : all.getTopicsBuilderList()) {
@@ -77,25 +68,18 @@ record LinkStatus(TaskCalls calls, boolean keepsLastLag) {
             }
         }
         Set<String> sentences = new HashSet<>();
-        new TreeMap<>(nodes).forEach((id, report) -> {
+        nodes.forEach((id, report) -> {
             if (!report.getSourceErrorReason().isEmpty() && sentences.add(report.getSourceError())) {
-                all.addErrors(MirrorFinding.newBuilder()
-                        .setReason(report.getSourceErrorReason())
-                        .setSubject("node=" + id)
-                        .setMessage("node " + id + " cannot copy from the source: " + report.getSourceError()));
+                String message = "node " + id + " cannot copy from the source: " + report.getSourceError();
+                all.addErrors(Findings.of(report.getSourceErrorReason(), "node=" + id, message, ""));
             }
         });
-        image.mirrorTopics(link.getName()).stream()
-                .flatMap(topic -> topic.partitions().stream())
-                .map(PartitionImage::leader)
-                .filter(leader -> leader != PartitionImage.NO_LEADER && !nodes.containsKey(leader))
-                .distinct()
-                .sorted()
-                .forEach(silent -> all.addErrors(MirrorFinding.newBuilder()
-                        .setReason(NODE_UNAVAILABLE)
-                        .setSubject("node=" + silent)
-                        .setMessage("node " + silent + " did not report the partitions that it copies")
-                        .setNextStep("find the cause with varve cluster health")));
+        for (int leader : calls.node.leaders(link.getName())) {
+            if (!nodes.containsKey(leader)) {
+                String message = "node " + leader + " did not report the partitions that it copies";
+                all.addErrors(Findings.of(NODE_UNAVAILABLE, "node=" + leader, message, FIND_CAUSE));
+            }
+        }
         return all.build();
     }
 

@@ -8,6 +8,7 @@ import io.varve.metadata.image.LinkSpec;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.MirrorLink;
 import io.varve.metadata.image.TopicMode;
+import io.varve.mirror.api.Findings;
 import io.varve.mirror.link.LinkDescriptions;
 import io.varve.proto.ErrorReasons;
 import io.varve.proto.internal.v1.PartitionLeaderState;
@@ -15,7 +16,6 @@ import io.varve.proto.v1.DemoteTopicsRequest;
 import io.varve.proto.v1.DemoteTopicsResponse;
 import io.varve.proto.v1.ErrorReason;
 import io.varve.proto.v1.MirrorDescription;
-import io.varve.proto.v1.MirrorFinding;
 import io.varve.proto.v1.MirrorTopicDescription;
 import io.varve.proto.v1.Outcome;
 import io.varve.proto.v1.PromoteMirrorRequest;
@@ -79,15 +79,13 @@ record ModeChanges(TaskCalls calls) {
                         .filter(topic -> topic.mode().kind() != TopicMode.Kind.READ_ONLY)
                         .isPresent())
                 .toList();
-        return awaitWritable(caller, topics)
-                .thenApply(waiting -> waiting.isEmpty()
-                        ? response
-                        : response.toBuilder()
-                                .addWarnings(MirrorFinding.newBuilder()
-                                        .setReason(LinkStatus.NODE_UNAVAILABLE)
-                                        .setMessage("the topics are promoted, but " + waiting)
-                                        .setNextStep("find the cause with varve cluster health"))
-                                .build());
+        return awaitWritable(caller, topics).thenApply(waiting -> {
+            var warning = Findings.of(
+                    LinkStatus.NODE_UNAVAILABLE, "", "the topics are promoted, but " + waiting, LinkStatus.FIND_CAUSE);
+            return waiting.isEmpty()
+                    ? response
+                    : response.toBuilder().addWarnings(warning).build();
+        });
     }
 
     private CompletableFuture<String> awaitWritable(Caller caller, Collection<String> topics) {

@@ -6,6 +6,8 @@ import io.varve.broker.error.Futures;
 import io.varve.broker.peer.LeaderRouter.Effect;
 import io.varve.broker.peer.LeaderRouter.Route;
 import io.varve.group.GroupSettings;
+import io.varve.mirror.link.LinkDescriptions;
+import io.varve.mirror.link.MirrorCore;
 import io.varve.proto.internal.v1.DescribeMirrorTaskRequest;
 import io.varve.proto.internal.v1.DescribeMirrorTaskResponse;
 import io.varve.proto.internal.v1.ForwardPromotionRequest;
@@ -17,6 +19,7 @@ import io.varve.proto.v1.PromoteMirrorRequest;
 import io.varve.proto.v1.PromoteMirrorResponse;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -28,24 +31,31 @@ public final class TaskCalls {
 
     private static final Duration ANSWER_TIME = Duration.ofSeconds(2);
 
+    /** A link's task on this node, and the loop that alone may use it. */
+    public record Running(MirrorCore core, Executor loop) {}
+
     final TaskContext node;
-    private final Function<String, @Nullable LinkTask> tasks;
+    private final Function<String, @Nullable Running> tasks;
 
     /** @param tasks returns this node's task of a link, whether or not it is active; null if the link has not started here */
-    public TaskCalls(TaskContext node, Function<String, @Nullable LinkTask> tasks) {
+    public TaskCalls(TaskContext node, Function<String, @Nullable Running> tasks) {
         this.node = node;
         this.tasks = tasks;
     }
 
     public CompletableFuture<DescribeMirrorTaskResponse> describeMirrorTask(DescribeMirrorTaskRequest request) {
-        return here(request.getLink(), LinkTask::describe, ANSWER_TIME);
+        return here(request.getLink(), ANSWER_TIME, core -> {
+            var response = DescribeMirrorTaskResponse.newBuilder()
+                    .setVersion(LinkDescriptions.require(node.image(), request.getLink())
+                            .version())
+                    .setDescription(core.describe());
+            return CompletableFuture.completedFuture(response.build());
+        });
     }
 
     public CompletableFuture<ForwardPromotionResponse> forwardPromotion(ForwardPromotionRequest call) {
-        return here(
-                        call.getRequest().getName(),
-                        task -> task.promote(call.getRequest(), call.getTimeoutMs()),
-                        ENTRY_TIME.plusMillis(call.getTimeoutMs()))
+        Duration timeout = ENTRY_TIME.plusMillis(call.getTimeoutMs());
+        return here(call.getRequest().getName(), timeout, core -> core.promote(call.getRequest(), call.getTimeoutMs()))
                 .thenApply(response -> ForwardPromotionResponse.newBuilder()
                         .setResponse(response)
                         .build());
@@ -56,8 +66,8 @@ public final class TaskCalls {
     }
 
     private <R> CompletableFuture<R> here(
-            String link, Function<LinkTask, CompletableFuture<R>> call, Duration timeout) {
-        LinkTask task = tasks.apply(link);
+            String link, Duration timeout, Function<MirrorCore, CompletableFuture<R>> call) {
+        Running task = tasks.apply(link);
         if (task == null) {
             return CompletableFuture.failedFuture(new BrokerException(
                     ErrorReason.ERROR_REASON_NOT_COORDINATOR,
@@ -65,7 +75,8 @@ public final class TaskCalls {
                             + node.broker().node().id(),
                     "try again"));
         }
-        return Futures.withBrokerErrors(call.apply(task)
+        return Futures.withBrokerErrors(CompletableFuture.completedFuture(task.core())
+                .thenComposeAsync(call, task.loop())
                 .thenApplyAsync(Function.identity(), node.calls())
                 .orTimeout(timeout.toMillis(), TimeUnit.MILLISECONDS));
     }
@@ -85,7 +96,7 @@ public final class TaskCalls {
                 ErrorReason.ERROR_REASON_COORDINATOR_NOT_AVAILABLE,
                 "no node runs the task of link " + link + ", because its partition of " + GroupSettings.TOPIC.name()
                         + " has no leader",
-                "find the cause with varve cluster health");
+                LinkStatus.FIND_CAUSE);
     }
 
     /** @param mayRunHere whether this node promotes instead of the one that runs the task, which only a forced promotion allows */

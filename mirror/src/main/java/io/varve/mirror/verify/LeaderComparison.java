@@ -13,6 +13,7 @@ import io.varve.mirror.api.Source.OffsetKind;
 import io.varve.mirror.api.SourceFailure;
 import io.varve.mirror.api.SourceMetadata;
 import io.varve.mirror.api.SourcePartition;
+import io.varve.mirror.fetch.core.FetchedBatches;
 import io.varve.mirror.verify.CommittedBatches.Read;
 import io.varve.proto.internal.v1.CompareMirrorRecordsRequest;
 import io.varve.proto.internal.v1.CompareMirrorRecordsResponse;
@@ -49,7 +50,7 @@ final class LeaderComparison {
     private final SourceSession session;
     private final PartitionLookup.Replicas replicas;
     private final int maxBatchBytes;
-    private final Findings findings = new Findings();
+    private long equalRecords;
     private boolean wasThrottled;
 
     LeaderComparison(SourceSession session, PartitionLookup.Replicas replicas, int maxBatchBytes) {
@@ -79,18 +80,18 @@ final class LeaderComparison {
                 response.addUnfinished(range);
             }
         }
-        return response.setFound(findings.build()).build();
+        return response.setFound(session.found().setRecords(equalRecords)).build();
     }
 
     private Map<SourcePartition, Answer<Long>> offsets(List<SourcePartition> partitions, OffsetKind kind) {
-        return session.await(session.source().listOffsets(partitions, kind));
+        return session.await(session.calls.listOffsets(partitions, kind));
     }
 
     /** A topic or a partition that the source lacks is left out, because the comparison of the topics reports it. */
     private List<Pair> pairs(List<MirrorVerifyRange> ranges, MetadataImage image) {
         List<String> names =
                 ranges.stream().map(MirrorVerifyRange::getTopic).distinct().toList();
-        SourceMetadata metadata = session.require(session.await(session.source().metadata(names)));
+        SourceMetadata metadata = session.require(session.calls.metadata(names));
         List<Pair> pairs = new ArrayList<>();
         for (MirrorVerifyRange range : ranges) {
             TopicImage topic = image.topic(range.getTopic()).orElseThrow(() -> notLeading(range));
@@ -101,7 +102,7 @@ final class LeaderComparison {
             }
             if (original == null
                     || range.getPartition() >= original.partitions().size()) {
-                findings.warning("NOT_COMPARED", subject(range), "partition " + name(range) + " is not on the source");
+                warn("NOT_COMPARED", range, "is not on the source");
             } else {
                 SourcePartition source = original.partitions().get(range.getPartition());
                 pairs.add(new Pair(range, topic, mirror, mirror.highWatermark(), source));
@@ -113,25 +114,24 @@ final class LeaderComparison {
     /** Fixes the offsets to compare, so that the comparison ends although the topic is written to. */
     private MirrorVerifyRange begin(Pair pair, Bounds source, boolean isFull) {
         MirrorVerifyRange range = pair.range();
-        String partition = "partition " + name(range);
+
         long start = pair.mirror().logStartOffset();
         long end = Math.min(pair.mirror().lastStableOffset(), source.stable());
         if (pair.mirrorEnd() > source.end()) {
-            String message =
-                    partition + " ends at offset " + pair.mirrorEnd() + ", but at " + source.end() + " on the source";
-            findings.difference("RECORDS_DIFFER", subject(range), message, RECOPY);
+            differs(
+                    "RECORDS_DIFFER",
+                    range,
+                    "ends at offset " + pair.mirrorEnd() + ", but at " + source.end() + " on the source",
+                    RECOPY);
         } else if (end < source.end()) {
-            findings.warning(
+            warn(
                     "BEHIND",
-                    subject(range),
-                    partition + " was compared up to offset " + end + " of " + source.end()
+                    range,
+                    "was compared up to offset " + end + " of " + source.end()
                             + "; the rest is not copied yet, or follows an open transaction");
         }
         if (isFull && start > source.start()) {
-            findings.warning(
-                    "NOT_COMPARED",
-                    subject(range),
-                    partition + " begins at offset " + start + ", but at " + source.start() + " on the source");
+            warn("NOT_COMPARED", range, "begins at offset " + start + ", but at " + source.start() + " on the source");
         }
         long from = isFull ? 0 : Math.max(0, end - tailOffsets(pair.mirror(), end - start));
         return range.toBuilder().setFromOffset(from).setEndOffset(end).build();
@@ -166,23 +166,22 @@ final class LeaderComparison {
                 break;
             }
         }
-        String partition = "partition " + name(range);
-        findings.countRecords(comparison.equalRecords());
+
+        equalRecords += comparison.equalRecords();
         if (comparison.compactedRecords() > 0) {
-            findings.warning(
+            warn(
                     "COMPACTED",
-                    subject(range),
-                    partition + " has " + comparison.compactedRecords() + " records below offset " + comparison.offset()
+                    range,
+                    "has " + comparison.compactedRecords() + " records below offset " + comparison.offset()
                             + " on only one side, because each side compacts at its own time");
         }
         if (comparison.difference() != null) {
-            findings.difference("RECORDS_DIFFER", subject(range), partition + " " + comparison.difference(), RECOPY);
+            differs("RECORDS_DIFFER", range, comparison.difference(), RECOPY);
         } else if (misses == MISSES_MAX && !wasTrimmed(pair, comparison.offset())) {
-            findings.difference(
+            differs(
                     "NOT_SERVED",
-                    subject(range),
-                    partition + " ends at offset " + end + ", but the source serves nothing from offset "
-                            + comparison.offset(),
+                    range,
+                    "ends at offset " + end + ", but the source serves nothing from offset " + comparison.offset(),
                     "try again; this is expected only after varve mirror resume --accept-loss");
             return null;
         }
@@ -199,8 +198,8 @@ final class LeaderComparison {
     /** The batches pass through {@link BatchCopy}, which checks them, converts old formats and closes gaps. */
     private Read fetch(SourcePartition partition, long offset) {
         var position = new Fetch.Position(partition, offset, READ_BYTES);
-        Fetched response = session.require(session.await(session.source()
-                .fetch(new Fetch(partition.leader(), 0, List.of(position), READ_BYTES, FETCH_WAIT_MILLIS, true))));
+        Fetched response = session.require(session.calls.fetch(
+                new Fetch(partition.leader(), 0, List.of(position), READ_BYTES, FETCH_WAIT_MILLIS, true)));
         try {
             Answer<Fetched.Partition> answer = response.partitions().get(0);
             wasThrottled = answer.failedAs(SourceFailure.Reason.THROTTLED);
@@ -208,15 +207,14 @@ final class LeaderComparison {
                 return Read.NOTHING;
             }
             ByteBuffer records = session.require(answer).records();
-            boolean hasHeader = records.remaining() >= BatchHeader.SIZE_BYTES
-                    && BatchHeader.magic(records, records.position()) == BatchHeader.MAGIC;
-            long first = hasHeader ? Math.min(offset, BatchHeader.baseOffset(records, records.position())) : offset;
-            BatchCopy copy = new BatchCopy(first, maxBatchBytes);
+            BatchCopy copy =
+                    new BatchCopy(Math.min(offset, FetchedBatches.firstOffset(records, offset)), maxBatchBytes);
             try {
                 copy.addAll(records.asReadOnlyBuffer()); // This copies the bytes, which outlive the response.
             } catch (InvalidBatchException | CodecMissingException e) {
                 if (copy.endOffset() <= offset) {
-                    throw session.unavailable("in partition " + partition.name() + ", " + e.getMessage());
+                    throw SourceSession.refusal(
+                            session.link, false, "in partition " + partition.name() + ", " + e.getMessage());
                 }
             }
             return new Read(
@@ -241,7 +239,13 @@ final class LeaderComparison {
         return range.getTopic() + ":" + range.getPartition();
     }
 
-    private static String subject(MirrorVerifyRange range) {
-        return "partition=" + name(range);
+    /** @param problem continues a sentence that begins with the partition's name */
+    private void differs(String reason, MirrorVerifyRange range, String problem, String nextStep) {
+        session.differences.add(
+                reason, "partition=" + name(range), "partition " + name(range) + " " + problem, nextStep);
+    }
+
+    private void warn(String reason, MirrorVerifyRange range, String problem) {
+        session.warnings.add(reason, "partition=" + name(range), "partition " + name(range) + " " + problem, "");
     }
 }

@@ -3,17 +3,16 @@ package io.varve.mirror.verify;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
+import io.netty.util.concurrent.DefaultThreadFactory;
 import io.varve.broker.Broker;
 import io.varve.broker.data.PartitionLookup;
 import io.varve.broker.error.BrokerException;
 import io.varve.broker.error.Futures;
 import io.varve.broker.peer.LeaderRouter;
-import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.MirrorLink;
 import io.varve.metadata.image.TopicImage;
 import io.varve.mirror.link.LinkDescriptions;
 import io.varve.mirror.link.TaskPort;
-import io.varve.mirror.source.KafkaSource;
 import io.varve.mirror.source.KafkaSources;
 import io.varve.proto.internal.v1.CompareMirrorRecordsRequest;
 import io.varve.proto.internal.v1.CompareMirrorRecordsResponse;
@@ -26,7 +25,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedMap;
-import java.util.TreeMap;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
@@ -51,12 +49,13 @@ public final class LinkVerifier implements AutoCloseable {
     private final KafkaSources sources;
     private final PartitionLookup.Replicas replicas;
     private final Function<String, TaskPort> ports;
-    private final ThreadPoolExecutor thread =
-            new ThreadPoolExecutor(1, 1, 5, TimeUnit.SECONDS, new ArrayBlockingQueue<>(WAITING_MAX), work -> {
-                Thread created = new Thread(work, "mirror-verify");
-                created.setDaemon(true);
-                return created;
-            });
+    private final ThreadPoolExecutor thread = new ThreadPoolExecutor(
+            1,
+            1,
+            5,
+            TimeUnit.SECONDS,
+            new ArrayBlockingQueue<>(WAITING_MAX),
+            new DefaultThreadFactory("mirror-verify", true));
 
     /** @param ports returns the access to the local groups of a link */
     public LinkVerifier(
@@ -71,20 +70,13 @@ public final class LinkVerifier implements AutoCloseable {
     /** The caller has been authorized. A page that fails can be asked for again. */
     public CompletableFuture<VerifyMirrorResponse> verify(VerifyMirrorRequest request) {
         String link = request.getName();
-        SortedMap<String, TopicImage> topics = new TreeMap<>();
-        broker.image().get().mirrorTopics(link).forEach(topic -> topics.put(topic.name(), topic));
-        topics.keySet()
-                .retainAll(LinkDescriptions.select(
-                        topics.keySet(),
-                        request.getTopicsList(),
-                        "no mirror topic of link " + link,
-                        "list its topics with varve mirror status " + link));
+        var topics = LinkDescriptions.mirrors(broker.image().get(), link, request.getTopicsList());
         if (request.getCursor().isEmpty()) {
             int maxBatchBytes = broker.node().maxBatchBytes();
             return inSession(
                             link,
                             session -> new StateComparison(session, ports.apply(link), topics, maxBatchBytes).run())
-                    .thenApply(found -> page(found.toBuilder(), MirrorVerifyCursor.newBuilder(), topics));
+                    .thenApply(found -> page(found, MirrorVerifyCursor.newBuilder(), topics));
         }
         MirrorVerifyCursor.Builder cursor = parse(request.getCursor());
         List<MirrorVerifyRange> ranges = cursor.getUnfinishedList().stream()
@@ -183,11 +175,10 @@ public final class LinkVerifier implements AutoCloseable {
         try {
             return Futures.withBrokerErrors(CompletableFuture.supplyAsync(
                     () -> {
-                        MetadataImage image = broker.image().get();
-                        MirrorLink link = LinkDescriptions.require(image, name);
-                        String bootstrap = String.join(",", link.spec().bootstrap());
-                        try (KafkaSource source = sources.open(name, bootstrap, link.sourceClusterId())) {
-                            return comparison.apply(new SourceSession(link, source));
+                        MirrorLink link =
+                                LinkDescriptions.require(broker.image().get(), name);
+                        try (var session = new SourceSession(link, sources)) {
+                            return comparison.apply(session);
                         }
                     },
                     thread));

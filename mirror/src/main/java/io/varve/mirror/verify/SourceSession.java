@@ -6,46 +6,44 @@ import io.varve.metadata.image.MirrorLink;
 import io.varve.metadata.image.TopicImage;
 import io.varve.metadata.image.TopicMode;
 import io.varve.mirror.api.Answer;
-import io.varve.mirror.api.Source;
+import io.varve.mirror.api.Findings;
 import io.varve.mirror.api.SourceFailure;
 import io.varve.mirror.api.SourceMetadata;
-import io.varve.mirror.source.KafkaSource;
+import io.varve.mirror.source.BlockingSource;
+import io.varve.mirror.source.KafkaSources;
 import io.varve.proto.v1.ErrorReason;
+import io.varve.proto.v1.VerifyMirrorResponse;
+import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** The connections of one call, which runs on a thread of its own and may block. <i>Confined to that thread.</i> */
-final class SourceSession {
-    private static final long POLL_MILLIS = 100;
-    private static final long TIMEOUT_SECONDS = 40;
+/** The source and the result of one call, which runs on a thread of its own and may block. <i>Confined to that thread.</i> */
+final class SourceSession extends BlockingSource {
+    private static final Duration TIMEOUT = Duration.ofSeconds(40);
+    private static final String FEWER = "verify fewer topics with --topics";
 
     final MirrorLink link;
+    final Findings differences = Findings.first("differences", FEWER);
+    final Findings warnings = Findings.first("warnings", FEWER);
 
-    private final KafkaSource source;
-    private final long deadlineNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS);
-
-    SourceSession(MirrorLink link, KafkaSource source) {
+    SourceSession(MirrorLink link, KafkaSources sources) {
+        super(
+                sources.open(link.name(), link.spec().bootstrap(), link.sourceClusterId()),
+                TIMEOUT,
+                refusal(link, false, "this part of the comparison did not end within " + TIMEOUT.toSeconds() + " s"));
         this.link = link;
-        this.source = source;
     }
 
-    Source source() {
-        return source;
+    VerifyMirrorResponse.Builder found() {
+        return VerifyMirrorResponse.newBuilder()
+                .addAllDifferences(differences.toList())
+                .addAllWarnings(warnings.toList());
     }
 
-    /** Waits for a future of the source or of this node, and serves the connections meanwhile. */
-    <T> T await(CompletableFuture<T> future) {
-        var unused = future.whenComplete((result, failure) -> source.wakeup());
-        while (!future.isDone()) {
-            if (System.nanoTime() - deadlineNanos > 0 || Thread.currentThread().isInterrupted()) {
-                throw unavailable("this part of the comparison did not end within " + TIMEOUT_SECONDS + " s");
-            }
-            source.poll(POLL_MILLIS);
-        }
-        return future.join();
+    <T> T require(CompletableFuture<Answer<T>> call) {
+        return require(await(call));
     }
 
     /** A comparison that could not read the source has no result, so the page fails. */
@@ -58,8 +56,8 @@ final class SourceSession {
             // A retriable reason makes the client repeat this page, so that a restart on the source does not end a long
             // comparison.
             case NOT_LEADER, UNREACHABLE, DISCONNECTED, UNAVAILABLE, THROTTLED ->
-                refusal(ErrorReason.ERROR_REASON_LEADER_NOT_AVAILABLE, failure.message());
-            default -> unavailable(failure.message());
+                refusal(link, true, failure.message());
+            default -> refusal(link, false, failure.message());
         };
     }
 
@@ -78,13 +76,11 @@ final class SourceSession {
         return id.equals(TopicMode.NO_ID) || id.equals(topic.id()) ? topic : null;
     }
 
-    BrokerException unavailable(String why) {
-        return refusal(ErrorReason.ERROR_REASON_SOURCE_UNAVAILABLE, why);
-    }
-
-    private BrokerException refusal(ErrorReason reason, String why) {
+    static BrokerException refusal(MirrorLink link, boolean isRetriable, String why) {
         return new BrokerException(
-                reason,
+                isRetriable
+                        ? ErrorReason.ERROR_REASON_LEADER_NOT_AVAILABLE
+                        : ErrorReason.ERROR_REASON_SOURCE_UNAVAILABLE,
                 "link " + link.name() + " cannot be verified: " + why,
                 "try again, or find the cause with varve mirror check " + link.name());
     }

@@ -34,7 +34,7 @@ final class StateComparison {
     private final TaskPort local;
     private final SortedMap<String, TopicImage> topics;
     private final int maxBatchBytes;
-    private final Findings findings = new Findings();
+    private int comparedGroups;
 
     StateComparison(SourceSession session, TaskPort local, SortedMap<String, TopicImage> topics, int maxBatchBytes) {
         this.session = session;
@@ -43,11 +43,10 @@ final class StateComparison {
         this.maxBatchBytes = maxBatchBytes;
     }
 
-    VerifyMirrorResponse run() {
+    VerifyMirrorResponse.Builder run() {
         Lists.partition(List.copyOf(topics.values()), 5 * AT_ONCE).forEach(this::compareTopics);
-        List<SourceGroup> groups =
-                session.require(session.await(session.source().groups()));
-        Answer<List<String>> configured = session.await(session.source().configuredGroups());
+        List<SourceGroup> groups = session.require(session.calls.groups());
+        Answer<List<String>> configured = session.await(session.calls.configuredGroups());
         var isQueue = SourceGroup.areQueues(
                 groups,
                 configured.failedAs(SourceFailure.Reason.NOT_AUTHORIZED) ? List.of() : session.require(configured),
@@ -59,12 +58,12 @@ final class StateComparison {
                 .collect(Collectors.partitioningBy(isQueue::get))
                 .forEach((areQueues, names) ->
                         Lists.partition(names, AT_ONCE).forEach(some -> compareGroups(some, areQueues)));
-        return findings.build();
+        return session.found().setGroups(comparedGroups);
     }
 
     private void compareTopics(List<TopicImage> some) {
-        SourceMetadata metadata = session.require(session.await(
-                session.source().metadata(some.stream().map(TopicImage::name).toList())));
+        SourceMetadata metadata = session.require(
+                session.calls.metadata(some.stream().map(TopicImage::name).toList()));
         List<TopicImage> present = new ArrayList<>();
         for (TopicImage topic : some) {
             SourceMetadata.Topic original = session.original(metadata, topic);
@@ -83,10 +82,8 @@ final class StateComparison {
                 differs("PARTITIONS_DIFFER", topic, problem, WAIT);
             }
         }
-        Map<String, Answer<SourceConfigs>> configs = session.await(session.source()
-                .configs(
-                        Source.ConfigKind.TOPIC,
-                        present.stream().map(TopicImage::name).toList()));
+        Map<String, Answer<SourceConfigs>> configs = session.await(session.calls.configs(
+                Source.ConfigKind.TOPIC, present.stream().map(TopicImage::name).toList()));
         present.forEach(topic -> compareConfigs(topic, session.require(configs, topic.name())));
     }
 
@@ -94,12 +91,10 @@ final class StateComparison {
         var spec = session.link.spec();
         CopiedConfigs copied =
                 CopiedConfigs.of(source, spec.configs(), local.image().featureLevel(), maxBatchBytes);
-        copied.refused()
-                .values()
-                .forEach(why -> findings.warning(
-                        "CONFIG_REFUSED",
-                        "topic=" + topic.name(),
-                        "topic " + topic.name() + " lacks a config of the source: " + why));
+        for (String why : copied.refused().values()) {
+            String message = "topic " + topic.name() + " lacks a config of the source: " + why;
+            session.warnings.add("CONFIG_REFUSED", "topic=" + topic.name(), message, "");
+        }
         SortedMap<String, String> wanted = MirrorConfigs.merge(topic, copied.values(), spec);
         TreeSet<String> names = new TreeSet<>(wanted.keySet());
         names.addAll(topic.configs().keySet());
@@ -114,16 +109,14 @@ final class StateComparison {
     }
 
     private void differs(String reason, TopicImage topic, String problem, String nextStep) {
-        findings.difference(reason, "topic=" + topic.name(), "topic " + topic.name() + " " + problem, nextStep);
+        session.differences.add(reason, "topic=" + topic.name(), "topic " + topic.name() + " " + problem, nextStep);
     }
 
     /** The local offsets are read first, so that a group that is running on the source can only seem behind. */
     private void compareGroups(List<String> names, boolean areQueues) {
         List<GroupOffsets> ours = session.await(areQueues ? local.readQueues(names) : local.readGroups(names));
         Map<String, Answer<List<GroupOffset>>> theirs = session.await(
-                areQueues
-                        ? session.source().shareStartOffsets(names)
-                        : session.source().committedOffsets(names, false));
+                areQueues ? session.calls.shareStartOffsets(names) : session.calls.committedOffsets(names, false));
         for (GroupOffsets group : ours) {
             Answer<List<GroupOffset>> source = Objects.requireNonNull(theirs.get(group.group()));
             if (areQueues && source.failedAs(SourceFailure.Reason.UNSUPPORTED)) {
@@ -134,7 +127,8 @@ final class StateComparison {
             if (problem.isEmpty()) {
                 compareOffsets(name, group, source.value());
             } else {
-                findings.warning("NOT_COMPARED", "group=" + group.group(), name + " could not be read: " + problem);
+                session.warnings.add(
+                        "NOT_COMPARED", "group=" + group.group(), name + " could not be read: " + problem, "");
             }
         }
     }
@@ -159,14 +153,14 @@ final class StateComparison {
             }
         }
         if (readsMirrors) {
-            findings.countGroup();
+            comparedGroups++;
         }
         if (ahead != null) {
             String nextStep = "if it has moved to this cluster, run varve mirror promote " + session.link.name()
                     + " --group " + group.group() + " --force";
-            findings.difference("OFFSET_AHEAD", "group=" + group.group(), ahead, nextStep);
+            session.differences.add("OFFSET_AHEAD", "group=" + group.group(), ahead, nextStep);
         } else if (behind != null) {
-            findings.warning("BEHIND", "group=" + group.group(), behind);
+            session.warnings.add("BEHIND", "group=" + group.group(), behind, "");
         }
     }
 }

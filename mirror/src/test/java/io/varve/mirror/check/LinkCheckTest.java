@@ -9,6 +9,7 @@ import io.varve.broker.peer.PeerCalls;
 import io.varve.metadata.image.LinkSpec.Selection;
 import io.varve.metadata.image.MetadataRecord.TopicModeRecord;
 import io.varve.metadata.image.TopicMode;
+import io.varve.mirror.api.Findings;
 import io.varve.mirror.api.SourceAcl;
 import io.varve.mirror.source.KafkaSources;
 import io.varve.mirror.source.MockBroker;

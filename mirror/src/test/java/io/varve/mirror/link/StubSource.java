@@ -6,9 +6,7 @@ import io.varve.mirror.api.Answer;
 import io.varve.mirror.api.Fetch;
 import io.varve.mirror.api.Fetched;
 import io.varve.mirror.api.GroupOffset;
-import io.varve.mirror.api.OpenTransaction;
 import io.varve.mirror.api.Source;
-import io.varve.mirror.api.SourceAcl;
 import io.varve.mirror.api.SourceConfigs;
 import io.varve.mirror.api.SourceFailure.Reason;
 import io.varve.mirror.api.SourceGroup;
@@ -91,7 +89,7 @@ final class StubSource implements Source {
                         name,
                         id == null
                                 ? Answer.failed(Reason.UNKNOWN_TOPIC, "no such topic")
-                                : Answer.of(new SourceMetadata.Topic(name, id, false, partitions)));
+                                : Answer.of(new SourceMetadata.Topic(name, id, partitions)));
             } else if (topics != null) {
                 found.put(name, Answer.failed(Reason.NOT_AUTHORIZED, "not authorized"));
             }
@@ -119,7 +117,7 @@ final class StubSource implements Source {
         return one(() -> offsets.keySet().stream()
                 .filter(name -> !unlisted.contains(name))
                 .map(name -> new SourceGroup(
-                        name, queues.contains(name) ? SourceGroup.Type.SHARE : SourceGroup.Type.CONSUMER, false))
+                        name, queues.contains(name) ? SourceGroup.Type.SHARE : SourceGroup.Type.CONSUMER))
                 .toList());
     }
 
@@ -161,32 +159,6 @@ final class StubSource implements Source {
 
     @Override
     public CompletableFuture<Answer<Fetched>> fetch(Fetch fetch) {
-        throw new AssertionError("the task does not need this");
-    }
-
-    @Override
-    public CompletableFuture<Map<SourcePartition, Answer<List<OpenTransaction>>>> openTransactions(
-            Collection<SourcePartition> partitions) {
-        throw new AssertionError("the task does not need this");
-    }
-
-    @Override
-    public CompletableFuture<Answer<List<SourceAcl>>> acls() {
-        throw new AssertionError("the task does not need this");
-    }
-
-    @Override
-    public CompletableFuture<Answer<List<String>>> scramUsers() {
-        throw new AssertionError("the task does not need this");
-    }
-
-    @Override
-    public CompletableFuture<Map<String, Answer<Set<String>>>> authorizedOperations(Collection<String> topics) {
-        throw new AssertionError("the task does not need this");
-    }
-
-    @Override
-    public CompletableFuture<Answer<String>> probe(int broker) {
         throw new AssertionError("the task does not need this");
     }
 }

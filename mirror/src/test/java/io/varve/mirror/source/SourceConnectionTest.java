@@ -112,10 +112,10 @@ class SourceConnectionTest extends SourceFixture {
 
     @Test
     void shouldTakeBootstrapAddressesOnlyIfTheNodeAllowsThem() {
-        source = own(new KafkaSources(directory, false, POOL_BYTES, 1).open("new", broker.address(), null));
+        source = own(new KafkaSources(directory, false, POOL_BYTES, 1).open("new", List.of(broker.address()), null));
         assertThat(message(metadata(), Reason.INVALID_SOURCE_FILE))
                 .contains("mirror.allow.bootstrap", "new.properties");
-        source = own(sources.open("new", broker.address(), null));
+        source = own(sources.open("new", List.of(broker.address()), null));
         assertThat(metadata().value().clusterId()).isEqualTo(MockBroker.CLUSTER_ID);
     }
 

@@ -64,7 +64,7 @@ abstract class SourceFixture {
     }
 
     KafkaSource open() {
-        return own(sources.open("old", "", MockBroker.CLUSTER_ID, () -> nowMillis));
+        return own(sources.open("old", List.of(), MockBroker.CLUSTER_ID, () -> nowMillis));
     }
 
     /** Replaces the source file, and lets the time pass after which it is read again. */

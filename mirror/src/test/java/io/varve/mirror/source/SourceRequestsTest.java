@@ -238,9 +238,9 @@ class SourceRequestsTest extends SourceFixture {
                                 new ListedGroup().setGroupId("billing").setGroupState("Empty"))));
         assertThat(await(source.groups()).value())
                 .containsExactly(
-                        new SourceGroup("billing", SourceGroup.Type.CONSUMER, false),
-                        new SourceGroup("connect", SourceGroup.Type.OTHER, true),
-                        new SourceGroup("workers", SourceGroup.Type.SHARE, true));
+                        new SourceGroup("billing", SourceGroup.Type.CONSUMER),
+                        new SourceGroup("connect", SourceGroup.Type.OTHER),
+                        new SourceGroup("workers", SourceGroup.Type.SHARE));
         assertThat(await(source.configuredGroups()).value()).isEmpty();
         assertThat(message(await(source.acls()), Reason.UNSUPPORTED)).contains("DescribeAcls");
         broker.brokers.put(2, closedPort());

@@ -48,10 +48,7 @@ class BrokerTaskPortTest {
                 .join();
         var controller = new Controller(
                 command -> CompletableFuture.completedFuture(data.image.apply(command)), data.image, UUID::randomUUID);
-        port = new BrokerTaskPort(
-                new TaskContext(
-                        node.broker, controller, (link, timeout) -> CompletableFuture.completedFuture(Map.of())),
-                "old");
+        port = new BrokerTaskPort(new TaskContext(node.broker, controller, link -> new CompletableFuture<>()), "old");
     }
 
     @AfterEach

@@ -4,6 +4,7 @@ package io.varve.mirror.task;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.protobuf.Message;
 import io.varve.broker.error.BrokerException;
 import io.varve.broker.fixture.TestBroker;
 import io.varve.broker.fixture.TestImage;
@@ -16,11 +17,14 @@ import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.MetadataRecord;
 import io.varve.metadata.image.TopicMode;
 import io.varve.mirror.api.Source;
+import io.varve.mirror.link.MirrorCore;
+import io.varve.mirror.link.TaskSettings;
 import io.varve.proto.internal.v1.ForwardPromotionResponse;
 import io.varve.proto.internal.v1.MirrorPartitionProgress;
 import io.varve.proto.internal.v1.PartitionLeaderState;
 import io.varve.proto.internal.v1.ReadLeaderStatesRequest;
 import io.varve.proto.internal.v1.ReadLeaderStatesResponse;
+import io.varve.proto.internal.v1.ReadMirrorProgressRequest;
 import io.varve.proto.internal.v1.ReadMirrorProgressResponse;
 import io.varve.proto.v1.AlterMirrorRequest;
 import io.varve.proto.v1.CheckMirrorResponse;
@@ -68,11 +72,11 @@ class LinkOperationsTest {
     private final Map<Integer, ReadMirrorProgressResponse> progress = new TreeMap<>();
     private final CheckMirrorResponse.Builder check =
             CheckMirrorResponse.newBuilder().setSourceClusterId("source");
-    private final Map<String, LinkTask> tasks = new TreeMap<>();
+    private final Map<String, TaskCalls.Running> tasks = new TreeMap<>();
     private final TaskContext context = new TaskContext(
             node.broker,
             new Controller(command -> CompletableFuture.completedFuture(image.apply(command)), image, UUID::randomUUID),
-            (link, timeout) -> CompletableFuture.completedFuture(progress));
+            link -> new CompletableFuture<>());
     private final LinkOperations operations = new LinkOperations(
             new TaskCalls(context, tasks::get),
             new LinkOperations.Comparisons(
@@ -85,6 +89,7 @@ class LinkOperationsTest {
     LinkOperationsTest() {
         image.coordinate(GroupSettings.TOPIC);
         image.leader(GroupSettings.TOPIC.name(), 2);
+        node.peers.service = (request, timeout) -> progress(request);
     }
 
     private CreateMirrorResponse create(String name, MirrorSettings settings) {
@@ -117,6 +122,12 @@ class LinkOperationsTest {
         progress.put(2, report.build());
     }
 
+    private CompletableFuture<ReadMirrorProgressResponse> progress(Message request) {
+        return request instanceof ReadMirrorProgressRequest && progress.containsKey(2)
+                ? CompletableFuture.completedFuture(progress.get(2))
+                : null;
+    }
+
     private TopicMode mode() {
         return image.get().topic("orders").orElseThrow().mode();
     }
@@ -135,7 +146,7 @@ class LinkOperationsTest {
                 ? CompletableFuture.completedFuture(ReadLeaderStatesResponse.newBuilder()
                         .addPartitions(next.size() > 1 ? next.remove() : next.element())
                         .build())
-                : null;
+                : progress(request);
     }
 
     private static PartitionLeaderState.Builder leader() {
@@ -294,10 +305,11 @@ class LinkOperationsTest {
                     throw new AssertionError("a forced promotion called the source");
                 });
         try (Loop loop = LoopThread.factory().open("mirror-old", () -> {})) {
-            tasks.put(
-                    "old",
-                    CompletableFuture.supplyAsync(() -> new LinkTask("old", loop, unused, context), loop::post)
-                            .join());
+            var port = new BrokerTaskPort(context, "old");
+            MirrorCore core = CompletableFuture.supplyAsync(
+                            () -> new MirrorCore("old", 1, TaskSettings.of(1 << 20), loop, unused, port), loop::post)
+                    .join();
+            tasks.put("old", new TaskCalls.Running(core, loop::post));
 
             var response = operations
                     .promoteMirror(

@@ -98,8 +98,7 @@ class VerifyPagesTest {
         source.on(ApiKeys.FETCH, this::fetch);
         sources = new KafkaSources(directory, true, 8 << 20, 1);
         var controller = new Controller(command -> new CompletableFuture<>(), data.image, UUID::randomUUID);
-        port = new BrokerTaskPort(
-                new TaskContext(node.broker, controller, (link, timeout) -> new CompletableFuture<>()), "old");
+        port = new BrokerTaskPort(new TaskContext(node.broker, controller, link -> new CompletableFuture<>()), "old");
         verifier =
                 new LinkVerifier(node.broker, sources, (topic, partition) -> data.partition(partition), link -> port);
     }

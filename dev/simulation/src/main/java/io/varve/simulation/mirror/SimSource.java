@@ -6,9 +6,7 @@ import io.varve.mirror.api.Answer;
 import io.varve.mirror.api.Fetch;
 import io.varve.mirror.api.Fetched;
 import io.varve.mirror.api.GroupOffset;
-import io.varve.mirror.api.OpenTransaction;
 import io.varve.mirror.api.Source;
-import io.varve.mirror.api.SourceAcl;
 import io.varve.mirror.api.SourceConfigs;
 import io.varve.mirror.api.SourceFailure.Reason;
 import io.varve.mirror.api.SourceGroup;
@@ -37,7 +35,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * One process's client of the model source. A request and its response each take time, the source answers from its state in between, and either can
- * be lost. The model has no queues, ACLs or users.
+ * be lost. The model has no queues.
  */
 public final class SimSource implements Source {
     public static final String CLUSTER_ID = "model";
@@ -162,7 +160,7 @@ public final class SimSource implements Source {
             partitions.add(
                     new SourcePartition(topic.name(), topic.id(), partitions.size(), log.leader(), log.leaderEpoch()));
         }
-        return new SourceMetadata.Topic(topic.name(), topic.id(), false, partitions);
+        return new SourceMetadata.Topic(topic.name(), topic.id(), partitions);
     }
 
     /** As in Kafka, it finds the partition by its name. */
@@ -266,18 +264,6 @@ public final class SimSource implements Source {
     }
 
     @Override
-    public CompletableFuture<Map<SourcePartition, Answer<List<OpenTransaction>>>> openTransactions(
-            Collection<SourcePartition> partitions) {
-        return askEach(
-                partitions,
-                SourcePartition::leader,
-                partition -> led(partition)
-                        .map(log -> log.openTransactions().entrySet().stream()
-                                .map(open -> new OpenTransaction(open.getKey(), 0, open.getValue(), -1))
-                                .toList()));
-    }
-
-    @Override
     public CompletableFuture<Map<String, Answer<SourceConfigs>>> configs(ConfigKind kind, Collection<String> names) {
         return askEach(
                 names,
@@ -297,11 +283,8 @@ public final class SimSource implements Source {
         return ask(
                 anyBroker(),
                 () -> SourceCluster.BROKERS.stream().allMatch(source::isReachable)
-                        ? Answer.of(source.groups().entrySet().stream()
-                                .map(group -> new SourceGroup(
-                                        group.getKey(),
-                                        SourceGroup.Type.CONSUMER,
-                                        group.getValue().hasMembers()))
+                        ? Answer.of(source.groups().keySet().stream()
+                                .map(name -> new SourceGroup(name, SourceGroup.Type.CONSUMER))
                                 .toList())
                         : Answer.failed(Reason.UNREACHABLE, "a broker is down"));
     }
@@ -339,30 +322,5 @@ public final class SimSource implements Source {
     @Override
     public CompletableFuture<Map<String, Answer<List<GroupOffset>>>> shareStartOffsets(Collection<String> groups) {
         return askEach(groups, SimSource::coordinator, name -> Answer.of(List.of()));
-    }
-
-    // ---- security and probes
-
-    @Override
-    public CompletableFuture<Answer<List<SourceAcl>>> acls() {
-        return ask(anyBroker(), () -> Answer.failed(Reason.ACLS_DISABLED, "the source has no authorizer"));
-    }
-
-    @Override
-    public CompletableFuture<Answer<List<String>>> scramUsers() {
-        return ask(anyBroker(), () -> Answer.of(List.of()));
-    }
-
-    @Override
-    public CompletableFuture<Map<String, Answer<Set<String>>>> authorizedOperations(Collection<String> topics) {
-        return askEach(
-                topics,
-                name -> anyBroker(),
-                name -> topic(name).map(topic -> Set.of("READ", "DESCRIBE", "DESCRIBE_CONFIGS")));
-    }
-
-    @Override
-    public CompletableFuture<Answer<String>> probe(int broker) {
-        return ask(broker, () -> Answer.of(CLUSTER_ID));
     }
 }

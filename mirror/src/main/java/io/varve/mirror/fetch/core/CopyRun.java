@@ -117,7 +117,7 @@ final class CopyRun {
     void onOutOfRange() {
         if (isComparing) {
             isListingOffsets = true;
-            core.listOffsets(attempt);
+            core.lookups.listOffsets(attempt);
         } else {
             partition.restart("");
         }
@@ -345,7 +345,8 @@ final class CopyRun {
                 progress.committedEndOffset = Math.max(progress.committedEndOffset, newEnd);
                 progress.copied(sizeBytes, offsets);
                 progress.skippedOffsets += skipped;
-                core.count(sizeBytes, skipped);
+                core.copiedBytes += sizeBytes;
+                core.skippedOffsets += skipped;
             }
             attempt.run(self -> onAppended(result));
         });

@@ -42,10 +42,14 @@ public final class FetchCore {
 
     final FetchSettings settings;
     final FetchPort port;
+    final SourceLookups lookups = new SourceLookups(this);
+
+    long copiedBytes;
+    long skippedOffsets;
+    long sourceErrors;
 
     private final String link;
     private final int nodeId;
-    private final SourceLookups lookups = new SourceLookups(this);
     private final Map<UUID, TopicCopy> topics = new TreeMap<>();
     private final Map<Integer, List<Lane>> lanes = new TreeMap<>();
     private final Queue<Read> reads = new ArrayDeque<>();
@@ -57,9 +61,6 @@ public final class FetchCore {
     private double fetchAtMillis = Long.MIN_VALUE;
 
     private int pausedTopics;
-    private long copiedBytes;
-    private long skippedOffsets;
-    private long sourceErrors;
 
     public FetchCore(String link, int nodeId, FetchSettings settings, FetchPort port) {
         this.link = link;
@@ -205,14 +206,6 @@ public final class FetchCore {
         startReads();
     }
 
-    void locate(PartitionCopy.Attempt attempt) {
-        lookups.locate(attempt);
-    }
-
-    void listOffsets(PartitionCopy.Attempt attempt) {
-        lookups.listOffsets(attempt);
-    }
-
     /** Returns the lane to a broker that has the fewest partitions. */
     Lane laneTo(int broker) {
         List<Lane> ofBroker = lanes.computeIfAbsent(
@@ -261,14 +254,5 @@ public final class FetchCore {
         if (diskDelayMillis > 0) {
             fetchAtMillis = Math.max(fetchAtMillis, (double) now + diskDelayMillis);
         }
-    }
-
-    void count(long bytes, long skipped) {
-        copiedBytes += bytes;
-        skippedOffsets += skipped;
-    }
-
-    void countSourceError() {
-        sourceErrors++;
     }
 }

@@ -5,7 +5,7 @@ import io.varve.record.BatchHeader;
 import java.nio.ByteBuffer;
 
 /** Looks at the framing of unchecked bytes from the source, which all message formats share. */
-final class FetchedBatches {
+public final class FetchedBatches {
     private FetchedBatches() {}
 
     /** Whether the bytes are not merely the beginning of a batch that the response's size limit has cut off. */
@@ -15,7 +15,7 @@ final class FetchedBatches {
     }
 
     /** Returns the base offset of the first batch, or {@code otherwise} if it has an older format, whose header does not tell it. */
-    static long firstOffset(ByteBuffer records, long otherwise) {
+    public static long firstOffset(ByteBuffer records, long otherwise) {
         return hasHeader(records, records.position()) ? BatchHeader.baseOffset(records, records.position()) : otherwise;
     }
 

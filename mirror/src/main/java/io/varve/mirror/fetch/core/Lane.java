@@ -94,7 +94,7 @@ final class Lane {
             return;
         }
         SourceFailure failure = answer.failure();
-        core.countSourceError();
+        core.sourceErrors++;
         if (failure.reason() == SourceFailure.Reason.OVERSIZED) {
             asked.forEach(attempt -> attempt.run(partition -> partition.onOversized(failure, asked.size() == 1)));
         }

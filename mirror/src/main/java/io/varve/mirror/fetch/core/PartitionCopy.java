@@ -126,7 +126,7 @@ final class PartitionCopy {
 
     private void begin(LeaderState state) {
         run = new CopyRun(this, state, lastBatch);
-        core.locate(attempt());
+        core.lookups.locate(attempt());
     }
 
     /** Receives the source's leader from metadata that was requested during this attempt. */
@@ -207,7 +207,7 @@ final class PartitionCopy {
         } else if (answer.failedAs(SourceFailure.Reason.OFFSET_OUT_OF_RANGE)) {
             run().onOutOfRange();
         } else if (!answer.failedAs(SourceFailure.Reason.THROTTLED)) { // The source delays the next fetch by itself.
-            core.countSourceError();
+            core.sourceErrors++;
             restart(answer.failure());
         }
     }

@@ -86,7 +86,7 @@ final class SourceLookups {
                 }
             }
             if (hasFailed) {
-                core.countSourceError();
+                core.sourceErrors++;
             }
             core.fetchAll();
         });
@@ -135,7 +135,7 @@ final class SourceLookups {
     private void onBounds(Attempt attempt, Answer<Long> start, Answer<Long> end) {
         if (!start.isOk() || !end.isOk()) {
             SourceFailure failure = start.isOk() ? end.failure() : start.failure();
-            core.countSourceError();
+            core.sourceErrors++;
             attempt.partition().restart(failure);
             return;
         }

@@ -189,8 +189,7 @@ final class FetchWorld implements FetchPort {
                 .map(topics::get)
                 .forEach(topic -> found.put(
                         topic.name,
-                        Answer.of(
-                                new SourceMetadata.Topic(topic.name, topic.sourceId, false, List.of(topic.leader())))));
+                        Answer.of(new SourceMetadata.Topic(topic.name, topic.sourceId, List.of(topic.leader())))));
         events.add(() ->
                 done.accept(isSourceUp ? Answer.of(new SourceMetadata("cluster", List.of(), found)) : unreachable()));
     }
