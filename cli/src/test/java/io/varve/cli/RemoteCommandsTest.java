@@ -52,7 +52,7 @@ class RemoteCommandsTest {
         CommandRun run = varve("remote", "list");
 
         assertThat(run.out())
-                .containsPattern("a.0 +orders +unowned +3 +2.0 KiB +2026-01-01T12:00:00Z \\(.* ago\\)")
+                .containsPattern("a.0 +orders +unowned +3 +2.0KiB +2026-01-01T12:00:00Z \\(.* ago\\)")
                 .contains("unreadable");
         assertThat(run.err()).contains("b.0/0/manifest is missing");
         assertThat(run.exitCode()).isEqualTo(ExitStatus.PARTIAL.code());
@@ -91,7 +91,7 @@ class RemoteCommandsTest {
 
         CommandRun run = varve("remote", "restore", "--all", "--execute");
 
-        assertThat(run.err()).contains("restoring: 0 of 1 topic done, 1.0 KiB of 2.0 KiB copied");
+        assertThat(run.err()).contains("restoring: 0 of 1 topic done, 1.0KiB of 2.0KiB copied");
         assertThat(run.out())
                 .contains(
                         "group billing was not fully restored in topic orders: it has members",
@@ -118,7 +118,7 @@ class RemoteCommandsTest {
         var deleted = listed(RemotePrefixState.REMOTE_PREFIX_STATE_DELETED);
         node.respond(deleted, listed(RemotePrefixState.REMOTE_PREFIX_STATE_LIVE));
         assertThat(varve("remote", "purge", "a.0").err())
-                .contains("This deletes the backup of topic orders (a.0, 2.0 KiB)", "add -y");
+                .contains("This deletes the backup of topic orders (a.0, 2.0KiB)", "add -y");
         assertThat(varve("remote", "purge", "a.0", "-y").exitCode()).isEqualTo(ExitStatus.CONFLICT.code());
         assertThat(node.requests).noneMatch(PurgeRemotePrefixRequest.class::isInstance);
 

@@ -26,7 +26,14 @@ final class Features {
         this.mqtt = new MqttFeature(node);
         this.tiering = new TieringFeature(node);
         this.all = Stream.<Feature>concat(
-                        Stream.of(groups, transactions, queues, mqtt, new MirrorFeature(node), tiering),
+                        Stream.of(
+                                groups,
+                                transactions,
+                                queues,
+                                mqtt,
+                                new MirrorFeature(node),
+                                tiering,
+                                new BackupFeature(node, tiering)),
                         further.stream().map(create -> create.apply(node)))
                 .toList();
         this.withTopics = all.stream()

@@ -1,0 +1,211 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.tiering.backup;
+
+import io.varve.broker.Broker;
+import io.varve.broker.checkpoint.GroupOffsets;
+import io.varve.broker.checkpoint.OffsetCopy;
+import io.varve.broker.data.PartitionWriter;
+import io.varve.broker.error.BrokerException;
+import io.varve.broker.error.Futures;
+import io.varve.broker.group.BoundedReads;
+import io.varve.broker.security.Caller;
+import io.varve.metadata.Controller;
+import io.varve.metadata.image.MetadataImage;
+import io.varve.proto.v1.Error;
+import io.varve.proto.v1.ErrorReason;
+import io.varve.proto.v1.GroupListing;
+import io.varve.proto.v1.ListGroupsRequest;
+import io.varve.proto.v1.ListQueuesRequest;
+import io.varve.proto.v1.OffsetQuery;
+import io.varve.proto.v1.QueueListing;
+import io.varve.replication.AppendResult;
+import io.varve.replication.LeaderState;
+import io.varve.replication.OffsetAnswer;
+import io.varve.replication.Partition;
+import io.varve.storage.LogId;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.function.Function;
+import java.util.function.LongSupplier;
+
+/**
+ * Serves backups from the node's broker. <i>Thread-safe.</i>
+ *
+ * @param retentionClock is read only on the loop of the backups
+ */
+public record BrokerBackupPort(
+        Broker broker,
+        Controller controller,
+        PartitionWriter writer,
+        BooleanSupplier isActive,
+        LongSupplier retentionClock)
+        implements BackupPort {
+    private static final Duration TIMEOUT = Duration.ofSeconds(5);
+    private static final long APPEND_TIMEOUT_MILLIS = 30_000;
+    private static final int GROUPS_AT_ONCE = 64;
+
+    private static Caller node() {
+        return Caller.cluster().during("Backup", "", TIMEOUT);
+    }
+
+    /** This node's own coordinators and partitions wait for replication without a deadline. */
+    private static <T> CompletableFuture<T> bounded(CompletableFuture<T> call) {
+        return call.orTimeout(Caller.DEFAULT_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+    }
+
+    @Override
+    public int nodeId() {
+        return broker.data().router().peers().self();
+    }
+
+    @Override
+    public MetadataImage image() {
+        return broker.image().get();
+    }
+
+    @Override
+    public boolean isActiveController() {
+        return isActive.getAsBoolean();
+    }
+
+    @Override
+    public long retentionMillis() {
+        return retentionClock.getAsLong();
+    }
+
+    @Override
+    public CompletableFuture<List<Long>> offsets(List<OffsetQuery> queries) {
+        return broker.data()
+                .queries()
+                .find(queries, TIMEOUT)
+                .thenApply(results -> results.stream()
+                        .map(one -> one.hasError() ? UNKNOWN : one.getOffset())
+                        .toList())
+                .completeOnTimeout(
+                        Collections.nCopies(queries.size(), UNKNOWN), 2 * TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+    }
+
+    @Override
+    public CompletableFuture<List<GroupOffsets>> readAllGroups(Set<String> topics) {
+        Reading reading = new Reading(topics);
+        return bounded(broker.groups().listGroups(node(), ListGroupsRequest.getDefaultInstance()))
+                .thenCompose(listed -> reading.add(
+                        listed.getErrorsList(),
+                        listed.getGroupsList().stream()
+                                .map(GroupListing::getGroup)
+                                .toList(),
+                        broker.groups().checkpoints()::read))
+                .thenCompose(read ->
+                        bounded(broker.queues().admin().listQueues(node(), ListQueuesRequest.getDefaultInstance())))
+                .thenCompose(listed -> reading.add(
+                        listed.getErrorsList(),
+                        listed.getQueuesList().stream()
+                                .filter(queue -> queue.getTopicsList().stream().anyMatch(topics::contains))
+                                .map(QueueListing::getQueue)
+                                .toList(),
+                        queues -> Futures.all(queues.stream()
+                                .map(broker.queues().admin().copies()::read)
+                                .toList())))
+                .thenApply(read -> reading.groups);
+    }
+
+    /** Reads a few groups at a time, and keeps only their offsets in tiered topics. */
+    private static final class Reading {
+        final List<GroupOffsets> groups = new ArrayList<>();
+        private final Set<String> topics;
+        private long offsets;
+
+        Reading(Set<String> topics) {
+            this.topics = topics;
+        }
+
+        CompletableFuture<Void> add(
+                List<Error> listingErrors,
+                List<String> names,
+                Function<List<String>, CompletableFuture<List<GroupOffsets>>> read) {
+            if (!listingErrors.isEmpty()) { // O17
+                throw new BrokerException(listingErrors.get(0));
+            }
+            CompletableFuture<Void> added = CompletableFuture.completedFuture(null);
+            for (int from = 0; from < names.size(); from += GROUPS_AT_ONCE) {
+                List<String> some = names.subList(from, Math.min(names.size(), from + GROUPS_AT_ONCE));
+                added = added.thenCompose(before -> bounded(read.apply(some)))
+                        .thenAccept(found -> found.forEach(this::add));
+            }
+            return added;
+        }
+
+        private void add(GroupOffsets group) {
+            if (!group.problem().isEmpty()) { // O17
+                throw new BrokerException(
+                        ErrorReason.ERROR_REASON_COORDINATOR_NOT_AVAILABLE,
+                        "group " + group.group() + " cannot be read: " + group.problem());
+            }
+            GroupOffsets kept = group.only(partition -> topics.contains(partition.topic()));
+            offsets += kept.offsets().size();
+            if (offsets > 4 * BoundedReads.OFFSETS_MAX) {
+                throw new BrokerException(
+                        ErrorReason.ERROR_REASON_POLICY_VIOLATION,
+                        "the groups have more than " + 4 * BoundedReads.OFFSETS_MAX
+                                + " offsets in tiered topics, which is the limit for this"
+                                + " node's memory; delete unused groups, or raise VARVE_MEMORY");
+            }
+            if (!kept.offsets().isEmpty()) {
+                groups.add(kept);
+            }
+        }
+    }
+
+    @Override
+    public CompletableFuture<GroupOffsets> readGroup(String name, boolean isQueue) {
+        // A new cluster has no offsets topic yet.
+        return bounded(broker.groups()
+                .findCoordinator(node(), name)
+                .thenCompose(created -> isQueue
+                        ? broker.queues().admin().copies().read(name)
+                        : broker.groups().checkpoints().read(List.of(name)).thenApply(found -> found.get(0))));
+    }
+
+    @Override
+    public CompletableFuture<String> commit(OffsetCopy copy) {
+        return bounded(
+                copy.isQueue()
+                        ? broker.queues().admin().copies().commit(copy)
+                        : broker.groups().checkpoints().commit(List.of(copy)).thenApply(results -> results.get(0)));
+    }
+
+    @Override
+    public CompletableFuture<Optional<LeaderState>> leaderState(LogId log) {
+        return ask(log, Partition::leaderState);
+    }
+
+    @Override
+    public CompletableFuture<AppendResult> append(LogId log, int leaderEpoch, List<ByteBuffer> batches) {
+        return ask(log, partition -> {
+            CompletableFuture<AppendResult> result = new CompletableFuture<>();
+            writer.appendCopy(partition, batches, leaderEpoch, APPEND_TIMEOUT_MILLIS, result::complete);
+            return result;
+        });
+    }
+
+    @Override
+    public CompletableFuture<OffsetAnswer> trim(LogId log, int leaderEpoch, long offset) {
+        return ask(log, partition -> bounded(partition.trimCopy(offset, leaderEpoch)));
+    }
+
+    private <T> CompletableFuture<T> ask(LogId log, Function<Partition, CompletableFuture<T>> question) {
+        Partition partition = broker.data().lookup().find(log.topicId(), log.partition());
+        return partition == null
+                ? CompletableFuture.failedFuture(new BrokerException(
+                        ErrorReason.ERROR_REASON_NOT_LEADER_OR_FOLLOWER, "this node has no replica of it yet"))
+                : question.apply(partition);
+    }
+}
