@@ -11,11 +11,13 @@ import io.varve.proto.internal.v1.PartitionLeaderState;
 import io.varve.proto.internal.v1.ReadLeaderStatesRequest;
 import io.varve.proto.internal.v1.ReadLeaderStatesResponse;
 import io.varve.replication.Partition;
+import io.varve.replication.TierStatus;
 import io.varve.replication.WriteMode;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
@@ -77,9 +79,17 @@ record LeaderStates(TaskContext node) {
                                 .setOpenTransactions(state.openTransactions().size())
                                 .setLogStartOffset(state.logStartOffset())
                                 .setLogEndOffset(state.logEndOffset())
-                                .setSizeBytes(partition.status().positions().sizeBytes())
+                                .setSizeBytes(
+                                        sizeBytes(partition.status().positions().sizeBytes(), partition.tierStatus()))
                                 .build())
                         .orElse(name));
+    }
+
+    /** Retention counts both tiers of a tiered partition, whose uploaded records can also be on the disk. */
+    static long sizeBytes(long localBytes, Optional<TierStatus> tiers) {
+        return Math.max(
+                localBytes,
+                tiers.map(both -> both.remote().sizeBytes() + both.lagBytes()).orElse(0L));
     }
 
     /**

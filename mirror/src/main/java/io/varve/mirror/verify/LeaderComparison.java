@@ -116,6 +116,7 @@ final class LeaderComparison {
         MirrorVerifyRange range = pair.range();
 
         long start = pair.mirror().logStartOffset();
+        long localStart = pair.mirror().status().positions().localStartOffset();
         long end = Math.min(pair.mirror().lastStableOffset(), source.stable());
         if (pair.mirrorEnd() > source.end()) {
             differs(
@@ -133,7 +134,7 @@ final class LeaderComparison {
         if (isFull && start > source.start()) {
             warn("NOT_COMPARED", range, "begins at offset " + start + ", but at " + source.start() + " on the source");
         }
-        long from = isFull ? 0 : Math.max(0, end - tailOffsets(pair.mirror(), end - start));
+        long from = isFull ? 0 : Math.max(0, end - tailOffsets(pair.mirror(), end - localStart));
         return range.toBuilder().setFromOffset(from).setEndOffset(end).build();
     }
 

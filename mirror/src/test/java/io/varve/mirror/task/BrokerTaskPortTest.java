@@ -15,9 +15,12 @@ import io.varve.mirror.api.Source;
 import io.varve.mirror.link.TaskPort;
 import io.varve.proto.internal.v1.PartitionLeaderState;
 import io.varve.proto.v1.DeleteRecordsRequest;
+import io.varve.replication.RemoteLog;
+import io.varve.replication.TierStatus;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -82,6 +85,15 @@ class BrokerTaskPortTest {
                 .build();
         assertThat(BrokerTaskPort.retainedBySize(log, 250)).isEqualTo(175);
         assertThat(BrokerTaskPort.retainedBySize(log, 1_000)).isEqualTo(100);
+    }
+
+    @Test
+    void shouldCountBothTiersOnceTowardsRetentionBySize() {
+        var remote = new RemoteLog.Status(0, 90, 900, List.of(), true, "", "");
+
+        assertThat(LeaderStates.sizeBytes(300, Optional.of(new TierStatus(70, remote, 100, 0))))
+                .isEqualTo(1_000);
+        assertThat(LeaderStates.sizeBytes(300, Optional.empty())).isEqualTo(300);
     }
 
     @Test
