@@ -32,7 +32,10 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What is in {@code deploy}, with a real Prometheus that scrapes real nodes. {@code -Dupdate-golden} writes docs/reference/metrics.md. */
-@VarveCluster(brokers = 3, settings = "mirror.allow.bootstrap=true")
+// The metrics of the remote store exist only with its URL. No topic is tiered, so the directory is never opened.
+@VarveCluster(
+        brokers = 3,
+        settings = {"mirror.allow.bootstrap=true", "remote.url=file:///nonexistent"})
 @Timeout(400)
 class MonitoringIT {
     private static final Path SOURCES = Path.of(System.getProperty("varve.sources"));
