@@ -20,6 +20,7 @@ import java.util.Random;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 /** What every {@link ObjectStore} must do. */
@@ -30,6 +31,11 @@ abstract class ObjectStoreContract {
     /** Creates an object for a listing, in the quickest way. */
     CompletableFuture<Void> plant(String key) throws Exception {
         return store().put(key, bytes("x"));
+    }
+
+    /** Makes a conditional write that competes with others. */
+    CompletableFuture<String> race(String key, byte[] bytes, @Nullable String version) {
+        return store().putIf(key, bytes, version);
     }
 
     static byte[] bytes(String text) {
@@ -87,7 +93,7 @@ abstract class ObjectStoreContract {
         for (int round = 0; round < 3; round++) {
             List<CompletableFuture<String>> writes = new ArrayList<>();
             for (int writer = 0; writer < 8; writer++) {
-                writes.add(store().putIf("t/0/manifest", bytes(round + "-" + writer), version));
+                writes.add(race("t/0/manifest", bytes(round + "-" + writer), version));
             }
             List<Integer> winners = IntStream.range(0, 8)
                     .filter(writer -> writes.get(writer)

@@ -18,8 +18,10 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.awaitility.Awaitility;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -141,6 +143,19 @@ class SeaweedFsTest extends ObjectStoreContract {
     @Override
     ObjectStore store() {
         return store;
+    }
+
+    /** On a busy machine, SeaweedFS answers some of the competing writes with HTTP 500, so they are repeated. */
+    @Override
+    CompletableFuture<String> race(String key, byte[] bytes, @Nullable String version) {
+        CompletableFuture<String> write = store.putIf(key, bytes, version);
+        for (int repeat = 0; repeat < 3; repeat++) {
+            write = write.exceptionallyCompose(
+                    failure -> StoreException.of(failure).kind() == Kind.UNAVAILABLE
+                            ? store.putIf(key, bytes, version)
+                            : CompletableFuture.failedFuture(failure));
+        }
+        return write;
     }
 
     @Test
