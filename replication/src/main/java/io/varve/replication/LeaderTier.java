@@ -240,6 +240,9 @@ final class LeaderTier implements LocalLog {
                     throw notLeading();
                 }
                 ByteBuffer batch = read.nioBuffer();
+                if (batch.hasRemaining() && !LocalLog.isComparable(batch, 0)) {
+                    return NOT_COMPARABLE;
+                }
                 return batch.hasRemaining() && BatchHeader.nextOffset(batch, 0) == endOffset
                         ? Integer.toUnsignedLong(batch.getInt(BatchHeader.CRC_AT))
                         : -1L;
@@ -247,6 +250,19 @@ final class LeaderTier implements LocalLog {
                 read.release();
             }
         });
+    }
+
+    @Override
+    public CompletableFuture<List<OpenTransactions.Open>> openTransactions() {
+        return CompletableFuture.supplyAsync(
+                () -> partition
+                        .shell()
+                        .replica
+                        .producers()
+                        .filter(producers -> !isClosed)
+                        .orElseThrow(() -> new CompletionException(notLeading()))
+                        .openTransactions(),
+                source.loop()::post);
     }
 
     private LogException notLeading() {

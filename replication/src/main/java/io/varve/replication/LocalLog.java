@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.replication;
 
+import io.varve.record.BatchHeader;
 import io.varve.storage.EpochEntry;
 import io.varve.storage.LogId;
 import io.varve.storage.LogSettings;
+import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
@@ -13,6 +15,15 @@ import java.util.concurrent.CompletableFuture;
  * <i>Thread-safe.</i>
  */
 public interface LocalLog {
+    /** The result of {@link #crcBefore} for a batch that compaction may have rewritten. */
+    long NOT_COMPARABLE = -2;
+
+    /** Whether every replica has the same bytes for this batch. Each replica compacts on its own, and a topic may have been compacted earlier. */
+    static boolean isComparable(ByteBuffer batches, int at) {
+        return BatchHeader.recordCount(batches, at) > BatchHeader.lastOffsetDelta(batches, at)
+                && !BatchHeader.hasDeleteHorizon(batches, at);
+    }
+
     LogId id();
 
     /** Returns the partition's name for messages, such as {@code orders-3}. */
@@ -58,6 +69,9 @@ public interface LocalLog {
      */
     CompletableFuture<RemoteLog.Block> read(long offset, int maxBytes);
 
-    /** Returns the unsigned CRC of the batch that ends at {@code endOffset}, committed or not, or -1 if no batch ends there (O4). */
+    /** Returns the unsigned CRC of the batch that ends at {@code endOffset}, committed or not, -1 if no batch ends there, or {@link #NOT_COMPARABLE} (O4). */
     CompletableFuture<Long> crcBefore(long endOffset);
+
+    /** Returns the transactions that have no marker in the log, committed or not (O5). */
+    CompletableFuture<List<OpenTransactions.Open>> openTransactions();
 }

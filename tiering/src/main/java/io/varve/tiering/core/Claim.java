@@ -4,19 +4,24 @@ package io.varve.tiering.core;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.varve.proto.tiering.v1.Manifest;
+import io.varve.proto.tiering.v1.ObjectEntry;
 import io.varve.replication.LocalLog;
 import io.varve.replication.RemoteLog;
 import io.varve.replication.WriteMode;
 import io.varve.storage.EpochEntry;
+import io.varve.storage.LogSettings;
 import io.varve.tiering.format.DataObjectWriter;
 import io.varve.tiering.format.Keys;
+import io.varve.tiering.store.ObjectStore;
 import io.varve.tiering.store.StoreException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** One attempt of a leader to commit its epoch, after comparing the manifest with its log (O4, O5). <i>Confined to the loop.</i> */
 final class Claim {
@@ -46,7 +51,7 @@ final class Claim {
     private final Tiering node;
     private final LocalLog local;
     private final Expiry expiry;
-    private final long decidedStart;
+    private final LongSupplier decidedStart;
     private final long trimOffset;
     private final boolean reconciles;
 
@@ -55,7 +60,7 @@ final class Claim {
      * @param trimOffset the highest trim that waits, or -1
      * @param reconciles whether the local log can be reset (O5)
      */
-    Claim(ManifestStore manifests, Expiry expiry, long decidedStart, long trimOffset, boolean reconciles) {
+    Claim(ManifestStore manifests, Expiry expiry, LongSupplier decidedStart, long trimOffset, boolean reconciles) {
         this.manifests = manifests;
         this.node = manifests.node;
         this.local = manifests.local;
@@ -93,7 +98,7 @@ final class Claim {
         }
         long start = local.startOffset();
         return manifests.isPrefixEmpty(null).thenCompose(isEmpty -> {
-            boolean hasLostRecords = decidedStart >= 0 && decidedStart < start && !isCompacted();
+            boolean hasLostRecords = hasCommitted() && decidedStart.getAsLong() < start && !isCompacted();
             if (trimOffset < start && (!isEmpty || hasLostRecords)) { // O4
                 throw new Conflict(
                         Conflict.Kind.UNREADABLE,
@@ -118,24 +123,79 @@ final class Claim {
             return commit(manifest.toBuilder(), start);
         }
         if (start > end) {
-            if (expiry.coversAll(manifest, local)) { // O8
+            return hasGapExpired(manifest, start).thenCompose(hasExpired -> {
+                if (!hasExpired) { // O4
+                    throw new Conflict(
+                            !hasCommitted() && expiry.lacksTime(local)
+                                    ? Conflict.Kind.UNDECIDED
+                                    : Conflict.Kind.MISMATCH,
+                            "the remote records end at offset " + end + ", but the local ones start at " + start
+                                    + remedy(start));
+                }
                 return commit(manifest.toBuilder(), start);
-            }
-            throw new Conflict(
-                    expiry.lacksTime(local) ? Conflict.Kind.UNDECIDED : Conflict.Kind.MISMATCH,
-                    "the remote records end at offset " + end + ", but the local ones start at " + start
-                            + remedy(start));
+            });
         }
         return difference(manifest, Math.max(start, manifest.getLogStartOffset()))
                 .thenCompose(difference -> {
                     if (difference.isEmpty()) {
-                        return commit(manifest.toBuilder(), 0);
+                        return lacksMarker(manifest)
+                                .thenCompose(lacks ->
+                                        lacks ? takeOver(manifest.toBuilder()) : commit(manifest.toBuilder(), 0));
                     }
                     if (!reconciles) {
                         throw new Conflict(Conflict.Kind.MISMATCH, difference + remedy(end));
                     }
                     return takeOver(manifest.toBuilder());
                 });
+    }
+
+    /**
+     * O8: whether an earlier leader may have expired the records between the remote end and the local start. Otherwise the manifest is an old
+     * version, and accepting it would delete the objects that only a newer one lists.
+     */
+    private CompletableFuture<Boolean> hasGapExpired(Manifest manifest, long start) {
+        LogSettings settings = local.settings();
+        // This leader's own expiries are in decidedStart, and a mirror's come as trims (O20).
+        if (hasCommitted() || local.mode() == WriteMode.MIRROR || !expiry.coversAll(manifest, local)) {
+            return completedFuture(false);
+        }
+        if (settings.retentionBytes() != LogSettings.UNLIMITED && local.bytesFrom(start) >= settings.retentionBytes()) {
+            return completedFuture(true);
+        }
+        return settings.retentionMillis() == LogSettings.UNLIMITED || expiry.lacksTime(local)
+                ? completedFuture(false)
+                : areObjectsOlder(
+                        manifest.getEndOffset(), start, expiry.nowMillis() - settings.retentionMillis(), null);
+    }
+
+    /** Whether all objects that begin in a range of offsets were written before a time. */
+    private CompletableFuture<Boolean> areObjectsOlder(long from, long until, long millis, @Nullable String cursor) {
+        return node.onLoop(node.store.list(manifests.prefix, cursor)).thenCompose(listing -> {
+            for (ObjectStore.Listed listed : listing.entries()) {
+                ObjectEntry name = Keys.parseObject(listed.key());
+                if (name != null
+                        && name.getBaseOffset() >= from
+                        && name.getBaseOffset() < until
+                        && listed.modifiedMillis() >= millis) {
+                    return completedFuture(false);
+                }
+            }
+            return listing.next() == null
+                    ? completedFuture(true)
+                    : areObjectsOlder(from, until, millis, listing.next());
+        });
+    }
+
+    /** O5: whether the election has lost the marker of a spanning transaction, which could then end with another outcome than the uploaded one. */
+    private CompletableFuture<Boolean> lacksMarker(Manifest manifest) {
+        if (!reconciles || manifest.getSpanningCount() == 0 || local.mode() == WriteMode.MIRROR) { // O20
+            return completedFuture(false);
+        }
+        return node.onLoop(local.openTransactions())
+                .thenApply(transactions -> transactions.stream()
+                        .filter(open -> open.firstOffset() < manifest.getEndOffset())
+                        .anyMatch(open -> manifest.getSpanningList().stream()
+                                .anyMatch(spanning -> spanning.getProducerId() == open.producerId())));
     }
 
     /** Says how the local log differs from the manifest from {@code from} on, or returns an empty string (O4). */
@@ -158,9 +218,10 @@ final class Claim {
             return completedFuture(epochs);
         }
         return node.onLoop(local.crcBefore(end))
-                .thenApply(crc -> crc == Integer.toUnsignedLong(manifest.getLastBatchCrc())
-                        ? ""
-                        : "the remote store and the local log have different batches before offset " + end);
+                .thenApply(crc ->
+                        crc == LocalLog.NOT_COMPARABLE || crc == Integer.toUnsignedLong(manifest.getLastBatchCrc())
+                                ? ""
+                                : "the remote store and the local log have different batches before offset " + end);
     }
 
     /** O5: the manifest stays whole, and the local log will continue after it. */
@@ -181,7 +242,11 @@ final class Claim {
 
     /** Returns the offset below which the records are deleted on purpose. A compacted log is never deleted otherwise (O16). */
     private long cut() {
-        return isCompacted() ? local.startOffset() : Math.max(decidedStart, trimOffset);
+        return isCompacted() ? local.startOffset() : Math.max(decidedStart.getAsLong(), trimOffset);
+    }
+
+    private boolean hasCommitted() {
+        return decidedStart.getAsLong() >= 0;
     }
 
     private boolean isCompacted() {

@@ -11,6 +11,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,11 +28,17 @@ final class Sweep {
 
     private final ManifestStore manifests;
     private final Tiering node;
+    private final BooleanSupplier shouldYield;
     private @Nullable String cursor;
     private boolean isFinished;
+    private boolean hasYielded;
 
-    /** @param untilOffset the highest base offset of the objects that it searches */
-    Sweep(ManifestStore manifests, long untilOffset) {
+    /**
+     * @param untilOffset the highest base offset of the objects that it searches
+     * @param shouldYield whether another operation waits, for which a step should end early and be repeated
+     */
+    Sweep(ManifestStore manifests, long untilOffset, BooleanSupplier shouldYield) {
+        this.shouldYield = shouldYield;
         this.manifests = manifests;
         this.node = manifests.node;
         this.untilOffset = untilOffset;
@@ -42,6 +49,7 @@ final class Sweep {
     }
 
     CompletableFuture<Void> step() {
+        hasYielded = false;
         return node.onLoop(node.store.list(manifests.prefix, cursor)).thenCompose(listing -> {
             Map<String, ObjectEntry> candidates = new LinkedHashMap<>();
             boolean isLast = listing.next() == null;
@@ -55,8 +63,10 @@ final class Sweep {
             }
             boolean ends = isLast;
             return deleteUnlisted(candidates).thenRun(() -> {
-                cursor = listing.next();
-                isFinished = ends;
+                if (!hasYielded) {
+                    cursor = listing.next();
+                    isFinished = ends;
+                }
             });
         });
     }
@@ -101,6 +111,10 @@ final class Sweep {
 
     private CompletableFuture<Void> delete(List<String> keys, int from) {
         if (from >= keys.size()) {
+            return completedFuture(null);
+        }
+        if (from > 0 && shouldYield.getAsBoolean()) {
+            hasYielded = true;
             return completedFuture(null);
         }
         manifests.requireOpen();

@@ -37,6 +37,7 @@ final class TierCore implements RemoteLog {
     private final Tiering node;
     private final LocalLog local;
     private final ManifestStore manifests;
+    private final RemoteReads reads;
     private final boolean isCompacted;
     private final CompletableFuture<Long> reconciled = new CompletableFuture<>();
     private final List<Trim> trims = new ArrayList<>(0);
@@ -70,6 +71,7 @@ final class TierCore implements RemoteLog {
         this.node = node;
         this.local = local;
         this.manifests = new ManifestStore(node, local, this::committed);
+        this.reads = new RemoteReads(manifests, () -> status.logStartOffset(), this::publish);
         this.isCompacted = local.settings().compaction().enabled();
         this.expiry = Expiry.none(local);
         if (!reconciles || isCompacted) { // O16
@@ -106,7 +108,7 @@ final class TierCore implements RemoteLog {
 
     @Override
     public CompletableFuture<Block> read(long offset, boolean isSequential) {
-        return node.reader.read(manifests.prefix, offset, isSequential);
+        return reads.read(offset, isSequential);
     }
 
     @Override
@@ -240,7 +242,7 @@ final class TierCore implements RemoteLog {
     // ---- operations
 
     private CompletableFuture<Void> claim() {
-        return new Claim(manifests, expiry, decidedStart, trimOffset(), !reconciled.isDone())
+        return new Claim(manifests, expiry, () -> decidedStart, trimOffset(), !reconciled.isDone())
                 .run(found -> {
                     isClaimed &= found.getEndOffset() >= status.endOffset(); // O6
                     if (!isClaimed) { // Readers need no claim.
@@ -327,7 +329,7 @@ final class TierCore implements RemoteLog {
                         + node.settings.timers().sweepInterval().toNanos();
                 sweepUntilOffset = Sweep.EVERYTHING;
             }
-            sweep = new Sweep(manifests, sweepUntilOffset);
+            sweep = new Sweep(manifests, sweepUntilOffset, () -> !trims.isEmpty());
             sweepUntilOffset = -1;
         }
         Sweep current = sweep;
@@ -336,11 +338,9 @@ final class TierCore implements RemoteLog {
             if (failure != null) {
                 sweepUntilOffset = Math.max(sweepUntilOffset, current.untilOffset);
                 Throwable cause = BrokerException.unwrap(failure);
-                boolean isDamage = cause instanceof StoreException store
-                        && (store.kind() == StoreException.Kind.NOT_FOUND
-                                || store.kind() == StoreException.Kind.CORRUPT);
                 sweepRetryAtNanos = node.loop.nowNanos()
-                        + node.settings.timers().backoffMax().toNanos() * (isDamage ? DAMAGE_BACKOFFS : 1);
+                        + node.settings.timers().backoffMax().toNanos()
+                                * (RemoteReads.isDamage(cause) ? DAMAGE_BACKOFFS : 1);
                 sweepError = describe(cause);
             } else if (current.isFinished()) {
                 sweepError = "";
@@ -436,7 +436,7 @@ final class TierCore implements RemoteLog {
 
     private void publish() {
         Manifest known = summary;
-        String problem = error.isEmpty() ? sweepError : error;
+        String problem = !error.isEmpty() ? error : sweepError.isEmpty() ? reads.damage() : sweepError;
         status = known == null
                 ? new Status(-1, -1, 0, List.of(), false, conflict, problem)
                 : new Status(

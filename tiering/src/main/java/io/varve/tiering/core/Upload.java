@@ -50,6 +50,7 @@ final class Upload {
     private int objects;
     private boolean hasFailed;
     private boolean isAbandoned;
+    private boolean isLastBatchComparable;
 
     /**
      * @param isIntervalDue whether the last object may be smaller than a full one
@@ -152,6 +153,9 @@ final class Upload {
             node.charge(heldBytes - roomBytes);
             DataObjectWriter.Finished object =
                     Manifests.append(draft, writer, local.leaderEpoch(), node.random.nextLong(), node.loop.nowMillis());
+            if (!isLastBatchComparable) {
+                draft.clearLastBatchCrc();
+            }
             objects++;
             puts = CompletableFuture.allOf(
                     puts,
@@ -208,6 +212,7 @@ final class Upload {
             long baseOffset = Math.max(position, BatchHeader.baseOffset(batches, at));
             Manifests.noteEpoch(draft, BatchHeader.partitionLeaderEpoch(batches, at), baseOffset);
             noteTransaction(batches, at, block.aborted());
+            isLastBatchComparable = LocalLog.isComparable(batches, at);
             isSparse |= BatchHeader.recordCount(batches, at) <= BatchHeader.lastOffsetDelta(batches, at);
         }
         writer.add(Unpooled.wrappedBuffer(batches), block.aborted());

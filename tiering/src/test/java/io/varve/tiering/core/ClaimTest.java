@@ -174,6 +174,57 @@ class ClaimTest extends TieringFixture {
         assertThat(remoteBatches()).isEqualTo(first.batches);
     }
 
+    @Test
+    void shouldTakeOverWhenAnUncleanElectionHasLostOnlyAMarker() {
+        uploadSpanningTransactions();
+        RemoteLog complete = open(withoutLease(first.successor(12)), true);
+        assertThat(complete.reconcile()).isCompletedWithValue(RemoteLog.NO_RESET);
+        complete.close();
+
+        assertThat(open(withoutLease(first.successor(11).successor(11)), true).reconcile())
+                .isCompletedWithValue(12L);
+    }
+
+    @Test
+    void shouldDeleteNothingWhenAnEmptyOldVersionOfTheManifestReturns() {
+        FakeLog log = new FakeLog(0, 1);
+        RemoteLog remote = lead(log);
+        byte[] empty = store.objects().get(MANIFEST);
+        log.append(8, 1000);
+        pass(TICK_MILLIS);
+        List<String> objects = storedKeys();
+        log.start = 8;
+        store.objects().put(MANIFEST, empty);
+        log.append(4, 1000);
+        pass(INTERVAL_MILLIS);
+        assertThat(remote.status().conflict()).contains("end at offset 0, but the local ones start at 8");
+        remote.close();
+
+        for (long retentionMillis : new long[] {-1, 5000}) {
+            FakeLog next = log.successor(12);
+            next.settings = next.settings.withRetention(-1, retentionMillis);
+            RemoteLog successor = lead(next);
+            successor.expire(5500, 0);
+            pass(INTERVAL_MILLIS);
+            assertThat(successor.status().conflict()).contains("end at offset 0");
+            successor.close();
+        }
+        assertThat(storedKeys()).isEqualTo(objects).hasSize(2);
+    }
+
+    @Test
+    void shouldNotCompareABatchThatEitherReplicaHasCompacted() {
+        FakeLog second = first.successor(8);
+        second.remove(7);
+        uploaded(first);
+        FakeLog third = uploaded(second.append(1, 1)).successor(9).append(1, 1);
+        FakeLog fourth = third.successor(10);
+        third.remove(9);
+        uploaded(third);
+
+        assertThat(lead(fourth).status().isClaimed()).isTrue();
+    }
+
     private void uploadSpanningTransactions() {
         first.appendTransactional(11);
         first.appendTransactional(12);

@@ -7,6 +7,7 @@ import io.varve.record.BatchFilter;
 import io.varve.record.BatchHeader;
 import io.varve.record.TransactionMarker;
 import io.varve.replication.LocalLog;
+import io.varve.replication.OpenTransactions;
 import io.varve.replication.RemoteLog;
 import io.varve.replication.TierSettings;
 import io.varve.replication.WriteMode;
@@ -19,6 +20,8 @@ import io.varve.storage.LogSettings;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongConsumer;
@@ -212,7 +215,24 @@ final class FakeLog implements LocalLog {
     }
 
     @Override
+    public CompletableFuture<List<OpenTransactions.Open>> openTransactions() {
+        Map<Long, OpenTransactions.Open> open = new TreeMap<>();
+        for (ByteBuffer batch : batches) {
+            long id = BatchHeader.producerId(batch, 0);
+            if (BatchHeader.isControl(batch, 0)) {
+                open.remove(id);
+            } else if (BatchHeader.isTransactional(batch, 0)) {
+                open.putIfAbsent(id, new OpenTransactions.Open(id, (short) 3, BatchHeader.baseOffset(batch, 0), 0));
+            }
+        }
+        return CompletableFuture.completedFuture(List.copyOf(open.values()));
+    }
+
+    @Override
     public CompletableFuture<Long> crcBefore(long endOffset) {
+        if (!LocalLog.isComparable(batches.get((int) endOffset - 1), 0)) {
+            return CompletableFuture.completedFuture(NOT_COMPARABLE);
+        }
         return CompletableFuture.completedFuture(
                 Integer.toUnsignedLong(BatchHeader.crc(batches.get((int) endOffset - 1), 0)));
     }

@@ -194,6 +194,44 @@ class RemoteRetentionTest extends TieringFixture {
         assertThat(remote.status().storeError()).isEmpty();
     }
 
+    @Test
+    void shouldInterruptALongDeletionForATrim() {
+        RemoteLog remote = lead(log.append(200, 1));
+        store.hold();
+        var unused = remote.trim(190);
+        do {
+            store.runOne();
+            loop.runUntilIdle();
+        } while (store.calls().stream().noneMatch(call -> call.startsWith("delete ")));
+
+        CompletableFuture<Void> second = remote.trim(200);
+        loop.runUntilIdle();
+        for (int i = 0; i < 10; i++) {
+            store.runOne();
+            loop.runUntilIdle();
+        }
+
+        assertThat(second).isCompleted();
+        store.resume();
+        pass(INTERVAL_MILLIS);
+        assertThat(storedKeys()).isEmpty();
+    }
+
+    @Test
+    void shouldReportAMissingObjectThatAReaderHasMetUntilItIsBack() {
+        RemoteLog remote = lead(log.append(8, 1));
+        String key = storedKeys().get(0);
+        byte[] intact = store.objects().remove(key);
+
+        assertThat(remote.read(0, false)).isCompletedExceptionally();
+        pass(3 * INTERVAL_MILLIS);
+        assertThat(remote.status().storeError()).contains(key + " is missing");
+
+        store.objects().put(key, intact);
+        pass(INTERVAL_MILLIS);
+        assertThat(remote.status().storeError()).isEmpty();
+    }
+
     private String orphan(long baseOffset, int leaderEpoch) {
         String key = Keys.object(
                 PREFIX,

@@ -49,7 +49,7 @@ abstract class TieringFixture {
                     Duration.ofMillis(FULL_UPLOAD_MILLIS)));
 
     final ManualLoop loop = new ManualLoop();
-    final FaultyStore store = new FaultyStore();
+    final FaultyStore store = new FaultyStore(loop);
     final RemoteReader reader = new RemoteReader(store, 1 << 20, 0, Runnable::run);
     final Tiering tiering = new Tiering(loop, store, reader, SETTINGS, new SplittableRandom(1));
 
@@ -65,6 +65,10 @@ abstract class TieringFixture {
 
         int failingPuts;
         boolean refusesDeletes;
+
+        FaultyStore(ManualLoop clock) {
+            super(clock::nowMillis);
+        }
 
         @Override
         public CompletableFuture<Void> put(String key, ByteBuf bytes) {
