@@ -63,8 +63,8 @@ public final class MirrorLinks implements AutoCloseable {
         if (responses.heldBytes() == 0 && !memory.admit(StateShare.PARTITIONS, sources.capacityBytes())) {
             throw new BrokerException(
                     ErrorReason.ERROR_REASON_POLICY_VIOLATION,
-                    "links need " + sources.capacityBytes() + " bytes on each node, but "
-                            + memory.describeFull(StateShare.PARTITIONS),
+                    "links need " + sources.capacityBytes() + " bytes on each node, but stored state leaves only "
+                            + Math.max(0, memory.freeBytes(StateShare.PARTITIONS)) + " on node " + host.nodeId(),
                     "delete unused topics or groups, or give the nodes more memory with VARVE_MEMORY");
         }
     }
