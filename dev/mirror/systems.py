@@ -53,13 +53,15 @@ def kafka_class_path(release: str) -> str:
 
 
 @functools.cache
-def clients_command(*java_options: str) -> list[str]:
-    command = [HOME / "dev/tool", "--print-command", *java_options, "MirrorClients"]
+def clients_command(*java_options: str, program: str = "MirrorClients") -> list[str]:
+    command = [HOME / "dev/tool", "--print-command", *java_options, program]
     return subprocess.check_output(command, text=True).splitlines()
 
 
 class Run(contextlib.ExitStack):
     """Owns the ports and processes of one run, and the JVM with its Kafka clients."""
+
+    program = "MirrorClients"
 
     def __init__(self, directory: Path, first_port: int, java_options: tuple[str, ...] = THRIFTY) -> None:
         super().__init__()
@@ -68,7 +70,8 @@ class Run(contextlib.ExitStack):
         self.began = time.monotonic()
         log = self.enter_context((directory / "clients.log").open("w"))
         streams = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE, "stderr": log}
-        self.clients = self.enter_context(subprocess.Popen(clients_command(*java_options), text=True, **streams))
+        command = clients_command(*java_options, program=self.program)
+        self.clients = self.enter_context(subprocess.Popen(command, text=True, **streams))
         self.callback(self.clients.kill)
 
     def ports(self, nodes: int) -> int:

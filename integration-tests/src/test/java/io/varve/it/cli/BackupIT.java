@@ -17,7 +17,7 @@ import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Runs the commands of docs/operations/backup.md as they are written. */
+/** Runs the export and the import of docs/operations/backup.md as they are written. */
 class BackupIT {
     @RegisterExtension
     static final LocalCluster CLUSTER = new LocalCluster();
@@ -40,7 +40,7 @@ class BackupIT {
                 assertThat(uncommitted.text()).contains("aborted", "committed", "open");
                 assertThat(uncommitted.err()).contains("records of aborted transactions", "that is open in orders-0");
 
-                assertThat(follow("Back up a topic").err())
+                assertThat(follow("Export a topic").err())
                         .contains("where a transaction was open")
                         .doesNotContain("aborted");
             }
@@ -48,7 +48,7 @@ class BackupIT {
         varve.ok("topic", "delete", "orders", "-y");
         await().until(() -> !varve.run("topic", "list").text().contains("orders"));
 
-        follow("Restore a topic");
+        follow("Import a topic");
 
         assertThat(varve.run("consume", "orders").text()).isEqualTo("committed\n");
     }

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.varve.client.NewTopic;
 import io.varve.client.OffsetAndMetadata;
+import io.varve.client.OutOfRange;
 import io.varve.client.ProducerRecord;
 import io.varve.client.Start;
 import io.varve.client.TopicPartition;
@@ -20,9 +21,10 @@ import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/** The workloads on plain and compacted topics. Each protocol's consumers read what the other's producers write. */
+/** The workloads on plain, compacted and tiered topics. Each protocol's consumers read what the other's producers write. */
 final class LogLoad {
     private static final Duration TICK = Duration.ofSeconds(2);
     private static final int KEYS = 100_000;
@@ -30,6 +32,7 @@ final class LogLoad {
     private static final int TRANSACTIONS_PER_ID = 5;
     private static final TopicPartition COMPACTED = TopicPartition.of("compacted", 0);
     private static final int COMPACTED_KEYS = 500;
+    private static final String TIERING = "remote.storage.enable";
 
     private final Clients clients;
     private final Workloads workloads;
@@ -47,6 +50,7 @@ final class LogLoad {
     void start() {
         startKeyed();
         startCompacted();
+        startTiered();
         startTransactions();
         startShortLivedProducers();
         workloads.every(Duration.ofSeconds(4), "new-groups", (round, random) -> commitOnce(round));
@@ -95,6 +99,7 @@ final class LogLoad {
     private void startCompacted() {
         clients.create(NewTopic.of(COMPACTED.topic(), 1, 3)
                 .config("cleanup.policy", "compact")
+                .config(TIERING, true)
                 .config("min.compaction.lag.ms", Ledger.DEADLINE.toMillis()));
         Ledger ledger = workloads.ledger(COMPACTED.topic(), Guarantee.IN_ORDER, 100);
         var producer = clients.producer().build();
@@ -116,6 +121,44 @@ final class LogLoad {
         workloads.reader("compacted-scan", (round, random) -> {
             Pauses.of(Duration.ofMinutes(1));
             checkCompacted();
+        });
+    }
+
+    /** The reader returns only once a minute, when most of its records have left the disks. */
+    private void startTiered() {
+        clients.create(NewTopic.of("tiered", 3, 3)
+                .config(TIERING, true)
+                .config("local.retention.bytes", 1)
+                .config("segment.bytes", 64 << 10));
+        Ledger ledger = workloads.ledger("tiered", Guarantee.IN_ORDER, 1024);
+        var producer = clients.producer().build();
+        workloads.every(TICK, "tiered", (round, random) -> {
+            for (long left = Workloads.due(rate / 10.0, TICK, round); left > 0; left--) {
+                byte[] value = ledger.next();
+                producer.send(
+                        ProducerRecord.of(ledger.name(), key(random.nextInt(KEYS)), value),
+                        (stored, failure) -> clients.sent(ledger, value, failure));
+            }
+            producer.flush();
+        });
+        List<TopicPartition> partitions = IntStream.range(0, 3)
+                .mapToObj(partition -> TopicPartition.of(ledger.name(), partition))
+                .toList();
+        long[] positions = new long[partitions.size()];
+        workloads.reader("tiered-reader", (round, random) -> {
+            Pauses.of(Duration.ofMinutes(1));
+            try (var consumer =
+                    clients.varve().consumer().onOutOfRange(OutOfRange.FAIL).build()) {
+                consumer.assign(partitions);
+                partitions.forEach(partition -> consumer.seek(partition, positions[partition.partition()]));
+                Map<TopicPartition, Long> ends = consumer.endOffsets(partitions);
+                while (ends.entrySet().stream().anyMatch(end -> consumer.position(end.getKey()) < end.getValue())) {
+                    consumer.poll(Clients.POLL).forEach(record -> {
+                        ledger.consumed(record.partition(), record.offset(), record.value());
+                        positions[record.partition()] = record.offset() + 1;
+                    });
+                }
+            }
         });
     }
 
@@ -238,11 +281,13 @@ final class LogLoad {
         }
     }
 
-    /** Creates, writes, reads and deletes a topic, over new connections. */
+    /** Creates, writes, reads and deletes a tiered topic, over new connections. */
     private void useTopicOnce(Ledger ledger, long round) {
         String topic = "temporary-" + round;
         try (VarveClient client = Clients.connect(clients.bootstrap(), topic)) {
-            client.admin().createTopic(NewTopic.of(topic, 3, 3)).join();
+            client.admin()
+                    .createTopic(NewTopic.of(topic, 3, 3).config(TIERING, true))
+                    .join();
             try (var producer =
                             client.producer().deliveryTimeout(Clients.TIMEOUT).build();
                     var consumer = client.consumer().startFrom(Start.EARLIEST).build()) {

@@ -30,13 +30,15 @@ final class Monitor {
     private static final Resource FILES = new Resource("open files", 10);
 
     private final ClusterProcesses nodes;
+    private final Path store;
     private final Workloads workloads;
     private final Charts charts;
     private final Map<Long, Duration> cpuByPid = new HashMap<>();
     private long sampledSecond;
 
-    Monitor(ClusterProcesses nodes, Workloads workloads, Charts charts) {
+    Monitor(ClusterProcesses nodes, Path store, Workloads workloads, Charts charts) {
         this.nodes = nodes;
+        this.store = store;
         this.workloads = workloads;
         this.charts = charts;
     }
@@ -63,6 +65,7 @@ final class Monitor {
             diskBytes += bytes;
             charts.add("disk in MiB", name(id), second, bytes / MIB);
         }
+        charts.add("disk in MiB", "remote store", second, size(store.toFile()) / MIB);
         if (diskBytes > MAX_DISK_BYTES) {
             workloads.violation("the nodes use " + diskBytes + " bytes of disk, more than " + MAX_DISK_BYTES);
         }

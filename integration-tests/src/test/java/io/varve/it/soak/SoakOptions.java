@@ -42,6 +42,7 @@ record SoakOptions(
                 "--launcher", "./varve",
                 "--dir", ""));
         Map<String, String> settings = new HashMap<>(SHORT_RETENTIONS);
+        settings.putAll(Map.of("remote.upload.interval.ms", "10s", "remote.delete.delay.ms", "2m"));
         for (int i = 0; i < arguments.length; i += 2) {
             String option = arguments[i];
             require(given.containsKey(option) || option.equals("--set"), "there is no option " + option);
@@ -66,6 +67,11 @@ record SoakOptions(
                 settings,
                 Path.of(given.get("--launcher")).toAbsolutePath(),
                 newDirectory(given.get("--dir")));
+    }
+
+    /** The remote store of the three nodes. */
+    Path store() {
+        return directory.resolve("store");
     }
 
     private static Duration time(String option, Map<String, String> given) {

@@ -14,6 +14,7 @@ import io.varve.proto.Ports;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.ExecutionException;
@@ -50,7 +51,7 @@ public final class SoakRun {
         this.nodes = nodes;
         this.workloads = workloads;
         client = Clients.connect(nodes.bootstrap(), "soak");
-        monitor = new Monitor(nodes, workloads, charts);
+        monitor = new Monitor(nodes, options.store(), workloads, charts);
         mirror = new MirrorLoad(options);
     }
 
@@ -72,8 +73,12 @@ public final class SoakRun {
                 .addShutdownHook(
                         new Thread(() -> ProcessHandle.current().children().forEach(ProcessHandle::destroyForcibly)));
         int kafkaPort = Ports.run(3);
+        Files.createDirectory(options.store());
         ClusterProcesses nodes = ClusterProcesses.format(options.directory(), 3, (id, plain) -> {
-            NodeFiles files = plain.withKafka(kafkaPort + id - 1).withMqtt().with("mirror.allow.bootstrap", true);
+            NodeFiles files = plain.withKafka(kafkaPort + id - 1)
+                    .withMqtt()
+                    .with("mirror.allow.bootstrap", true)
+                    .with("remote.url", options.store().toUri());
             for (var setting : options.settings().entrySet()) {
                 files = files.with(setting.getKey(), setting.getValue());
             }
@@ -236,6 +241,7 @@ public final class SoakRun {
                 Directories.delete(nodes.files(id).dataDirectory());
             }
             Directories.delete(options.directory().resolve("source/node-1/data"));
+            Directories.delete(options.store());
         }
         System.out.printf(
                 "%s with seed %d; the plots are in %s%n",

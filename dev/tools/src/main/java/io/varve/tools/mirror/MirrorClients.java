@@ -8,6 +8,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ExecutionException;
 import java.util.stream.Collectors;
+import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewPartitions;
 import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.admin.ScramCredentialInfo;
@@ -38,7 +39,7 @@ import org.jspecify.annotations.Nullable;
  * compare MIRROR TOPIC                                  see {@link Comparison}
  * </pre>
  */
-final class MirrorClients {
+public final class MirrorClients {
     private final Map<String, Servers> clusters = new HashMap<>();
     private @Nullable MixedLoad load;
     private @Nullable Applications applications;
@@ -47,7 +48,7 @@ final class MirrorClients {
         Program.run(() -> Program.serve(new MirrorClients()::answer));
     }
 
-    private Object answer(String line) {
+    public Object answer(String line) {
         List<String> words = List.of(line.split(" "));
         try {
             return run(words.get(0), cluster(words.get(1)), words.subList(2, words.size()));
@@ -55,6 +56,10 @@ final class MirrorClients {
             Throwable cause = e instanceof ExecutionException ? e.getCause() : e;
             return "error: " + String.valueOf(cause).replace('\n', ' ');
         }
+    }
+
+    public Admin admin(String bootstrap) {
+        return cluster(bootstrap).admin();
     }
 
     private Servers cluster(String bootstrap) {
@@ -133,7 +138,7 @@ final class MirrorClients {
         return Integer.parseInt(words.get(index));
     }
 
-    private static Map<String, String> settings(List<String> words) {
+    public static Map<String, String> settings(List<String> words) {
         return words.stream()
                 .map(word -> word.split("=", 2))
                 .filter(parts -> parts.length == 2)

@@ -1,0 +1,6 @@
+// SPDX-License-Identifier: Apache-2.0
+/** The clients of {@code dev/tiering-run} and {@code dev/bench/tiering}. */
+@NullMarked
+package io.varve.tools.tiering;
+
+import org.jspecify.annotations.NullMarked;
