@@ -5,6 +5,7 @@ import com.google.protobuf.Message;
 import io.varve.broker.error.BrokerException;
 import io.varve.broker.security.AccessControl;
 import io.varve.broker.security.Caller;
+import io.varve.broker.security.ClientText;
 import io.varve.proto.v1.DescribeRestoresRequest;
 import io.varve.proto.v1.DescribeRestoresResponse;
 import io.varve.proto.v1.ErrorReason;
@@ -21,6 +22,8 @@ import org.jspecify.annotations.Nullable;
 
 /** Authorizes and audits the calls of {@code remote.proto}, and passes them to the {@link BackupOperations} of the node. <i>Thread-safe.</i> */
 public final class BackupAdmin {
+    private static final int TEXT_MAX = 1000;
+
     private final AccessControl access;
     private volatile @Nullable BackupOperations operations; // volatile: set during the node's start
 
@@ -38,7 +41,14 @@ public final class BackupAdmin {
     }
 
     public CompletableFuture<RestoreTopicsResponse> restore(Caller caller, RestoreTopicsRequest request) {
-        return authorize(caller, request).restore(request).thenApply(plan -> {
+        BackupOperations allowed = authorize(caller, request);
+        if (request.getExecute()) { // A request that fails may have created some of its topics.
+            String what = request.getAll()
+                    ? "all topics"
+                    : ClientText.escaped(String.join(", ", request.getTopicsList()), TEXT_MAX);
+            access.audit().changed(caller, "requested to restore " + what);
+        }
+        return allowed.restore(request).thenApply(plan -> {
             for (TopicRestorePlan topic : plan.getTopicsList()) {
                 if (request.getExecute() && topic.getState() == RestoreState.RESTORE_STATE_PLANNED) {
                     access.audit()
@@ -55,18 +65,12 @@ public final class BackupAdmin {
 
     /** Every call is audited, because a purge continues when its caller stops asking. */
     public CompletableFuture<PurgeRemotePrefixResponse> purge(Caller caller, PurgeRemotePrefixRequest request) {
-        return authorize(caller, request).purge(request).thenApply(progress -> {
-            String what = request.getId().isEmpty()
-                    ? "all deleted prefixes"
-                    : "prefix " + request.getId().strip();
-            access.audit()
-                    .changed(
-                            caller,
-                            request.getForget()
-                                    ? "forgot " + what
-                                    : "purge of " + what + ": " + progress.getDeletedObjects() + " objects deleted");
-            return progress;
-        });
+        BackupOperations allowed = authorize(caller, request);
+        String what = request.getId().isEmpty()
+                ? "all deleted prefixes"
+                : "prefix " + ClientText.escaped(request.getId(), TEXT_MAX);
+        access.audit().changed(caller, (request.getForget() ? "requested to forget " : "requested to purge ") + what);
+        return allowed.purge(request);
     }
 
     /** The store may hold any topic of any cluster, and a restore writes topics and offsets regardless of the caller's own permissions. */

@@ -17,6 +17,7 @@ import io.varve.proto.v1.TopicRestorePlan;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -121,6 +122,9 @@ final class RemoteRestore extends ReportCommand {
                     topic.getState().name().replace("RESTORE_STATE_", "").toLowerCase(Locale.ROOT));
         }
         return table.render()
+                + plan.getOmittedIdsList().stream()
+                        .map(id -> "warning: prefix " + id + " is left out, because it has no readable checkpoint\n")
+                        .collect(Collectors.joining())
                 + (plan.getForced()
                         ? "warning: the topics have no common restore point, so a group may be ahead of what it wrote\n"
                         : "");

@@ -96,6 +96,7 @@ final class BackupFeature implements Feature, BackupOperations {
         // The upkeep's instance belongs to its thread, and is read too rarely.
         var clock = new NodeRetentionClock(
                 new RealFiles(), node.config().storage().directory(), System::currentTimeMillis, System::nanoTime);
+        clock.readWithoutStoring(); // The clock measures elapsed time only from its first reading.
         var port = new BrokerBackupPort(
                 Objects.requireNonNull(broker),
                 node.base.controller().controller(),

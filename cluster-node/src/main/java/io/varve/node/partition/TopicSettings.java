@@ -10,6 +10,7 @@ import io.varve.replication.TimestampBounds;
 import io.varve.storage.CompactionSettings;
 import io.varve.storage.LogSettings;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.SortedMap;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
@@ -25,7 +26,9 @@ public record TopicSettings(UUID topicId, SortedMap<String, String> configs, Log
 
     /** Whether this is of that topic with the configs that it has in its image: an image that has others has another map. */
     boolean isOf(TopicImage topic) {
-        return topicId.equals(topic.id()) && configs == topic.configs();
+        return topicId.equals(topic.id())
+                && configs == topic.configs()
+                && Objects.equals(replica.tiering(), tiering(topic));
     }
 
     private static LogSettings log(TopicImage topic) {

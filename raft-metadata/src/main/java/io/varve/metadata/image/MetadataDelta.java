@@ -34,6 +34,9 @@ public record MetadataDelta(long index, long term, long prevIndex, List<Metadata
         for (var r : records) {
             if (r instanceof TopicRecord t) {
                 ids.add(t.id());
+            } else if (r
+                    instanceof MetadataRecord.TopicRemoteRecord remote) { // A step of a restore can enable tiering.
+                ids.add(remote.prefix().topicId());
             } else if (r instanceof TopicRemovedRecord removed) {
                 ids.remove(removed.id());
             }

@@ -134,7 +134,7 @@ final class Backup {
     }
 
     /** O17 */
-    private boolean isReached(Round round, Checkpoint checkpoint) {
+    boolean isReached(Round round, Checkpoint checkpoint) {
         return isComplete(checkpoint)
                 && checkpoint.getPartitions() <= endOffsets.length
                 && IntStream.range(0, checkpoint.getPartitions())
@@ -158,23 +158,22 @@ final class Backup {
                 .thenApply(searched -> Optional.ofNullable(found[0]));
     }
 
-    /** Returns the newest round that is complete and reached in all of these measured prefixes (O17). */
+    /**
+     * Returns the newest round that is complete and reached in all of these measured prefixes that have a restore point (O17). A prefix whose
+     * checkpoints began later does not prevent it: that has all records of the time, and its groups can resume at the log start.
+     */
     static CompletableFuture<Optional<Round>> commonRestorePoint(Bucket bucket, List<Backup> backups) {
         Map<Backup, Round> candidates = new LinkedHashMap<>();
         backups.stream()
                 .filter(backup -> backup.restorePoint != null)
                 .forEach(backup -> candidates.put(backup, backup.restorePoint));
-        return lower(bucket, backups, candidates);
+        return candidates.isEmpty() ? CompletableFuture.completedFuture(Optional.empty()) : lower(bucket, candidates);
     }
 
-    /** Lowers each candidate to the oldest one or below, until they agree or a prefix has none left. */
-    private static CompletableFuture<Optional<Round>> lower(
-            Bucket bucket, List<Backup> backups, Map<Backup, Round> candidates) {
-        if (candidates.size() < backups.size() || backups.isEmpty()) {
-            return CompletableFuture.completedFuture(Optional.empty());
-        }
+    /** Lowers each candidate to the oldest one or below, until they agree or a prefix has pruned the rounds in question. */
+    private static CompletableFuture<Optional<Round>> lower(Bucket bucket, Map<Backup, Round> candidates) {
         Round oldest = Collections.min(candidates.values());
-        List<Backup> newer = backups.stream()
+        List<Backup> newer = candidates.keySet().stream()
                 .filter(backup -> !oldest.equals(candidates.get(backup)))
                 .toList();
         if (newer.isEmpty()) {
@@ -185,6 +184,17 @@ final class Backup {
                         Bucket.PARALLEL,
                         backup -> backup.find(backup.rounds.headSet(oldest, true), backup::isReached)
                                 .thenAccept(found -> candidates.compute(backup, (same, before) -> found.orElse(null))))
-                .thenCompose(lowered -> lower(bucket, backups, candidates));
+                .thenCompose(lowered -> newer.stream()
+                                .allMatch(backup -> candidates.containsKey(backup)
+                                        || backup.rounds.size() < bucket.settings.checkpointsKept())
+                        ? lower(bucket, candidates)
+                        : CompletableFuture.completedFuture(Optional.empty()));
+    }
+
+    /** Returns the newest of these rounds' checkpoints that passes the test, or else an empty one. */
+    CompletableFuture<Checkpoint> read(NavigableSet<Round> among, BiPredicate<Round, Checkpoint> test) {
+        Checkpoint[] last = {Checkpoint.getDefaultInstance()};
+        return find(among, (round, checkpoint) -> test.test(round, last[0] = checkpoint))
+                .thenApply(found -> found.isPresent() ? last[0] : Checkpoint.getDefaultInstance());
     }
 }

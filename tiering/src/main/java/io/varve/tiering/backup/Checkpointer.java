@@ -238,12 +238,21 @@ final class Checkpointer {
     }
 
     /** O17: a stalled upload must not lose its restore point, nor the one that it shares with the other topics. */
-    private CompletableFuture<Void> prune(List<Backup> backups) {
-        if (backups.stream().allMatch(backup -> backup.rounds.size() <= settings.checkpointsKept())) {
+    private CompletableFuture<Void> prune(List<Backup> opened) {
+        if (opened.stream().allMatch(backup -> backup.rounds.size() <= settings.checkpointsKept())) {
             return Bucket.done();
         }
-        return bucket.each(backups, Bucket.PARALLEL, Backup::describe)
-                .thenCompose(described -> Backup.measureAll(bucket, backups))
+        // A prefix with a damaged manifest keeps all its rounds until it is repaired.
+        List<Backup> backups = new ArrayList<>();
+        return bucket.each(
+                        opened,
+                        Bucket.PARALLEL,
+                        backup -> backup.describe()
+                                .thenCompose(described -> backup.measure(1))
+                                .thenAccept(measured -> backups.add(backup))
+                                .exceptionallyCompose(failure -> Bucket.isDamage(failure)
+                                        ? Bucket.done()
+                                        : CompletableFuture.failedFuture(failure)))
                 .thenCompose(measured -> Backup.commonRestorePoint(bucket, backups))
                 .thenCompose(common -> {
                     Set<Round> restorePoints = new HashSet<>();

@@ -27,12 +27,16 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.LongSummaryStatistics;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.SortedMap;
+import java.util.SortedSet;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.random.RandomGenerator;
@@ -50,6 +54,7 @@ final class RestorePlan {
     private final SortedMap<String, Backup> selected = new TreeMap<>();
 
     private final SortedMap<String, TopicRestorePlan> plans = new TreeMap<>();
+    private final SortedSet<RemotePrefix> withoutCheckpoint = new TreeSet<>();
     private @Nullable Round common;
 
     RestorePlan(Bucket bucket, BackupPort port, RandomGenerator random, RestoreTopicsRequest request) {
@@ -76,6 +81,14 @@ final class RestorePlan {
         return new Catalog(bucket, port)
                 .all()
                 .thenAccept(all -> select(all, ids))
+                .thenCompose(chosen -> bucket.each(
+                        List.copyOf(withoutCheckpoint),
+                        Bucket.PARALLEL,
+                        prefix -> bucket.newestWriteMillis(prefix).thenAccept(newest -> {
+                            if (newest < 0) {
+                                withoutCheckpoint.remove(prefix);
+                            }
+                        })))
                 .thenCompose(chosen -> Backup.measureAll(bucket, List.copyOf(selected.values())))
                 .thenCompose(measured -> Backup.commonRestorePoint(bucket, List.copyOf(selected.values())))
                 .thenAccept(this::use)
@@ -91,7 +104,10 @@ final class RestorePlan {
                     return RestoreTopicsResponse.newBuilder()
                             .addAllTopics(plans.values())
                             .setRestorePointMs(points.getMin())
-                            .setForced(common == null && (points.getMin() == 0 || points.getMin() != points.getMax()))
+                            .setForced(points.getMin() == 0 || (common == null && points.getMin() != points.getMax()))
+                            .addAllOmittedIds(withoutCheckpoint.stream()
+                                    .map(RemotePrefix::toString)
+                                    .toList())
                             .build();
                 });
     }
@@ -110,6 +126,8 @@ final class RestorePlan {
             if (isWanted && backup.newest.getPartitions() > 0) {
                 byName.computeIfAbsent(backup.newest.getTopic(), name -> new ArrayList<>())
                         .add(backup);
+            } else if (isWanted && request.getAll()) {
+                withoutCheckpoint.add(backup.prefix);
             }
         }
         for (RemotePrefix id : ids) {
@@ -144,7 +162,7 @@ final class RestorePlan {
                             ErrorReason.ERROR_REASON_TOPIC_ALREADY_EXISTS,
                             "topic " + existing.get().name()
                                     + " already exists, and a restore never changes an existing topic",
-                            "restore under another name with --as, or delete the topic first"));
+                            "delete the topic first, name only the other topics, or restore this one alone with --as"));
         }
         if (left.size() > 1) {
             throw new BrokerException(
@@ -180,7 +198,8 @@ final class RestorePlan {
 
     private void use(Optional<Round> restorePoint) {
         common = restorePoint.orElse(null);
-        if (common == null && !request.getForce() && !fresh().isEmpty()) { // O17
+        boolean isShared = common != null && selected.values().stream().allMatch(backup -> backup.restorePoint != null);
+        if (!isShared && !request.getForce() && !fresh().isEmpty()) { // O17
             Backup blocker = Collections.min(
                     selected.values(), Comparator.comparingLong(backup -> Round.timeOf(backup.restorePoint)));
             throw new BrokerException(
@@ -244,36 +263,56 @@ final class RestorePlan {
 
     /** Returns the checkpoint that the restore applies: the offsets of the restore point, and the remote ends that the copy must reach. */
     private CompletableFuture<Checkpoint> toApply(Backup backup) {
-        Round point = common != null ? common : backup.restorePoint;
-        Checkpoint.Builder applied =
-                backup.newest.toBuilder().setTimeMs(Round.timeOf(point)).setSizeBytes(backup.sizeBytes);
+        Round own = backup.restorePoint;
+        Round point = own == null || common == null ? own : common;
+        Checkpoint.Builder applied = backup.newest.toBuilder()
+                .setTimeMs(Math.min(Round.timeOf(point), Round.timeOf(own)))
+                .setSizeBytes(backup.sizeBytes);
         Arrays.stream(backup.endOffsets).forEach(applied::addHighWatermarks);
-        return (point != null
-                        ? CompletableFuture.completedFuture(Optional.of(point))
-                        : backup.find(backup.rounds, (round, one) -> Backup.isComplete(one)))
-                .thenCompose(round -> round.isEmpty()
-                        ? Bucket.done()
-                        : bucket.checkpoint(round.get().key(backup.prefix))
-                                .thenAccept(checkpoint -> checkpoint
-                                        .getGroupsList()
-                                        .forEach(group -> applied.addGroups(resumed(group, checkpoint, backup)))))
-                .thenApply(read -> applied.build());
+        return backup.read(backup.rounds, (round, checkpoint) -> Backup.isComplete(checkpoint))
+                .thenCompose(newest -> (point == null
+                                ? CompletableFuture.completedFuture(newest)
+                                : backup.read(backup.rounds.subSet(point, true, point, true), backup::isReached))
+                        .thenApply(atPoint -> applied.addAllGroups(resumed(atPoint, newest, backup))
+                                .build()));
     }
 
-    /** A consumer without a valid offset may reset to the end of the log, and would then skip records (O18). */
-    private static CheckpointedGroup resumed(CheckpointedGroup group, Checkpoint checkpoint, Backup backup) {
-        CheckpointedGroup.Builder resumed = group.toBuilder();
-        for (int added = checkpoint.getPartitions(); added < backup.endOffsets.length; added++) {
-            resumed.addOffsetsBuilder().setPartition(added);
+    /**
+     * A consumer without a valid offset may reset to the end of the log, and would then skip records (O18). So a group resumes at the log start in
+     * the partitions that were added, or in which it first committed, after the restore point.
+     */
+    private static List<CheckpointedGroup> resumed(Checkpoint atPoint, Checkpoint newest, Backup backup) {
+        SortedMap<String, CheckpointedGroup> groups = new TreeMap<>();
+        Map<String, SortedMap<Integer, CheckpointedOffset.Builder>> offsets = new HashMap<>();
+        for (Checkpoint checkpoint : List.of(newest, atPoint)) {
+            for (CheckpointedGroup group : checkpoint.getGroupsList()) {
+                groups.put(group.getName(), group);
+                var own = offsets.computeIfAbsent(group.getName(), name -> new TreeMap<>());
+                for (int added = checkpoint.getPartitions(); added < backup.endOffsets.length; added++) {
+                    own.put(added, CheckpointedOffset.newBuilder().setPartition(added));
+                }
+                for (CheckpointedOffset offset : group.getOffsetsList()) {
+                    int partition = offset.getPartition();
+                    if (partition < backup.endOffsets.length) {
+                        long end = Math.min(checkpoint.getHighWatermarks(partition), backup.endOffsets[partition]);
+                        own.put(
+                                partition,
+                                checkpoint == atPoint
+                                        ? offset.toBuilder().setOffset(Math.min(offset.getOffset(), end)) // X16
+                                        : CheckpointedOffset.newBuilder().setPartition(partition));
+                    }
+                }
+            }
         }
-        for (CheckpointedOffset.Builder offset : resumed.getOffsetsBuilderList()) {
-            int partition = offset.getPartition();
-            long end = partition < checkpoint.getPartitions()
-                    ? Math.min(checkpoint.getHighWatermarks(partition), backup.endOffsets[partition])
-                    : 0;
-            offset.setOffset(Math.max(backup.startOffsets[partition], Math.min(offset.getOffset(), end))); // X16
-        }
-        return resumed.build();
+        return groups.values().stream()
+                .map(group -> {
+                    CheckpointedGroup.Builder resumed = group.toBuilder().clearOffsets();
+                    Objects.requireNonNull(offsets.get(group.getName()))
+                            .forEach((partition, offset) -> resumed.addOffsets(
+                                    offset.setOffset(Math.max(backup.startOffsets[partition], offset.getOffset()))));
+                    return resumed.build();
+                })
+                .toList();
     }
 
     /** The checkpoint is stored first, because the source may prune it while the restore runs. */

@@ -72,6 +72,17 @@ class CheckpointsAndPurgeTest {
     }
 
     @Test
+    void shouldPruneOtherTopicsWhileAManifestIsCorrupt() {
+        RemotePrefix prices = world.create("prices", 1);
+        world.store.objects().put(Keys.manifest(Bucket.directory(orders, 0)), new byte[20]);
+
+        world.pass(3 * KEPT * INTERVAL);
+
+        assertThat(checkpoints(prices)).hasSize(KEPT);
+        assertThat(checkpoints(orders)).hasSizeGreaterThan(3 * KEPT);
+    }
+
+    @Test
     void shouldWriteANewTopicsCheckpointBeforeTheIntervalEnds() {
         world.pass(1);
         RemotePrefix prices = world.create("prices", 1);

@@ -25,6 +25,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
 class RestoreTest {
@@ -81,6 +82,29 @@ class RestoreTest {
                 .containsExactly(Map.entry(new NamedPartition("orders", 0), new GroupOffsets.Offset(25, "at 25")));
         assertThat(next.restore(all()).getTopicsList())
                 .allMatch(topic -> topic.getState() == RestoreState.RESTORE_STATE_DONE);
+    }
+
+    @Test
+    void shouldResumeAtTheLogStartWhatBeganAfterTheRestorePoint() {
+        orders();
+        long point = old.nowMillis();
+        old.ends.put("orders:0", 600L);
+        old.commit("late", "orders", 0, 65);
+        RemotePrefix young = old.create("young", 1);
+        old.upload(young, 0, 1);
+        old.ends.put("young:0", 10L);
+        old.commit("billing", "young", 0, 8);
+        old.pass(3000);
+        RemotePrefix lost = new RemotePrefix(new UUID(1, 2), 0);
+        old.upload(lost, 0, 1);
+        BackupWorld next = old.successor();
+
+        RestoreTopicsResponse plan = next.restore(all());
+
+        assertThat(plan.getRestorePointMs()).isEqualTo(point);
+        assertThat(plan.getOmittedIdsList()).containsExactly(lost.toString());
+        assertThat(next.offsetsOf("billing")).isEqualTo(Map.of("orders:0", 25L, "young:0", 0L));
+        assertThat(next.offsetsOf("late")).isEqualTo(Map.of("orders:0", 0L));
     }
 
     @Test
