@@ -46,6 +46,8 @@ final class CandidateCompleteness extends Invariant {
         PartitionTruth partition = replica.partition;
         if (partition.isHeldBy(replica.log)
                 || partition.deleted
+                || partition.committed.endOffset()
+                        <= partition.resetOffset // O5: each candidate would find it in the bucket.
                 || replica.awaitsRecovery
                 || !partition.isMember(replica.node)
                 || !evidence.isCurrent(replica.node)) {

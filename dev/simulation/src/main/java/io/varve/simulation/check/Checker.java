@@ -46,6 +46,7 @@ public final class Checker implements WorldEvents, ClientEvents {
         groups = new GroupChecks(evidence, invariants);
         queues = new QueueChecks(evidence);
         mqtt = new MqttChecks(evidence);
+        evidence.userLogs.onLoss = this::forgive;
     }
 
     // ---- what came out
@@ -104,11 +105,13 @@ public final class Checker implements WorldEvents, ClientEvents {
     public void appended(int node, LogId id, long baseOffset, long endOffset, int leaderEpoch, long batchId) {
         ReplicaMirror replica = evidence.replica(node, id);
         open(replica);
-        BatchSeen batch = new BatchSeen(baseOffset, endOffset, leaderEpoch, batchId);
-        for (Invariant i : invariants) {
-            i.appending(replica, batch);
+        BatchSeen staged = new BatchSeen(baseOffset, endOffset, leaderEpoch, batchId);
+        for (BatchSeen batch : replica.partition.originals(List.of(staged))) {
+            for (Invariant i : invariants) {
+                i.appending(replica, batch);
+            }
+            replica.log.append(batch);
         }
-        replica.log.append(batch);
     }
 
     @Override
@@ -128,8 +131,9 @@ public final class Checker implements WorldEvents, ClientEvents {
     @Override
     public void begunAnew(int node, LogId id, long offset) {
         ReplicaMirror replica = evidence.replica(node, id);
-        for (Invariant i : invariants) {
-            i.truncating(replica, offset);
+        // A follower behind the tombstone horizon copies a compacted log again; I3 checks that it is no candidate.
+        if (!replica.partition.isCompacted) {
+            invariants.forEach(i -> i.truncating(replica, offset));
         }
         replica.beginsAnew(offset);
     }
@@ -146,7 +150,7 @@ public final class Checker implements WorldEvents, ClientEvents {
         if (found.isEmpty() && logStartOffset == 0) {
             opened(node, id, 0);
         }
-        holds(node, id, logStartOffset, found, true);
+        holds(node, id, logStartOffset, evidence.partition(id).originals(found), true);
     }
 
     @Override
@@ -294,11 +298,7 @@ public final class Checker implements WorldEvents, ClientEvents {
             if (wrong != null) {
                 evidence.report("I1", partition.id, "an unclean election gave up what it must not: " + wrong);
             }
-            evidence.ledger.forgive(partition.id, partition.committed.endOffset());
-            for (Invariant i : invariants) {
-                i.forgiven(partition);
-            }
-            groups.cut(partition);
+            forgive(partition);
         }
         for (ReplicaMirror replica : partition.replicas.values()) {
             replica.leftAfterLoss |= !partition.isMember(replica.node);
@@ -306,6 +306,12 @@ public final class Checker implements WorldEvents, ClientEvents {
         for (Invariant i : invariants) {
             i.changed(partition, now);
         }
+    }
+
+    private void forgive(PartitionTruth partition) {
+        evidence.ledger.forgive(partition.id, partition.committed.endOffset());
+        invariants.forEach(i -> i.forgiven(partition));
+        groups.cut(partition);
     }
 
     @Override

@@ -44,8 +44,8 @@ final class Idempotence extends Invariant {
 
     private void add(PartitionTruth partition, BatchSeen batch) {
         Ledger.Sent sent = evidence.ledger.batch(batch.batchId());
-        if (sent == null || !sent.sending().isIdempotent()) {
-            return;
+        if (sent == null || !sent.sending().isIdempotent() || partition.resetOffset > 0) {
+            return; // A reset to the remote end forgets all producers (O5).
         }
         Sending sending = sent.sending();
         Progress now = progress.computeIfAbsent(new Place(partition.id, sending.producerId()), place -> new Progress());

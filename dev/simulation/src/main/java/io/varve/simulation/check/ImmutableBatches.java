@@ -35,10 +35,11 @@ final class ImmutableBatches extends Invariant {
     }
 
     private void readBack(ReplicaMirror replica, ReplicaView view) {
-        List<BatchSeen> found = view.readBack();
-        if (found == null) {
+        List<BatchSeen> read = view.readBack();
+        if (read == null) {
             return;
         }
+        List<BatchSeen> found = replica.partition.originals(read);
         int first = found.isEmpty() ? 0 : replica.log.countBelow(found.get(0).baseOffset());
         for (int i = 0; i < found.size(); i++) {
             int at = first + i;

@@ -70,6 +70,6 @@ final class LogMatching extends Invariant {
     }
 
     private static long key(BatchSeen batch) {
-        return ((long) batch.leaderEpoch() << 40) + batch.baseOffset();
+        return PartitionTruth.key(batch.leaderEpoch(), batch.baseOffset());
     }
 }

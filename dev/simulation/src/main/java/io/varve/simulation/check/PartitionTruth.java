@@ -5,6 +5,7 @@ import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.PartitionImage;
 import io.varve.storage.Durability;
 import io.varve.storage.LogId;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -47,6 +48,15 @@ final class PartitionTruth {
     /** Up to where a leader ever dropped records. */
     long decidedStart;
 
+    /** The highest remote end to which a leader has reset its log, with an empty producer state (O5); 0 if none has. */
+    long resetOffset;
+
+    /** Whether its replicas really compact it, which only those of an observed log do. */
+    boolean isCompacted;
+
+    /** The batches of a compacted partition as their leaders appended them, by {@link #key}. */
+    private final Map<Long, BatchSeen> originals = new HashMap<>();
+
     boolean deleted;
 
     /** Of the metadata, once it is deleted. */
@@ -82,6 +92,26 @@ final class PartitionTruth {
 
     ReplicaMirror replica(int node) {
         return replicas.computeIfAbsent(node, n -> new ReplicaMirror(n, this));
+    }
+
+    static long key(int leaderEpoch, long baseOffset) {
+        return ((long) leaderEpoch << 40) + baseOffset;
+    }
+
+    /** Replaces batches that compaction has thinned or merged by those that were appended at their offsets, which the checks compare. */
+    List<BatchSeen> originals(List<BatchSeen> batches) {
+        if (!isCompacted) {
+            return batches;
+        }
+        List<BatchSeen> all = new ArrayList<>();
+        for (BatchSeen batch : batches) {
+            for (long at = batch.baseOffset(); at < batch.endOffset(); ) {
+                BatchSeen original = originals.computeIfAbsent(key(batch.leaderEpoch(), at), absent -> batch);
+                all.add(original);
+                at = original.endOffset();
+            }
+        }
+        return all;
     }
 
     boolean isWritten() {
@@ -255,14 +285,19 @@ final class PartitionTruth {
         }
         int same = chosen.commonWith(committed);
         long from = committed.baseAt(same);
-        String wrong = from >= exemptFrom
+        // Records below a reset are in the bucket, from which the new leader gets them again (O5).
+        String wrong = Math.max(from, resetOffset) >= exemptFrom || committed.endOffset() <= resetOffset
                 ? null
                 : difference(chosen) + "; "
                         + (exemptFrom == NEVER ? "nothing" : "nothing below " + exemptFrom)
                         + " may be forgiven, members lost " + lost;
-        forgivenFrom = Math.min(forgivenFrom, from);
-        committed.cutTo(from);
+        giveUpFrom(from);
         return wrong;
+    }
+
+    void giveUpFrom(long offset) {
+        forgivenFrom = Math.min(forgivenFrom, offset);
+        committed.cutTo(offset);
     }
 
     /** Whether records at this offset of epochs before the newest unclean election were given up at some time. */

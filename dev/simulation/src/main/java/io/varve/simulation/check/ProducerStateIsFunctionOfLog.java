@@ -43,7 +43,8 @@ final class ProducerStateIsFunctionOfLog extends Invariant {
 
     private void check(ReplicaMirror replica, ReplicaView view) {
         ProducerStates kept = view.producers();
-        if (kept == null) {
+        // The mirror of such a log has batches that the replica never had.
+        if (kept == null || replica.partition.isCompacted || replica.partition.resetOffset > 0) {
             return;
         }
         ProducerStates replayed = new ProducerStates();

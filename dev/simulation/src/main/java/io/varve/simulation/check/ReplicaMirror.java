@@ -3,6 +3,7 @@ package io.varve.simulation.check;
 
 import io.varve.storage.LogId;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** One replica as it was seen last, and what its log holds. Outlives the processes that hold it. */
 final class ReplicaMirror {
@@ -55,6 +56,13 @@ final class ReplicaMirror {
 
     /** How often it did. */
     int removals;
+
+    /** The remote records to whose end it was last told to reset its log (O5). */
+    @Nullable
+    RemotePast remotePast;
+
+    /** @param onTaken runs when the reset has taken effect */
+    record RemotePast(MirrorLog log, Runnable onTaken) {}
 
     ReplicaMirror(int node, PartitionTruth partition) {
         this.node = node;
@@ -113,7 +121,7 @@ final class ReplicaMirror {
     void cutTo(long newEndOffset) {
         boolean perhapsAnew = cutTo == 0 && newEndOffset > 0; // it failed while it began anew, which may be on the disk
         if (newEndOffset > log.endOffset()) {
-            log = partition.committed.prefix(newEndOffset);
+            log = past(newEndOffset);
         } else {
             log.cutTo(newEndOffset);
         }
@@ -124,9 +132,19 @@ final class ReplicaMirror {
         highWatermark = Math.min(highWatermark, newEndOffset);
     }
 
-    /** What comes before its start is what is committed there. */
+    /** What comes before the start of a log that was reset is committed there, or is in the bucket. */
+    private MirrorLog past(long offset) {
+        RemotePast remote = remotePast;
+        if (remote == null || remote.log().endOffset() != offset) {
+            return partition.committed.prefix(offset);
+        }
+        remotePast = null;
+        remote.onTaken().run();
+        return remote.log();
+    }
+
     void beginsAnew(long offset) {
-        log = partition.committed.prefix(offset);
+        log = past(offset);
         writtenEndOffset = offset;
         flushedEndOffset = offset;
         durableEndOffset = offset;
@@ -137,7 +155,7 @@ final class ReplicaMirror {
     /** What a log has that was opened and found to hold these; before them stands what was there, or is committed if it may have begun anew. */
     MirrorLog withPast(MirrorLog former, long base, List<BatchSeen> found) {
         boolean isFormer = cutTo > 0 && former.hasEdge(base) && former.endOffset() >= base;
-        MirrorLog all = (isFormer ? former : partition.committed).prefix(base);
+        MirrorLog all = isFormer ? former.prefix(base) : past(base);
         found.forEach(all::append);
         return all;
     }

@@ -18,7 +18,9 @@ final class StartBelowCommitted extends Invariant {
                     partition.id,
                     "node " + replica.node + ": the log begins at " + start + ", leaders dropped only what is below "
                             + partition.decidedStart);
-        } else if (start > partition.committed.endOffset() && !partition.wasForgiven()) {
+        } else if (start > partition.committed.endOffset()
+                && start > partition.resetOffset
+                && !partition.wasForgiven()) {
             fail(
                     partition.id,
                     "node " + replica.node + ": the log begins at " + start + ", committed is only what is below "

@@ -3,7 +3,9 @@ package io.varve.simulation.check;
 
 import io.varve.group.machine.GroupRecord;
 import io.varve.metadata.image.MetadataImage;
+import io.varve.metadata.image.PartitionImage;
 import io.varve.metadata.image.TopicImage;
+import io.varve.metadata.topic.TopicConfigCatalog;
 import io.varve.storage.LogId;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
@@ -12,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -47,6 +50,10 @@ public final class UserLogs extends Invariant {
     private final Set<LogId> observed = new HashSet<>();
     private final Set<Place> appended = new HashSet<>();
     private @Nullable Observer observer;
+    private boolean compacts;
+
+    /** Tells all checks that a reset has given up committed batches. */
+    Consumer<PartitionTruth> onLoss = partition -> {};
 
     UserLogs(Evidence evidence) {
         super("I57", evidence);
@@ -54,6 +61,41 @@ public final class UserLogs extends Invariant {
 
     public void observe(Observer by) {
         observer = by;
+    }
+
+    /** Tells that the nodes compact the users' topics that are configured so. */
+    public void expectCompaction() {
+        compacts = true;
+    }
+
+    /** The leader on this node is about to reset its log to the end of these batches, whose bytes must be {@link #staged} (O5). */
+    public void resetting(int node, LogId id, List<BatchSeen> remote) {
+        PartitionTruth partition = evidence.partition(id);
+        MirrorLog past = new MirrorLog();
+        for (BatchSeen batch : remote) {
+            partition.staged.putIfAbsent(
+                    PartitionTruth.key(batch.leaderEpoch(), batch.baseOffset()), past.digestWith(batch));
+            past.append(batch);
+        }
+        partition.replica(node).remotePast = new ReplicaMirror.RemotePast(past, () -> reset(node, partition, past));
+    }
+
+    /** The remote records are committed again, unless another replica was elected meanwhile, which has yet to find them. */
+    private void reset(int node, PartitionTruth partition, MirrorLog past) {
+        partition.resetOffset = Math.max(partition.resetOffset, past.endOffset());
+        partition.decidedStart = Math.max(partition.decidedStart, past.endOffset());
+        if (partition.isMember(node)) {
+            if (!partition.isHeldBy(past)) { // The observer has checked that a marker was lost.
+                partition.giveUpFrom(partition.committed.baseAt(past.commonWith(partition.committed)));
+                onLoss.accept(partition);
+            }
+            for (int i = partition.committed.size(); i < past.size(); i++) {
+                BatchSeen batch = past.at(i);
+                partition.committed.append(batch);
+                Objects.requireNonNull(observer)
+                        .committed(partition.id, batch, Objects.requireNonNull(bytes(batch.batchId())));
+            }
+        }
     }
 
     /** Whether there is an observer, and this is a partition of a user's topic. */
@@ -81,7 +123,12 @@ public final class UserLogs extends Invariant {
         if (observer != null) {
             for (TopicImage topic : now.topics().all()) {
                 if (!topic.internal()) {
-                    topic.partitions().forEach(p -> observed.add(new LogId(topic.id(), p.partition())));
+                    for (PartitionImage p : topic.partitions()) {
+                        LogId id = new LogId(topic.id(), p.partition());
+                        if (observed.add(id) && compacts) {
+                            evidence.partition(id).isCompacted = TopicConfigCatalog.isCompacted(topic);
+                        }
+                    }
                 }
             }
             observer.imageCommitted(now);

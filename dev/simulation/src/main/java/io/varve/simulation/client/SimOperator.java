@@ -92,6 +92,17 @@ public final class SimOperator {
         createTopic(name, partitions, replicas, configs, false);
     }
 
+    public void createTopic(String name, int partitions, int replicas, SortedMap<String, String> configs) {
+        createTopic(name, partitions, replicas, configs, false);
+    }
+
+    /** Makes one attempt, because a repetition could undo a later change. */
+    public void setConfigs(TopicImage topic, Map<String, String> configs) {
+        SortedMap<String, Optional<String>> changes = new TreeMap<>();
+        configs.forEach((key, value) -> changes.put(key, Optional.of(value)));
+        ask(new AlterConfigs(topic.id(), changes), 1, () -> done++);
+    }
+
     /** One of the cluster's own, which keeps the newest record of each key. */
     public void createInternalTopic(String name, int partitions, int replicas, int maxBatchBytes) {
         SortedMap<String, String> configs = new TreeMap<>();

@@ -68,7 +68,7 @@ public final class FaultPlanner {
             FaultClass.PREFERRED_ELECTION,
             FaultClass.OPERATOR);
 
-    /** Runs with mirroring leave these out. The link and the scenario's operator own the topics, and a slow node outlasts the faults. */
+    /** Runs with mirroring or tiering leave these out. The scenario owns the topics, and a slow node outlasts the faults. */
     private static final Set<FaultClass> NOT_WITH_MIRRORING = EnumSet.of(
             FaultClass.SLOW_NODE,
             FaultClass.TOPIC_CREATE,
@@ -79,10 +79,14 @@ public final class FaultPlanner {
     /** The plan of a seed: the same for ever, as long as nobody changes this class. */
     public static FaultPlan plan(long seed, Shape shape) {
         SimRandom random = new SimRandom(seed).stream("plan");
-        if (shape.healing() || shape.mirroring()) {
+        if (shape.healing() || shape.mirroring() || shape.tiering()) {
             // A further node lets replicas move and does not vote, but it nearly doubles the cost of a run.
-            Shape sized = shape.mirroring() && seed % 4 == 0 ? shape.withNodes(shape.nodes() + 1) : shape;
-            List<Fault> faults = new FaultPlanner(random, sized).draw();
+            Shape sized = !shape.healing() && seed % 4 == 0 ? shape.withNodes(shape.nodes() + 1) : shape;
+            FaultPlanner planner = new FaultPlanner(random, sized);
+            List<Fault> faults = planner.draw();
+            if (shape.tiering() && seed % 3 == 0) {
+                planner.addBlackouts(faults);
+            }
             Set<FaultClass> leftOut = shape.healing() ? NOT_WITH_HEALING : NOT_WITH_MIRRORING;
             faults.removeIf(fault -> leftOut.contains(fault.what()));
             return new FaultPlan(seed, sized, faults);
@@ -99,6 +103,14 @@ public final class FaultPlanner {
         // One seed in four has groups: they cost time, and disturb nobody else's records.
         boolean groups = shape.members() == 0 && random.stream("members").nextInt(4) == 0;
         return new FaultPlan(seed, groups ? shape.withMembers(4) : shape, new FaultPlanner(random, shape).draw());
+    }
+
+    /** All nodes lose their power once or twice, so that uploaded records of a {@code written} topic are on no disk (O5). */
+    private void addBlackouts(List<Fault> faults) {
+        for (long count = random.between(1, 2); count > 0; count--) {
+            long at = random.between(BEGIN_NANOS, shape.faultsEndNanos() - SECOND);
+            faults.add(new Fault(at, FaultClass.POWER_LOSS, nodes, random.logUniform(20 * MILLI, SECOND), 0));
+        }
     }
 
     private List<Fault> draw() {

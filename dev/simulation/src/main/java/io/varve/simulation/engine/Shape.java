@@ -26,6 +26,7 @@ public record Shape(
     private static final String WITH_MQTT = " mqtt";
     private static final String WITH_HEALING = " healing";
     private static final String WITH_MIRRORING = " mirroring";
+    private static final String WITH_TIERING = " tiering";
 
     /**
      * Five nodes, three voters, eight partitions; faults for half a minute, then more than the 37 s that the slowest rules need together: a connection that
@@ -38,21 +39,25 @@ public record Shape(
      * may notice only after a minute that a member is gone.
      */
     public static final Shape MQTT =
-            new Shape(4, 3, 2, 0, 0, 20 * SECOND, 150 * SECOND, new Extras(0, false, false, true, false, false));
+            new Shape(4, 3, 2, 0, 0, 20 * SECOND, 150 * SECOND, new Extras(0, false, false, true, false, false, false));
 
     /**
      * Four nodes, of which one is lost for good, and a fifth that joins. The scenario has its own topics and clients, and a run ends as soon as the
      * cluster has healed and stayed so.
      */
     public static final Shape HEALING =
-            new Shape(5, 3, 8, 0, 0, 16 * SECOND, 150 * SECOND, new Extras(0, false, false, false, true, false));
+            new Shape(5, 3, 8, 0, 0, 16 * SECOND, 150 * SECOND, new Extras(0, false, false, false, true, false, false));
 
     /**
      * Three nodes that mirror a model source; the plans of some seeds add a fourth. The scenario has its own topics and clients, and a run ends as
      * soon as it has settled.
      */
     public static final Shape MIRRORING =
-            new Shape(3, 3, 3, 0, 0, 16 * SECOND, 150 * SECOND, new Extras(0, false, false, false, false, true));
+            new Shape(3, 3, 3, 0, 0, 16 * SECOND, 150 * SECOND, new Extras(0, false, false, false, false, true, false));
+
+    /** Three nodes with an object store, or four in some seeds. As with {@link #MIRRORING}, the scenario has its own topics and clients. */
+    public static final Shape TIERING =
+            new Shape(3, 3, 3, 0, 0, 16 * SECOND, 110 * SECOND, new Extras(0, false, false, false, false, false, true));
 
     /**
      * The clients that only some runs have.
@@ -63,9 +68,16 @@ public record Shape(
      * @param mqtt whether MQTT devices and their topics replace the usual topics
      * @param healing whether the scenario of healing replaces the usual topics and clients
      * @param mirroring whether the scenario of mirroring does
+     * @param tiering whether the scenario of tiered storage does
      */
     public record Extras(
-            int members, boolean transactions, boolean queues, boolean mqtt, boolean healing, boolean mirroring) {}
+            int members,
+            boolean transactions,
+            boolean queues,
+            boolean mqtt,
+            boolean healing,
+            boolean mirroring,
+            boolean tiering) {}
 
     /** Without groups, transactions and queues. */
     public Shape(
@@ -78,7 +90,7 @@ public record Shape(
                 consumers,
                 faultsEndNanos,
                 endNanos,
-                new Extras(0, false, false, false, false, false));
+                new Extras(0, false, false, false, false, false, false));
     }
 
     /**
@@ -113,16 +125,20 @@ public record Shape(
         return extras.mirroring();
     }
 
+    public boolean tiering() {
+        return extras.tiering();
+    }
+
     public Shape withMembers(int newMembers) {
-        return with(new Extras(newMembers, transactions(), queues(), mqtt(), healing(), mirroring()));
+        return with(new Extras(newMembers, transactions(), queues(), mqtt(), healing(), mirroring(), tiering()));
     }
 
     public Shape withTransactions(boolean enabled) {
-        return with(new Extras(members(), enabled, queues(), mqtt(), healing(), mirroring()));
+        return with(new Extras(members(), enabled, queues(), mqtt(), healing(), mirroring(), tiering()));
     }
 
     public Shape withQueues(boolean enabled) {
-        return with(new Extras(members(), transactions(), enabled, mqtt(), healing(), mirroring()));
+        return with(new Extras(members(), transactions(), enabled, mqtt(), healing(), mirroring(), tiering()));
     }
 
     private Shape with(Extras changed) {
@@ -155,7 +171,8 @@ public record Shape(
                 + (queues() ? QUEUES : "")
                 + (mqtt() ? WITH_MQTT : "")
                 + (healing() ? WITH_HEALING : "")
-                + (mirroring() ? WITH_MIRRORING : "");
+                + (mirroring() ? WITH_MIRRORING : "")
+                + (tiering() ? WITH_TIERING : "");
     }
 
     static Shape parse(String text) {
@@ -165,6 +182,7 @@ public record Shape(
                 .replace(WITH_MQTT, "")
                 .replace(WITH_HEALING, "")
                 .replace(WITH_MIRRORING, "")
+                .replace(WITH_TIERING, "")
                 .trim()
                 .split(" +", -1);
         String[] names = {"nodes", "voters", "partitions", "producers", "consumers", "faultsEnd", "end", "members"};
@@ -190,6 +208,7 @@ public record Shape(
                         text.contains(QUEUES),
                         text.contains(WITH_MQTT),
                         text.contains(WITH_HEALING),
-                        text.contains(WITH_MIRRORING)));
+                        text.contains(WITH_MIRRORING),
+                        text.contains(WITH_TIERING)));
     }
 }

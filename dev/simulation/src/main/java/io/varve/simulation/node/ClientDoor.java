@@ -18,6 +18,7 @@ final class ClientDoor {
     StreamHandler accept(NetStream stream, NodeLoop loop, NodeFront front, NodeGroups groups) {
         GroupVisit visit = new GroupVisit(groups);
         NodeLinks links = groups.links();
+        NodeTiering tiering = groups.tiering();
         return new StreamHandler() {
             private boolean asksGroups;
             private @Nullable QueueVisit worker;
@@ -31,6 +32,8 @@ final class ClientDoor {
                     loop.run(() -> visit.handle(asked, reply));
                 } else if (links != null && request.body() instanceof TransactionRequest.Peer peer) {
                     links.receive(stream, peer.request(), reply);
+                } else if (tiering != null && request.body() instanceof TransactionRequest.Peer peer) {
+                    loop.run(() -> tiering.receive(peer.request(), reply));
                 } else if (request.body() instanceof TransactionRequest asked) {
                     groups.transactions().receive(stream, asked, reply);
                 } else if (request.body() instanceof QueueRequest.State call) {

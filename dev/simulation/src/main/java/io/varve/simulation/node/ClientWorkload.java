@@ -56,6 +56,7 @@ final class ClientWorkload implements World.Administration {
     private final MqttTraffic devices;
     private final @Nullable HealingTraffic healing;
     private final @Nullable MirroringTraffic mirroring;
+    private final @Nullable TieringTraffic tiering;
     private int created;
     private boolean hasStopped;
 
@@ -86,6 +87,7 @@ final class ClientWorkload implements World.Administration {
         this.devices = new MqttTraffic(world, view, operator);
         this.healing = world.plan().shape().healing() ? new HealingTraffic(world, view, operator, nodes()) : null;
         this.mirroring = world.plan().shape().mirroring() ? new MirroringTraffic(world, view, operator, nodes()) : null;
+        this.tiering = world.plan().shape().tiering() ? new TieringTraffic(world, operator, nodes()) : null;
     }
 
     private ProducerSetup setup(int number) {
@@ -124,8 +126,18 @@ final class ClientWorkload implements World.Administration {
         return mirroring;
     }
 
+    /** Returns the scenario of tiered storage, if this run has it. */
+    @Nullable
+    TieringTraffic tiering() {
+        return tiering;
+    }
+
     /** As soon as there is a cluster. */
     void begin() {
+        if (tiering != null) {
+            tiering.begin();
+            return;
+        }
         if (mirroring != null) {
             mirroring.begin();
             return;
@@ -182,7 +194,7 @@ final class ClientWorkload implements World.Administration {
 
     /** Until both topics are there: the first attempts may come before there are enough nodes. */
     private void createTopics() {
-        if (world.plan().shape().mqtt() || mirroring != null) {
+        if (world.plan().shape().mqtt() || mirroring != null || tiering != null) {
             return;
         }
         MetadataImage image = view.committed();
@@ -212,13 +224,17 @@ final class ClientWorkload implements World.Administration {
         if (mirroring != null) {
             mirroring.stop();
         }
+        if (tiering != null) {
+            tiering.stop();
+        }
     }
 
     /** Batches of which nobody has heard yet what became of them. */
     int waiting() {
         return producers.stream().mapToInt(SimProducer::waiting).sum()
                 + (healing == null ? 0 : healing.waiting())
-                + (mirroring == null ? 0 : mirroring.waiting());
+                + (mirroring == null ? 0 : mirroring.waiting())
+                + (tiering == null ? 0 : tiering.waiting());
     }
 
     /** Returns the number of calls to transaction coordinators that have no final answer. */
@@ -226,8 +242,11 @@ final class ClientWorkload implements World.Administration {
         return transactions.waiting();
     }
 
-    /** Returns what MQTT devices and their sessions (L12), or a mirror link (L15), still lack. */
+    /** Returns what MQTT devices and their sessions (L12), a mirror link (L15) or the uploads (L14) still lack. */
     List<Violation> missing() {
+        if (tiering != null) {
+            return tiering.missing();
+        }
         return mirroring == null ? devices.missing() : mirroring.missing();
     }
 

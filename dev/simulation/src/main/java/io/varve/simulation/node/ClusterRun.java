@@ -67,6 +67,7 @@ public final class ClusterRun implements SeedRun {
         private final ClientWorkload traffic;
         private final @Nullable HealingCheck healing;
         private final @Nullable MirroringTraffic mirroring;
+        private final @Nullable TieringTraffic tiering;
         private final Map<LogId, Integer> epochs = new HashMap<>();
         private long elections;
         private SeedResult.@Nullable Failure failure;
@@ -84,6 +85,7 @@ public final class ClusterRun implements SeedRun {
             HealingTraffic scenario = traffic.healing();
             this.healing = scenario == null ? null : scenario.check();
             this.mirroring = traffic.mirroring();
+            this.tiering = traffic.tiering();
         }
 
         SeedResult run() {
@@ -95,6 +97,8 @@ public final class ClusterRun implements SeedRun {
                     awaitHealing(healing);
                 } else if (mirroring != null) {
                     until(plan.shape().endNanos() - QUIET_NANOS, mirroring::isDone);
+                } else if (tiering != null) {
+                    until(plan.shape().endNanos() - 2 * QUIET_NANOS, tiering::isDone);
                 } else if (plan.shape().mqtt()) {
                     until(plan.shape().faultsEndNanos() + 2 * SECOND);
                 } else {
@@ -153,12 +157,12 @@ public final class ClusterRun implements SeedRun {
             }
         }
 
-        /** A run with transactions, queues, MQTT, healing or mirroring stops waiting in the first second in which the condition holds and no request can be in limbo. */
+        /** A run with transactions, queues, MQTT, healing, mirroring or tiering stops waiting in the first second in which the condition holds and no request can be in limbo. */
         private void until(long limitNanos, BooleanSupplier condition) {
-            long limboNanos = healing == null && mirroring == null ? RequestLimbo.DELAY_MAX_NANOS : 0;
+            boolean isScenario = healing != null || mirroring != null || tiering != null;
+            long limboNanos = isScenario ? 0 : RequestLimbo.DELAY_MAX_NANOS;
             long nanos = Math.max(plan.shape().faultsEndNanos() + limboNanos, scheduler.now() + SECOND);
-            boolean endsEarly = healing != null
-                    || mirroring != null
+            boolean endsEarly = isScenario
                     || plan.shape().transactions()
                     || plan.shape().queues()
                     || plan.shape().mqtt();
@@ -221,7 +225,8 @@ public final class ClusterRun implements SeedRun {
                             checker.queueCounts(),
                             checker.mqtt().counts(),
                             healing == null ? Map.of() : healing.counts(),
-                            mirroring == null ? Map.of() : mirroring.counts()),
+                            mirroring == null ? Map.of() : mirroring.counts(),
+                            tiering == null ? Map.of() : tiering.counts()),
                     elections,
                     world.truncations(),
                     world.pressure(),

@@ -13,6 +13,7 @@ import io.varve.metadata.command.CommandBody;
 import io.varve.metadata.command.CommandBody.CreateTopics;
 import io.varve.metadata.command.CommandBody.TopicToCreate;
 import io.varve.metadata.command.MetadataCommand;
+import io.varve.metadata.command.StoreCheck;
 import io.varve.metadata.controller.ControllerSettings;
 import io.varve.metadata.image.MetadataDelta;
 import io.varve.metadata.image.MetadataImage;
@@ -37,6 +38,7 @@ import io.varve.simulation.engine.NetStream;
 import io.varve.simulation.engine.NodeProcess;
 import io.varve.simulation.engine.SimRandom;
 import io.varve.simulation.engine.StreamHandler;
+import io.varve.simulation.tiering.TierChecks;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -219,6 +221,10 @@ final class ControlPlane {
         return source;
     }
 
+    boolean isActive() {
+        return here != null && here.isActive();
+    }
+
     SimVoters voters() {
         return voters;
     }
@@ -237,8 +243,12 @@ final class ControlPlane {
 
     void administer(ClientRequest.Administer request, NodeFront.Reply reply) {
         RequestId id = new RequestId(requester, ++requests);
+        MetadataCommand command =
+                MetadataCommand.unfenced(named(request.body())).once(id).by(request.principal());
         var unused = client.execute(
-                        MetadataCommand.unfenced(named(request.body())).once(id).by(request.principal()))
+                        world.plan().shape().tiering()
+                                ? command.checked(StoreCheck.passed(TierChecks.STORE_ID))
+                                : command)
                 .whenComplete((applied, failure) -> reply.answer(
                         failure == null
                                 ? new ClientAnswer.Administered(applied.result())

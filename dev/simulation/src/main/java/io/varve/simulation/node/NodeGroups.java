@@ -14,7 +14,7 @@ import java.util.Objects;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** The group coordinator of a simulated process, on a loop in virtual time. It passes the node's events on to the coordinators of transactions, queues and MQTT, and to the mirror links, if it has them. */
+/** The group coordinator of a simulated process, on a loop in virtual time. It passes the node's events on to the coordinators of transactions, queues and MQTT, and to the mirror links, if it has them. It also holds the node's tiered storage. */
 final class NodeGroups {
     private final NodeServices node;
     private final GroupCoordinator coordinator;
@@ -26,6 +26,7 @@ final class NodeGroups {
     private @Nullable NodeQueues queues;
     private @Nullable SimMqtt devices;
     private @Nullable NodeLinks links;
+    private @Nullable NodeTiering tiering;
 
     /** @param image the newest that the process has heard of */
     NodeGroups(NodeServices node, Supplier<MetadataImage> image, Loop.Factory loops) {
@@ -66,6 +67,15 @@ final class NodeGroups {
     @Nullable
     NodeLinks links() {
         return links;
+    }
+
+    void attach(NodeTiering attached) {
+        tiering = attached;
+    }
+
+    @Nullable
+    NodeTiering tiering() {
+        return tiering;
     }
 
     SimMqtt mqtt() {

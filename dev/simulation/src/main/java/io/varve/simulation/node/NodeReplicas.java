@@ -13,6 +13,7 @@ import io.varve.replication.Partition;
 import io.varve.replication.PartitionEvents;
 import io.varve.replication.PartitionRuntime;
 import io.varve.replication.PeerPort;
+import io.varve.replication.RemoteLog;
 import io.varve.replication.port.Resignation;
 import io.varve.replication.producer.ProducerMemory;
 import io.varve.simulation.check.MqttChecks;
@@ -21,6 +22,7 @@ import io.varve.storage.DataDirectory;
 import io.varve.storage.LogId;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
@@ -31,6 +33,7 @@ final class NodeReplicas implements NodeFacts, PartitionEvents {
     private static final int ONE_IN_TRIM = 12;
 
     private final NodeServices node;
+    private final boolean isTiering;
     private final List<VirtualLoop> virtual;
     private final LoopGroup loops;
     private final ReplicaWatch watch;
@@ -61,6 +64,7 @@ final class NodeReplicas implements NodeFacts, PartitionEvents {
 
     NodeReplicas(NodeServices node, DataDirectory directory, Process process, SimHost host) {
         this.node = node;
+        this.isTiering = host.isTiering();
         this.producerMemory = host.newProducerMemory();
         this.virtual = process.virtual();
         this.watch = new ReplicaWatch(node.nodeId(), directory, node.events(), host);
@@ -76,7 +80,7 @@ final class NodeReplicas implements NodeFacts, PartitionEvents {
                 directory,
                 new PartitionRuntime(loops, disk, ReplicaWatch.HEAP, this, this, process.peers(), watch),
                 damaged,
-                TightLimits::topic,
+                isTiering ? TightLimits::configuredTopic : TightLimits::topic,
                 now -> {
                     image = now;
                     process.onChange().accept(now);
@@ -143,7 +147,8 @@ final class NodeReplicas implements NodeFacts, PartitionEvents {
     void maintain(long nowMillis, SimRandom random) {
         for (HostedReplica each : watch.all()) {
             Partition partition = each.partition();
-            boolean isKept = partition.name().startsWith("__")
+            boolean isKept = isTiering // Its scenario has an operator for trims.
+                    || partition.name().startsWith("__")
                     || partition
                             .name()
                             .equals(MqttChecks.TOPIC + "-" + partition.id().partition());
@@ -197,6 +202,12 @@ final class NodeReplicas implements NodeFacts, PartitionEvents {
     @Override
     public long nextSession() {
         return ++sessions;
+    }
+
+    @Override
+    public RemoteLog.Opener remoteLogs() {
+        return (local, reconciles) ->
+                Objects.requireNonNull(node.groups().tiering()).open(local, reconciles);
     }
 
     // ---- what they tell it

@@ -171,6 +171,9 @@ final class RunningNode implements NodeServices, BrokerSession.Owner, PushDepend
         if (world.plan().shape().mirroring()) {
             groups.attach(new NodeLinks(host, world, this, control, this::openLoop));
         }
+        if (world.plan().shape().tiering()) {
+            groups.attach(new NodeTiering(host, world, this, control, this::openLoop));
+        }
         directory.onOffline(cause -> loop.post("directory offline", this::directoryFailed));
         replicas.watch().tellAllRecovered();
         world.network().listen(host.nodeId(), this::accept);
@@ -186,7 +189,7 @@ final class RunningNode implements NodeServices, BrokerSession.Owner, PushDepend
         every(TICK_NANOS, "tick", this::tick);
         every(CHECKPOINT_NANOS, "checkpoint", this::checkpoint);
         if (world.plan().shape().endNanos() > 0) { // A scripted run has no end, and its records must stay.
-            every(RETENTION_NANOS, "retention", this::maintain);
+            every(RETENTION_NANOS / (world.plan().shape().tiering() ? 3 : 1), "retention", this::maintain);
         }
         if (host.hasRot()) {
             beginScrub();

@@ -12,6 +12,7 @@ import io.varve.simulation.check.Stop;
 import io.varve.simulation.engine.NodeProcess;
 import io.varve.simulation.engine.SimRandom;
 import io.varve.simulation.mirror.SourceCluster;
+import io.varve.simulation.tiering.TierChecks;
 import io.varve.storage.DataDirectory;
 import io.varve.storage.DirectoryIdentity;
 import io.varve.storage.LogException;
@@ -57,6 +58,7 @@ public final class SimHost {
     private boolean absent;
     private boolean nextRelease;
     private @Nullable SourceCluster source;
+    private @Nullable TierChecks tiers;
 
     SimHost(int nodeId, NodeWorld world, NodeProcess process) {
         this.nodeId = nodeId;
@@ -68,6 +70,7 @@ public final class SimHost {
         this.upgraded = world.plan().shape().mqtt()
                 || world.plan().shape().healing()
                 || world.plan().shape().mirroring()
+                || world.plan().shape().tiering()
                 || world.random().stream("release").nextInt(4) > 0;
     }
 
@@ -115,6 +118,19 @@ public final class SimHost {
 
     SourceCluster source() {
         return Objects.requireNonNull(source);
+    }
+
+    /** Its processes use the bucket that these checks watch. */
+    void connect(TierChecks checks) {
+        tiers = checks;
+    }
+
+    boolean isTiering() {
+        return tiers != null;
+    }
+
+    TierChecks tiers() {
+        return Objects.requireNonNull(tiers);
     }
 
     ClientDoor clientDoor() {

@@ -95,6 +95,24 @@ final class TightLimits {
                 new ReplicaSettings(nodeId, durability, false, normal.maxBatchBytes(), STAGED_BYTES_MAX));
     }
 
+    /** The settings that a user's topic has configured, but with small segments. */
+    static TopicSettings configuredTopic(TopicImage topic, int nodeId) {
+        if (topic.internal()) {
+            return topic(topic, nodeId);
+        }
+        TopicSettings normal = TopicSettings.of(topic, nodeId);
+        LogSettings log = new LogSettings(
+                topic.durability(),
+                normal.log().compaction().enabled() ? SEGMENT_BYTES / 3 : SEGMENT_BYTES,
+                SEGMENT_AGE,
+                0,
+                normal.log().maxBatchBytes(),
+                normal.log().retentionBytes(),
+                normal.log().retentionMillis(),
+                normal.log().compaction());
+        return new TopicSettings(topic.id(), topic.configs(), log, normal.replica());
+    }
+
     /** In some runs, there is room for little more than the producers that write all the time. */
     static ProducerMemory producerMemory(FaultPlan plan) {
         if (!plan.hasTinyProducerMemory()) {

@@ -46,15 +46,16 @@ public record SeedResult(@Nullable Failure failure, Stats stats, long traceHash)
         }
     }
 
-    /** The maps say how often each kind of event of transactions, of queues, of MQTT, of healing and of mirroring occurred, by its name in the report. */
+    /** The maps say how often each kind of event of transactions, of queues, of MQTT, of healing, of mirroring and of tiering occurred, by its name in the report. */
     public record Traffic(
             long acknowledgedBatches,
             Map<String, Long> transactions,
             Map<String, Long> queues,
             Map<String, Long> mqtt,
             Map<String, Long> healing,
-            Map<String, Long> mirroring) {
-        public static final Traffic NONE = new Traffic(0, Map.of(), Map.of(), Map.of(), Map.of(), Map.of());
+            Map<String, Long> mirroring,
+            Map<String, Long> tiering) {
+        public static final Traffic NONE = new Traffic(0, Map.of(), Map.of(), Map.of(), Map.of(), Map.of(), Map.of());
     }
 
     /** How often leaders waited for push credit, and how many messages a full queue refused. */

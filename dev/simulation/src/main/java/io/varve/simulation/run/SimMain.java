@@ -72,6 +72,11 @@ public final class SimMain implements Callable<Integer> {
     @Option(names = "--mirroring", description = "mirror a model of a Kafka cluster, with promotions and failback")
     private boolean mirroring;
 
+    @Option(
+            names = "--tiering",
+            description = "upload to an object store with faults, read from it, and restore from it")
+    private boolean tiering;
+
     @Option(names = "--keep-going", description = "continue after a seed fails, and list all failed seeds")
     private boolean keepGoing;
 
@@ -96,6 +101,11 @@ public final class SimMain implements Callable<Integer> {
     @Override
     public Integer call() throws IOException, InterruptedException {
         boolean hasMoreClients = members > 0 || Boolean.TRUE.equals(transactions) || Boolean.TRUE.equals(queues);
+        if (tiering && (mirroring || healing || mqtt || hasMoreClients)) {
+            out.println(
+                    "error: --tiering cannot be combined with --mirroring, --healing, --mqtt, --members, --transactions or --queues");
+            return 2;
+        }
         if (mirroring && (healing || mqtt || hasMoreClients)) {
             out.println(
                     "error: --mirroring cannot be combined with --healing, --mqtt, --members, --transactions or --queues");
@@ -127,6 +137,9 @@ public final class SimMain implements Callable<Integer> {
     }
 
     private Shape shape(long ofSeed) {
+        if (tiering) {
+            return Shape.TIERING;
+        }
         if (healing || mirroring) {
             return healing ? Shape.HEALING : Shape.MIRRORING;
         }
@@ -187,7 +200,7 @@ public final class SimMain implements Callable<Integer> {
         out.println("again with: dev/sim --seed " + found.plan().seed() + (members == 0 ? "" : " --members " + members)
                 + (transactions == null ? "" : transactions ? " --transactions" : " --no-transactions")
                 + (queues == null ? "" : queues ? " --queues" : " --no-queues") + (mqtt ? " --mqtt" : "")
-                + (healing ? " --healing" : "") + (mirroring ? " --mirroring" : ""));
+                + (healing ? " --healing" : "") + (mirroring ? " --mirroring" : "") + (tiering ? " --tiering" : ""));
     }
 
     private static String text(Campaign.Failed failed) {

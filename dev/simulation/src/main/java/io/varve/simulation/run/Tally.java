@@ -23,6 +23,7 @@ final class Tally {
     private final Map<String, Long> mqtt = new TreeMap<>(); // guarded by this
     private final Map<String, Long> healing = new TreeMap<>(); // guarded by this
     private final Map<String, Long> mirroring = new TreeMap<>(); // guarded by this
+    private final Map<String, Long> tiering = new TreeMap<>(); // guarded by this
     private double virtualSeconds; // guarded by this
     private long events; // guarded by this
 
@@ -34,6 +35,7 @@ final class Tally {
         stats.traffic().mqtt().forEach((what, count) -> mqtt.merge(what, count, Long::sum));
         stats.traffic().healing().forEach((what, count) -> healing.merge(what, count, Long::sum));
         stats.traffic().mirroring().forEach((what, count) -> mirroring.merge(what, count, Long::sum));
+        stats.traffic().tiering().forEach((what, count) -> tiering.merge(what, count, Long::sum));
         virtualSeconds += stats.virtualNanos() / NANOS;
         events += stats.events();
     }
@@ -104,6 +106,7 @@ final class Tally {
         addCounts(lines, "MQTT", mqtt);
         addCounts(lines, "healing", healing);
         addCounts(lines, "mirroring", mirroring);
+        addCounts(lines, "tiering", tiering);
         lines.add("faults per 100 seeds: "
                 + faults.entrySet().stream()
                         .map(e -> String.format(Locale.ROOT, "%s %.0f", e.getKey(), 100.0 * e.getValue() / all.size()))

@@ -41,7 +41,7 @@ import picocli.CommandLine.Parameters;
 final class PlantedBugs implements Callable<Integer> {
     private static final Pattern FAILED = Pattern.compile(
             "(?m)^FAILED: seed (?<seed>\\d+), step \\d+, (?<invariant>\\w+)\n +(?:\\k<invariant>:? )?(?<text>.*)$");
-    private static final Pattern SENTENCE = Pattern.compile("(?m)^.*\\b[ILMPQTX]\\d+\\b.*$");
+    private static final Pattern SENTENCE = Pattern.compile("(?m)^.*\\b[ILMOPQTX]\\d+\\b.*$");
     private static final String ROW = "%-42s %-10s %.170s%n";
 
     @Parameters(

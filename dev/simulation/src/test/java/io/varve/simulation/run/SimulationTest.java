@@ -27,6 +27,7 @@ class SimulationTest {
     private static final long QUICK_MQTT_SEEDS = 4;
     private static final long QUICK_HEALING_SEEDS = 6;
     private static final long QUICK_MIRRORING_SEEDS = 6;
+    private static final long QUICK_TIERING_SEEDS = 6;
     private static final int SEEDS_AT_A_TIME = 20;
     private static final int THREADS = 2;
 
@@ -56,6 +57,11 @@ class SimulationTest {
     @Tag("slow")
     void shouldKeepTheInvariantsOfMirroringWithFurtherSeeds() throws InterruptedException {
         runSeeds(seed -> Shape.MIRRORING, QUICK_MIRRORING_SEEDS + 1, SEEDS_AT_A_TIME);
+    }
+
+    @Test
+    void shouldKeepTheInvariantsOfTieringWithTheFirstSeeds() throws InterruptedException {
+        runSeeds(seed -> Shape.TIERING, 1, QUICK_TIERING_SEEDS);
     }
 
     @Test
@@ -103,6 +109,7 @@ class SimulationTest {
             Shape shape = switch (line.substring(line.lastIndexOf(' ') + 1)) {
                 case "healing" -> Shape.HEALING;
                 case "mirroring" -> Shape.MIRRORING;
+                case "tiering" -> Shape.TIERING;
                 case "mqtt" -> Shape.MQTT;
                 default ->
                     Shape.USUAL.withTransactions(line.contains(" transactions")).withQueues(line.endsWith(" queues"));

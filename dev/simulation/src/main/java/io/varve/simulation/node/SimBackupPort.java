@@ -1,0 +1,177 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.simulation.node;
+
+import com.google.protobuf.Int64Value;
+import com.google.protobuf.Message;
+import io.varve.broker.checkpoint.GroupOffsets;
+import io.varve.broker.checkpoint.OffsetCopy;
+import io.varve.broker.error.BrokerException;
+import io.varve.broker.error.Futures;
+import io.varve.broker.group.CheckpointCalls;
+import io.varve.broker.peer.LeaderRouter;
+import io.varve.loop.Loop;
+import io.varve.metadata.Controller;
+import io.varve.metadata.image.MetadataImage;
+import io.varve.proto.internal.v1.ForwardGroupCallRequest;
+import io.varve.proto.v1.ErrorReason;
+import io.varve.proto.v1.Isolation;
+import io.varve.proto.v1.OffsetQuery;
+import io.varve.replication.AppendResult;
+import io.varve.replication.CopyAppend;
+import io.varve.replication.LeaderState;
+import io.varve.replication.OffsetAnswer;
+import io.varve.replication.Partition;
+import io.varve.replication.ReadIsolation;
+import io.varve.replication.RejectReason;
+import io.varve.storage.Chunk;
+import io.varve.storage.LogId;
+import io.varve.storage.RetentionClock;
+import io.varve.tiering.backup.BackupPort;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+
+/** Serves the backups of a simulated process. Its calls to other nodes cross the simulated network. The cluster has one group and no queues. */
+final class SimBackupPort implements BackupPort {
+    private static final Duration TIMEOUT = Duration.ofSeconds(2);
+    private static final Int64Value NO_OFFSET = Int64Value.of(UNKNOWN);
+
+    private final RunningNode node;
+    private final ControlPlane control;
+    private final LeaderRouter router;
+    private final Loop loop;
+    private final CheckpointCalls groups;
+    private final RetentionClock retentionClock = new RetentionClock(RetentionClock.UNKNOWN);
+
+    SimBackupPort(RunningNode node, ControlPlane control, LeaderRouter router, Loop loop) {
+        this.node = node;
+        this.control = control;
+        this.router = router;
+        this.loop = loop;
+        this.groups = new CheckpointCalls(node.groups().coordinator(), router);
+    }
+
+    @Override
+    public int nodeId() {
+        return node.nodeId();
+    }
+
+    @Override
+    public MetadataImage image() {
+        return router.image();
+    }
+
+    @Override
+    public Controller controller() {
+        return control.controller();
+    }
+
+    @Override
+    public boolean isActiveController() {
+        return control.isActive();
+    }
+
+    @Override
+    public long retentionMillis() {
+        return retentionClock.read(loop.nowMillis(), loop.nowNanos());
+    }
+
+    @Override
+    public CompletableFuture<List<Long>> offsets(List<OffsetQuery> queries) {
+        return Futures.all(queries.stream()
+                .map(query -> router.toPartition(query.getTopic(), query.getPartition(), true)
+                        .call(
+                                query,
+                                Int64Value.class,
+                                TIMEOUT,
+                                LeaderRouter.Effect.QUERY,
+                                same -> bounded(offset(same)))
+                        .exceptionally(failure -> NO_OFFSET)
+                        .thenApply(Int64Value::getValue))
+                .toList());
+    }
+
+    CompletableFuture<? extends Message> answer(Message request) {
+        return request instanceof OffsetQuery query ? offset(query) : groups.answer((ForwardGroupCallRequest) request);
+    }
+
+    private CompletableFuture<Int64Value> offset(OffsetQuery query) {
+        Partition partition = node.image()
+                .topic(query.getTopic())
+                .map(topic -> node.partition(new LogId(topic.id(), query.getPartition())))
+                .orElse(null);
+        if (partition == null) {
+            return CompletableFuture.completedFuture(NO_OFFSET);
+        }
+        boolean isCommitted = query.getIsolation() == Isolation.ISOLATION_READ_COMMITTED;
+        return (query.getBeginning()
+                        ? partition.beginning()
+                        : partition.end(isCommitted ? ReadIsolation.COMMITTED : ReadIsolation.UNCOMMITTED))
+                .thenApply(answer ->
+                        answer instanceof OffsetAnswer.Found found ? Int64Value.of(found.offset()) : NO_OFFSET);
+    }
+
+    private <T> CompletableFuture<T> bounded(CompletableFuture<T> call) {
+        if (!call.isDone()) {
+            loop.schedule(
+                    TIMEOUT.toNanos(),
+                    () -> call.completeExceptionally(new BrokerException(
+                            ErrorReason.ERROR_REASON_REQUEST_TIMED_OUT, "this cluster did not answer")));
+        }
+        return call;
+    }
+
+    @Override
+    public CompletableFuture<List<GroupOffsets>> readAllGroups(Set<String> topics) {
+        return readGroup(TieringTraffic.GROUP, false).thenApply(group -> {
+            if (!group.problem().isEmpty()) {
+                throw new BrokerException(ErrorReason.ERROR_REASON_COORDINATOR_NOT_AVAILABLE, group.problem());
+            }
+            return List.of(group.only(partition -> topics.contains(partition.topic())));
+        });
+    }
+
+    @Override
+    public CompletableFuture<GroupOffsets> readGroup(String name, boolean isQueue) {
+        return bounded(groups.read(List.of(name))).thenApply(found -> found.get(0));
+    }
+
+    @Override
+    public CompletableFuture<String> commit(OffsetCopy copy) {
+        return bounded(groups.commit(List.of(copy))).thenApply(results -> results.get(0));
+    }
+
+    @Override
+    public CompletableFuture<Optional<LeaderState>> leaderState(LogId log) {
+        Partition partition = node.partition(log);
+        return partition == null ? CompletableFuture.completedFuture(Optional.empty()) : partition.leaderState();
+    }
+
+    @Override
+    public CompletableFuture<AppendResult> append(LogId log, int leaderEpoch, List<ByteBuffer> batches) {
+        Partition partition = node.partition(log);
+        if (partition == null) {
+            return CompletableFuture.completedFuture(
+                    new AppendResult.Rejected(RejectReason.NOT_LEADER_OR_FOLLOWER, "not here"));
+        }
+        CompletableFuture<AppendResult> result = new CompletableFuture<>();
+        List<Chunk> chunks = batches.stream()
+                .map(batch -> Chunk.copyOf(batch, ReplicaWatch.HEAP))
+                .toList();
+        partition.appendCopy(
+                new CopyAppend(chunks, leaderEpoch, loop.nowNanos() + TIMEOUT.toNanos(), result::complete));
+        return result;
+    }
+
+    @Override
+    public CompletableFuture<OffsetAnswer> trim(LogId log, int leaderEpoch, long offset) {
+        Partition partition = node.partition(log);
+        return partition == null
+                ? CompletableFuture.completedFuture(
+                        new OffsetAnswer.Refused(RejectReason.NOT_LEADER_OR_FOLLOWER, "not here"))
+                : partition.trimCopy(offset, leaderEpoch);
+    }
+}

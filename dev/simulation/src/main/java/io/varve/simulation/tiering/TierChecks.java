@@ -1,0 +1,393 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.simulation.tiering;
+
+import io.varve.group.machine.GroupRecord;
+import io.varve.metadata.image.MetadataImage;
+import io.varve.metadata.image.PartitionImage;
+import io.varve.metadata.image.RemotePrefix;
+import io.varve.metadata.image.TopicImage;
+import io.varve.metadata.machine.Generations;
+import io.varve.proto.Uuids;
+import io.varve.proto.tiering.v1.StoreIdentity;
+import io.varve.replication.OffsetAnswer;
+import io.varve.replication.Partition;
+import io.varve.replication.TierStatus;
+import io.varve.simulation.check.BatchId;
+import io.varve.simulation.check.BatchSeen;
+import io.varve.simulation.check.Checker;
+import io.varve.simulation.check.UserLogs;
+import io.varve.simulation.check.Violation;
+import io.varve.simulation.engine.FaultPlan;
+import io.varve.simulation.engine.Scheduler;
+import io.varve.simulation.engine.SimRandom;
+import io.varve.simulation.mirror.Batch;
+import io.varve.storage.LogId;
+import io.varve.tiering.format.Formats;
+import io.varve.tiering.format.Keys;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.LongSummaryStatistics;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** Owns the bucket, follows the committed logs and metadata, and checks I52 and L14. Its parts check I53 to I56. */
+public final class TierChecks implements UserLogs.Observer {
+    public static final UUID STORE_ID = new UUID(1, 1);
+    public static final Duration DELETE_DELAY = Duration.ofSeconds(6);
+
+    /**
+     * The time.
+     *
+     * @param trueMillis that of a wall clock without faults
+     * @param nodeMillis that of the nodes' wall clocks; any time if they jump
+     */
+    public record Clocks(Scheduler scheduler, LongSupplier trueMillis, Supplier<LongSummaryStatistics> nodeMillis) {}
+
+    final BucketChecks bucketChecks = new BucketChecks(this);
+    final Bucket bucket;
+    final Bucket wrongBucket;
+    private final Checker checker;
+    private final Clocks clocks;
+    private final StoreFaults faults;
+    private final RestoreChecks restores;
+    private final Map<LogId, TierLog> logs = new LinkedHashMap<>();
+    private final Map<String, Long> counts = new TreeMap<>();
+    private final Set<UUID> recovered = new HashSet<>();
+    private MetadataImage image = MetadataImage.EMPTY;
+    private List<TierLog> liveLogs = List.of();
+
+    public TierChecks(Checker checker, Clocks clocks, SimRandom random, FaultPlan plan) {
+        this.checker = checker;
+        this.clocks = clocks;
+        this.bucket = new Bucket(clocks.trueMillis(), bucketChecks);
+        this.wrongBucket = new Bucket(clocks.trueMillis(), new Bucket.Watcher() {
+            @Override
+            public void writing(String key, byte[] bytes) {
+                deleting(key);
+            }
+
+            @Override
+            public void deleting(String key) {
+                if (Keys.parseTopic(key) != null) {
+                    fail("I56", "the cluster changes " + key + " in the wrong bucket");
+                }
+            }
+        });
+        bucket.plant(Keys.STORE, identity(STORE_ID));
+        if (random.nextBoolean()) {
+            wrongBucket.plant(Keys.STORE, identity(new UUID(2, 2)));
+        }
+        this.faults = new StoreFaults(this, clocks.scheduler(), random, plan.shape());
+        this.restores = new RestoreChecks(this, plan);
+        checker.userLogs().observe(this);
+        checker.userLogs().expectCompaction();
+    }
+
+    private static byte[] identity(UUID id) {
+        return Formats.encode(
+                Formats.Type.STORE,
+                StoreIdentity.newBuilder().setStoreId(Uuids.toBytes(id)).build());
+    }
+
+    public StoreFaults faults() {
+        return faults;
+    }
+
+    public RestoreChecks restores() {
+        return restores;
+    }
+
+    public void count(String what) {
+        counts.merge(what, 1L, Long::sum);
+    }
+
+    public Map<String, Long> counts() {
+        return counts;
+    }
+
+    public void fail(String invariant, String text) {
+        checker.broken(invariant, new LogId(STORE_ID, 0), text);
+    }
+
+    void fail(String invariant, TierLog log, String text) {
+        checker.broken(invariant, log.id, log + " " + text);
+    }
+
+    /** Runs a check on a result. A future would swallow what the check throws. */
+    public <T> void whenDone(CompletableFuture<T> result, Consumer<T> check) {
+        var unused = result.thenAccept(value -> {
+            try {
+                check.accept(value);
+            } catch (RuntimeException e) {
+                checker.groups().threw(0, "checking a result", e);
+            }
+        });
+    }
+
+    long trueMillis() {
+        return clocks.trueMillis().getAsLong();
+    }
+
+    long latestMillis() {
+        return clocks.nodeMillis().get().getMax();
+    }
+
+    long earliestMillis() {
+        return clocks.nodeMillis().get().getMin();
+    }
+
+    TierLog log(LogId id) {
+        return Objects.requireNonNull(logs.get(id));
+    }
+
+    /** Returns the partitions that clients may use. */
+    List<TierLog> liveLogs() {
+        return liveLogs;
+    }
+
+    /** Returns the committed end offset. */
+    public long endOffset(LogId id) {
+        return log(id).history.endOffset();
+    }
+
+    // ---- metadata
+
+    @Override
+    public void imageCommitted(MetadataImage now) {
+        if (Generations.of(now.index()) > Generations.of(image.index())) { // O15
+            now.topics().all().stream().filter(TopicImage::isTiered).forEach(topic -> recovered.add(topic.id()));
+        }
+        image = now;
+        bucketChecks.imageCommitted(now);
+        List<TierLog> live = new ArrayList<>();
+        for (TopicImage topic : now.topics().all()) {
+            for (PartitionImage p : topic.internal() ? List.<PartitionImage>of() : topic.partitions()) {
+                TierLog log = logs.computeIfAbsent(new LogId(topic.id(), p.partition()), id -> new TierLog(id, topic));
+                boolean wasRestoring = log.topic.isRestoring();
+                log.topic = topic;
+                log.noteElection();
+                restores.topicSeen(topic);
+                if (!isHeld(topic)) {
+                    log.expiredBeforeHold = -1;
+                } else if (log.expiredBeforeHold < 0) {
+                    log.expiredBeforeHold = log.expiredOffset(log.history, latestMillis());
+                }
+                if (wasRestoring && !topic.isRestoring()) {
+                    restores.finished(log);
+                }
+                if (!topic.isRestoring()) {
+                    live.add(log);
+                }
+            }
+        }
+        liveLogs = live;
+    }
+
+    /** The scenario's operator ends only the hold of a restore. */
+    private boolean isHeld(TopicImage topic) {
+        return topic.restore().isPresent()
+                ? !restores.isReleased(topic)
+                : topic.isTiered() && recovered.contains(topic.id());
+    }
+
+    // ---- logs
+
+    @Override
+    public void appended(LogId id, BatchSeen batch, ByteBuffer bytes, boolean isFromProducer) {
+        log(id).uncommittedBytes += bytes.remaining();
+    }
+
+    @Override
+    public void committed(LogId id, BatchSeen seen, ByteBuffer bytes) {
+        TierLog log = log(id);
+        Batch batch = History.below(Batch.of(bytes, seen.baseOffset(), seen.leaderEpoch()), seen.endOffset());
+        log.noteElection();
+        Backup backup = log.isCompacted() ? null : backup(log);
+        if (backup == null || batch.baseOffset() >= backup.endOffset()) {
+            log.uncommittedBytes = Math.max(0, log.uncommittedBytes - bytes.remaining());
+        } else if (!backup.history().has(batch) && batch.endOffset() > backup.startOffset() && !mayConflict(log)) {
+            fail(
+                    "I52",
+                    log,
+                    "commits " + batch + " in place of uploaded records, which end at offset " + backup.endOffset());
+        }
+        log.history.add(batch);
+        log.endsByMillis.put(trueMillis(), batch.endOffset());
+    }
+
+    private boolean mayConflict(TierLog log) {
+        log.mayConflict |= bucketChecks.wasManifestHidden(log.topic.remotePrefix(), log.id.partition()) && log.wasCut();
+        return log.mayConflict;
+    }
+
+    @Override
+    public void cut(LogId id, long endOffset) {
+        log(id).cutTo(endOffset);
+    }
+
+    private @Nullable Backup backup(TierLog log) {
+        return log.topic.usesRemotePrefix() ? bucketChecks.backup(log.topic.remotePrefix(), log.id.partition()) : null;
+    }
+
+    long remoteEnd(TierLog log) {
+        Backup backup = backup(log);
+        return backup == null ? 0 : backup.endOffset();
+    }
+
+    /** Returns the highest log start that a client may see. Disabling tiering gives up the records that were uploaded. */
+    long startOffset(TierLog log) {
+        for (int number = 0; number < log.topic.remotePrefix().number() && !log.isCompacted(); number++) {
+            Backup removed = bucketChecks.backup(new RemotePrefix(log.id.topicId(), number), log.id.partition());
+            log.startOffset = Math.max(log.startOffset, removed == null ? 0 : removed.endOffset());
+        }
+        return log.startOffset;
+    }
+
+    /** Returns the highest log start that a leader may show. During an outage, it expires records without telling anyone (O8). */
+    long deletableOffset(TierLog log) {
+        return Math.max(startOffset(log), log.expiredOffset(log.history, latestMillis()));
+    }
+
+    @Override
+    public void startDecided(LogId id, long offset) {
+        TierLog log = log(id);
+        if (log.isCompacted() || offset > remoteEnd(log)) { // O6, O16
+            startMoves(
+                    log, log.history, offset, "the local log, which is uploaded below offset " + remoteEnd(log) + ",");
+        }
+    }
+
+    /** I52: only trims and the total retention delete the last copy of a record. */
+    void startMoves(TierLog log, History history, long offset, String what) {
+        if (offset > startOffset(log)) {
+            long allowed =
+                    Math.max(Math.max(log.startOffset, log.requestedTrim), log.expiredOffset(history, latestMillis()));
+            if (offset > allowed) {
+                fail(
+                        "I52",
+                        log,
+                        "lets " + what + " start at offset " + offset + ", but only the records below " + allowed
+                                + " are trimmed or expired");
+            }
+            log.startOffset = offset;
+        }
+    }
+
+    void trimmed(TierLog log, OffsetAnswer.Found answer) {
+        count("trims");
+        checker.trimmed(log.id, answer.leaderEpoch(), answer.offset());
+        if (answer.leaderEpoch()
+                >= log.topic.partitions().get(log.id.partition()).lastUncleanEpoch()) {
+            log.acknowledgedTrim = Math.max(log.acknowledgedTrim, answer.offset());
+            log.trimEpoch = Math.max(log.trimEpoch, answer.leaderEpoch());
+        }
+    }
+
+    /** The leader on this node is about to reset its log to this remote end (O5). */
+    public void resetting(int node, LogId id, int leaderEpoch, int prefixNumber, long offset) {
+        TierLog log = log(id);
+        Backup backup = bucketChecks.backup(new RemotePrefix(id.topicId(), prefixNumber), id.partition());
+        if (backup == null || offset > backup.endOffset()) {
+            fail("I52", log, "resets its log to offset " + offset + ", which is not uploaded");
+            return;
+        }
+        History past = backup.history().prefix(offset);
+        Batch last = log.history.at(log.history.endOffset() - 1);
+        boolean isCurrent = log.topic.partitions().get(id.partition()).leaderEpoch() == leaderEpoch;
+        if (isCurrent
+                && last != null
+                && !past.has(last)
+                && log.history.undecided().isEmpty()) {
+            fail(
+                    "I52",
+                    log,
+                    "resets its log to offset " + offset + " and gives up " + last + ", although it lacks no marker");
+        }
+        past.undecided().stream()
+                .filter(batch ->
+                        batch.endOffset() > backup.startOffset() && !log.uncertain.contains(batch.baseOffset()))
+                .findFirst()
+                .ifPresent(batch ->
+                        fail("I55", log, "resets its log to offset " + offset + ", and leaves " + batch + " open"));
+        List<BatchSeen> seen = new ArrayList<>();
+        for (Batch batch : past.between(0, offset)) {
+            long batchId = BatchId.of(batch.bytes(), 0);
+            checker.userLogs().staged(batchId, batch.bytes());
+            seen.add(new BatchSeen(batch.baseOffset(), batch.endOffset(), History.epochOf(batch), batchId));
+        }
+        checker.userLogs().resetting(node, id, seen);
+        count("resets to the remote end");
+    }
+
+    @Override
+    public void offsetCommitted(GroupRecord.Position position) {
+        restores.offsetCommitted(position);
+    }
+
+    @Override
+    public void offsetsCut(String group, List<GroupRecord> remaining) {
+        restores.offsetsLost();
+    }
+
+    // ---- liveness
+
+    /** Returns the partitions whose appends may not wait for the store, with their committed ends (I56). */
+    public Map<LogId, Long> independentEnds() {
+        Map<LogId, Long> ends = new TreeMap<>();
+        for (TierLog log : liveLogs) {
+            int uncleanEpoch = log.topic.partitions().get(log.id.partition()).lastUncleanEpoch();
+            Batch last = log.history.at(log.history.endOffset() - 1);
+            if (log.isCompacted()
+                    || uncleanEpoch == 0
+                    || (last != null && History.epochOf(last) > uncleanEpoch)) { // O5
+                ends.put(log.id, log.history.endOffset());
+            }
+        }
+        return ends;
+    }
+
+    /** Returns what the uploads, sweeps and purges have not achieved yet (L14), or null. */
+    public @Nullable Violation missing(Replicas replicas) {
+        if (!faults.haveEnded()) {
+            return new Violation("L14", null, "the store still has faults");
+        }
+        for (TierLog log : liveLogs) {
+            Partition leader = replicas.leader(log.id);
+            TierStatus status = leader == null ? null : leader.tierStatus().orElse(null);
+            String lack = log.topic.isTiered() ? lack(log, status) : null;
+            if (lack != null) {
+                return new Violation("L14", log.id, log + " " + lack + "; its leader reports " + status);
+            }
+        }
+        String left = image.removedPrefixes().isEmpty()
+                ? bucketChecks.unpurged()
+                : image.removedPrefixes().firstKey().toString();
+        return left == null ? null : new Violation("L14", null, left + " is not purged");
+    }
+
+    private @Nullable String lack(TierLog log, @Nullable TierStatus status) {
+        Backup backup = backup(log);
+        if (status != null && !status.remote().conflict().isEmpty()) {
+            return mayConflict(log) ? null : "has a conflict that nothing explains";
+        } else if (status == null || backup == null) {
+            return "has no manifest, or no leader";
+        } else if (backup.endOffset() != log.history.endOffset()) {
+            return "has committed up to offset " + log.history.endOffset() + ", but its remote end is "
+                    + backup.endOffset();
+        }
+        String orphan = bucketChecks.orphan(log.topic.remotePrefix(), log.id.partition(), backup);
+        return orphan == null ? null : "has the orphan " + orphan;
+    }
+}

@@ -1,0 +1,121 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.simulation.tiering;
+
+import io.varve.metadata.image.TopicImage;
+import io.varve.metadata.topic.TopicConfigCatalog;
+import io.varve.record.BatchHeader;
+import io.varve.simulation.mirror.Batch;
+import io.varve.storage.LogId;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Set;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/** What one partition has committed, and how much of that it may delete. */
+final class TierLog {
+    final LogId id;
+
+    /** The newest committed image of its topic, also after a deletion. */
+    TopicImage topic;
+
+    History history = new History();
+
+    /** The end of {@link #history} by the true time of each commit. */
+    final NavigableMap<Long, Long> endsByMillis = new TreeMap<>();
+
+    /** The base offsets of transactional batches whose marker an unclean election may have lost, so that a second marker can contradict it. */
+    final Set<Long> uncertain = new HashSet<>();
+
+    /** The highest log start that was committed, or that a leader has chosen without the store. */
+    long startOffset;
+
+    /** The highest offset that an operator has asked to trim to. */
+    long requestedTrim;
+
+    /** The last acknowledged trim since the last unclean election, and its leader epoch. */
+    long acknowledgedTrim;
+
+    int trimEpoch;
+
+    /** The bytes that leaders have appended but not committed, which count for their retention. */
+    long uncommittedBytes;
+
+    /** What had expired when the current hold began (O15, O18); negative without a hold. */
+    long expiredBeforeHold = -1;
+
+    /** Whether something has happened that explains a conflict (O4). */
+    boolean mayConflict;
+
+    private final NavigableMap<Integer, History> abandoned = new TreeMap<>(); // by the epoch of the election
+    private @Nullable History justAbandoned;
+
+    TierLog(LogId id, TopicImage topic) {
+        this.id = id;
+        this.topic = topic;
+    }
+
+    boolean isCompacted() {
+        return TopicConfigCatalog.isCompacted(topic);
+    }
+
+    /** An unclean election or the reset after it has given up the batches from this offset on. */
+    void cutTo(long endOffset) {
+        acknowledgedTrim = 0;
+        if (endOffset < history.endOffset()) {
+            history.between(endOffset, Long.MAX_VALUE)
+                    .forEach(batch -> uncommittedBytes += batch.bytes().remaining());
+            justAbandoned = history;
+            history = history.prefix(endOffset);
+            history.undecided().forEach(batch -> uncertain.add(batch.baseOffset()));
+            mayConflict |= isCompacted(); // O16
+        }
+    }
+
+    /** Attributes the last cut to the newest unclean election of {@link #topic}. */
+    void noteElection() {
+        if (justAbandoned != null) {
+            abandoned.putIfAbsent(topic.partitions().get(id.partition()).lastUncleanEpoch(), justAbandoned);
+            justAbandoned = null;
+        }
+    }
+
+    boolean wasCut() {
+        return !abandoned.isEmpty();
+    }
+
+    /** Returns what the leader of this epoch regards as committed. */
+    History historyOf(int leaderEpoch) {
+        Map.Entry<Integer, History> earlier = abandoned.higherEntry(leaderEpoch);
+        return earlier == null ? history : earlier.getValue();
+    }
+
+    /** Returns the offset below which trims and the total retention allow the deletion of these batches. */
+    long expiredOffset(History of, long nowMillis) {
+        if (expiredBeforeHold >= 0 || isCompacted()) {
+            return Math.max(requestedTrim, expiredBeforeHold);
+        }
+        long millis = TopicConfigCatalog.number(topic, TopicConfigCatalog.RETENTION_MS);
+        long bytes = TopicConfigCatalog.number(topic, TopicConfigCatalog.RETENTION_BYTES);
+        long expired = Math.max(startOffset, requestedTrim);
+        List<Batch> left = of.between(expired, Long.MAX_VALUE);
+        long leftBytes = uncommittedBytes
+                + left.stream().mapToLong(batch -> batch.bytes().remaining()).sum();
+        for (Batch batch : left) {
+            boolean isOld = millis >= 0 && BatchHeader.maxTimestamp(batch.bytes(), 0) <= nowMillis - millis;
+            if (!isOld && (bytes < 0 || leftBytes <= bytes)) {
+                break;
+            }
+            leftBytes -= batch.bytes().remaining();
+            expired = batch.endOffset();
+        }
+        return expired;
+    }
+
+    @Override
+    public String toString() {
+        return topic.name() + "-" + id.partition();
+    }
+}
