@@ -60,6 +60,7 @@ final class RoleTransitions {
     private final Map<LogId, Integer> ledEpochs = new ConcurrentHashMap<>(); // the newest that was logged
     private final BiFunction<TopicImage, Integer, TopicSettings> settingsOf;
     private @Nullable TopicSettings newest; // that were asked for
+    private volatile MetadataImage taken = MetadataImage.EMPTY; // volatile: read by partition loops
 
     RoleTransitions(
             int nodeId,
@@ -82,6 +83,7 @@ final class RoleTransitions {
     /** Takes up a movement of the metadata. The future completes when whoever leads by it takes requests. */
     CompletableFuture<Void> take(MetadataUpdate update, long nowNanos) {
         MetadataImage image = update.image();
+        taken = image;
         departures.look();
         RoleUpdate wanted = roles.onUpdate(update, runtime.node().brokerEpoch());
         if (update.reset()) {
@@ -257,7 +259,11 @@ final class RoleTransitions {
 
     /** P31: nobody was left who was known to hold everything. */
     private void warnOfLoss(Partition partition, PartitionState state) {
-        if (state.lastUncleanEpoch() != state.leaderEpoch()) {
+        // O18: a restore only imitates such an election, and all records of its partitions are in the store.
+        boolean isRestored = taken.topic(partition.id().topicId())
+                .filter(topic -> topic.isRestoring() && topic.isTiered())
+                .isPresent();
+        if (state.lastUncleanEpoch() != state.leaderEpoch() || isRestored) {
             return;
         }
         uncleanElections.increment();

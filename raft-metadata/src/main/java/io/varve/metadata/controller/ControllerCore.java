@@ -241,7 +241,7 @@ public final class ControllerCore {
         if (refusal.isPresent()) {
             completion.failed(new MetadataRejection(refusal.get(), Outcome.OUTCOME_NOT_APPLIED));
         } else if (command.validateOnly()) {
-            completion.applied(new ApplyReply(now.index(), now.term(), TopicRequests.dryRun(now, command.body())));
+            completion.applied(new ApplyReply(now.index(), now.term(), TopicRequests.dryRun(now, command)));
         } else {
             var one = new Pending(command.body(), completion);
             pending.add(one);

@@ -21,14 +21,17 @@ import io.varve.metadata.command.MetadataCommand;
 import io.varve.metadata.command.MirrorCommand;
 import io.varve.metadata.command.MirrorCommand.SetLink;
 import io.varve.metadata.command.MirrorCommand.SyncMirrorTopics;
+import io.varve.metadata.command.StoreCheck;
 import io.varve.metadata.image.CommandResult;
 import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.LinkSpec;
 import io.varve.metadata.image.MetadataRecord.FeatureRecord;
 import io.varve.metadata.machine.World;
+import io.varve.metadata.topic.TieringConfigs;
 import io.varve.proto.v1.ErrorReason;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.OptionalLong;
 import java.util.TreeMap;
 import org.junit.jupiter.api.BeforeEach;
@@ -128,6 +131,18 @@ class PartitionCapacityTest extends ControllerOverLog {
         assertThat(answers).hasExactlyElementsOfTypes(CommandResult.Topics.class, MetadataRejection.class);
         assertThat(report(LIMIT_BYTES).refusedPartitionBytes()).isZero();
         assertThat(fits(create("b", 100, 1))).isTrue();
+    }
+
+    @Test
+    void shouldValidateTheFirstTieredTopicWithItsStoreCheck() {
+        image = image.plus(new FeatureRecord(FeatureRange.TIERING));
+        var spec = NewTopicSpec.of("a", 1, 1, Map.of(TieringConfigs.ENABLE, "true"));
+        var create = TopicRequests.create(List.of(spec), () -> World.uuid("a"), 0);
+
+        core.execute(MetadataCommand.validation(create).checked(StoreCheck.passed(World.uuid("store"))), recorder);
+
+        assertThat(((CommandResult.Topics) answers.get(0)).topics().get(0).error())
+                .isEmpty();
     }
 
     private HeartbeatReply report(long limitBytes) {

@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiPredicate;
@@ -64,6 +65,9 @@ final class Backup {
     /** The restore point of this topic alone. */
     @Nullable
     Round restorePoint;
+
+    /** The rounds that a search has passed over, any of which may be a restore point. */
+    final Set<Round> unreadable = new TreeSet<>();
 
     private final Bucket bucket;
 
@@ -153,7 +157,7 @@ final class Backup {
                                         .thenAccept(
                                                 checkpoint -> found[0] = test.test(round, checkpoint) ? round : null)
                                         .exceptionallyCompose(failure -> Bucket.isDamage(failure)
-                                                ? Bucket.done()
+                                                ? Bucket.done().thenRun(() -> unreadable.add(round))
                                                 : CompletableFuture.failedFuture(failure)))
                 .thenApply(searched -> Optional.ofNullable(found[0]));
     }

@@ -255,8 +255,15 @@ final class Checkpointer {
                                         : CompletableFuture.failedFuture(failure)))
                 .thenCompose(measured -> Backup.commonRestorePoint(bucket, backups))
                 .thenCompose(common -> {
+                    // One bad response must not cost the others the round that they share with that prefix.
+                    if (backups.size() < opened.size()
+                            && backups.stream()
+                                    .allMatch(backup -> backup.rounds.size() <= 2 * settings.checkpointsKept())) {
+                        return Bucket.done();
+                    }
                     Set<Round> restorePoints = new HashSet<>();
                     common.ifPresent(restorePoints::add);
+                    opened.forEach(backup -> restorePoints.addAll(backup.unreadable));
                     backups.forEach(backup -> restorePoints.add(backup.restorePoint));
                     List<String> surplus = backups.stream()
                             .flatMap(backup -> backup.rounds.descendingSet().stream()

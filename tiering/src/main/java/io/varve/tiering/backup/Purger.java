@@ -169,7 +169,7 @@ final class Purger {
             if (newest >= 0 && idleMillis < bucket.settings.idleMillis()) {
                 throw inUse(
                         "prefix " + prefix + " was written " + TimeUnit.MILLISECONDS.toMinutes(Math.max(0, idleMillis))
-                                + " minutes ago, but an unowned prefix must have been idle for "
+                                + " min ago, but an unowned prefix must have been idle for "
                                 + TimeUnit.MILLISECONDS.toHours(bucket.settings.idleMillis())
                                 + " hours",
                         "another cluster may still use it; if none does, try again later");

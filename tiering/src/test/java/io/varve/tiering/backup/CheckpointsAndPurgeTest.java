@@ -78,8 +78,24 @@ class CheckpointsAndPurgeTest {
 
         world.pass(3 * KEPT * INTERVAL);
 
-        assertThat(checkpoints(prices)).hasSize(KEPT);
+        assertThat(checkpoints(prices)).hasSizeLessThanOrEqualTo(2 * KEPT);
         assertThat(checkpoints(orders)).hasSizeGreaterThan(3 * KEPT);
+    }
+
+    @Test
+    void shouldKeepARestorePointThatItCannotReadForAWhile() {
+        long first = world.nowMillis();
+        world.pass(1);
+        world.ends.put("orders:0", 10L);
+        byte[] checkpoint = world.store
+                .objects()
+                .get(Keys.checkpoints(Keys.topic(orders)) + checkpoints(orders).get(0));
+
+        checkpoint[0] ^= 1;
+        world.pass(3 * KEPT * INTERVAL);
+        checkpoint[0] ^= 1;
+
+        assertThat(world.list().get(0).getRestorePointMs()).isEqualTo(first);
     }
 
     @Test
