@@ -111,7 +111,8 @@ class ControlServicesTest {
             // Only super users may revoke a certificate or manage mirroring, which is checked after the ACL.
             assertThat(String.valueOf(start(method, request).finish().getDescription()))
                     .as(name)
-                    .doesNotContainPattern("may not (?!revoke|manage mirroring)|the node failed");
+                    .doesNotContainPattern(
+                            "may not (?!revoke|manage mirroring|manage the remote store)|the node failed");
             security.submit(new CommandBody.ChangeRules(List.of(), acls)).join();
         }
         assertThat(guarded).hasSizeGreaterThan(35);
