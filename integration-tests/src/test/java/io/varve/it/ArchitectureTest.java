@@ -61,9 +61,10 @@ class ArchitectureTest {
             Map.entry("kafka", LISTENER),
             Map.entry("mqtt", LISTENER),
             Map.entry("mirror", LISTENER),
+            Map.entry("tiering", LISTENER),
             Map.entry("client", List.of("proto", "record", "transport")),
-            Map.entry("node", plus(LISTENER, "grpc", "kafka", "mqtt", "mirror")),
-            Map.entry("simulation", plus(CORES, "broker", "client", "mirror", "node")),
+            Map.entry("node", plus(LISTENER, "grpc", "kafka", "mqtt", "mirror", "tiering")),
+            Map.entry("simulation", plus(CORES, "broker", "client", "mirror", "tiering", "node")),
             Map.entry("testkit", List.of("record", "client")),
             Map.entry("testcontainers", List.of()),
             Map.entry("cli", List.of("proto", "client"))));
@@ -197,6 +198,23 @@ class ArchitectureTest {
         onlyIn("org.apache.ratis..", "io.varve.metadata.ratis..");
     }
 
+    @Test
+    void shouldKeepClocksAndChanceOutOfTheSimulatedPartsOfTiering() {
+        check(noClasses()
+                .that()
+                .resideInAPackage("io.varve.tiering..")
+                .and()
+                .resideOutsideOfPackage("io.varve.tiering.store..")
+                .should()
+                .accessTargetWhere(READS_CLOCK_OR_CHANCE)
+                .because("tiering takes the time from its loop, so that a run can be repeated"));
+    }
+
+    @Test
+    void shouldUseTheAwsSdkOnlyInTheStores() {
+        onlyIn("software.amazon..", "io.varve.tiering.store..");
+    }
+
     /** An internal API of Kafka's: whoever takes up a new version of it looks at one package. */
     @Test
     void shouldSeeKafkasCoordinatorInOnePackageOnly() {
@@ -222,7 +240,7 @@ class ArchitectureTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"node", "broker", "grpc", "kafka", "mqtt", "mirror"})
+    @ValueSource(strings = {"node", "broker", "grpc", "kafka", "mqtt", "mirror", "tiering"})
     void shouldHaveNoCyclesBetweenThePackagesOf(String module) {
         check(slices().matching("io.varve." + module + ".(*)..").should().beFreeOfCycles());
         check(noClasses()
