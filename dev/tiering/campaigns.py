@@ -112,7 +112,7 @@ def restore_point_ms(varve: TieredVarve, selection: str) -> int:
 
 
 def wipe_and_restore(run: Run, options: argparse.Namespace) -> None:
-    store, varve = SeaweedFS(run), TieredVarve(run, "Varve", 3)
+    store, varve = SeaweedFS(run), TieredVarve(run, "Varve", options.nodes)
     varve.launch(store.settings)
     store.await_ready()
     start(run, varve)
