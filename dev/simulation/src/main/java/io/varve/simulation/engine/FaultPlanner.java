@@ -105,10 +105,14 @@ public final class FaultPlanner {
         return new FaultPlan(seed, groups ? shape.withMembers(4) : shape, new FaultPlanner(random, shape).draw());
     }
 
-    /** All nodes lose their power once or twice, so that uploaded records of a {@code written} topic are on no disk (O5). */
+    /** Once or twice, all nodes stall in their flushes and then lose their power, so that uploaded records of a {@code written} topic are on no disk (O5). */
     private void addBlackouts(List<Fault> faults) {
         for (long count = random.between(1, 2); count > 0; count--) {
-            long at = random.between(BEGIN_NANOS, shape.faultsEndNanos() - SECOND);
+            long at = random.between(2 * BEGIN_NANOS, shape.faultsEndNanos() - SECOND);
+            long stall = random.between(SECOND, BEGIN_NANOS);
+            for (int node : nodes) {
+                faults.add(new Fault(at - stall, FaultClass.FLUSH_STALL, List.of(node), stall + MILLI, 0));
+            }
             faults.add(new Fault(at, FaultClass.POWER_LOSS, nodes, random.logUniform(20 * MILLI, SECOND), 0));
         }
     }

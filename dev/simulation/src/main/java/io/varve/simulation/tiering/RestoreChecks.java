@@ -34,6 +34,7 @@ public final class RestoreChecks {
     private final Map<LogId, Backup> sources = new HashMap<>(); // by the restored partition
     private final Map<LogId, NavigableMap<Long, Long>> offsets = new HashMap<>(); // of the one group, by true time
     private final Map<String, Set<UUID>> idsByName = new HashMap<>();
+    private final Map<Long, Long> writtenMillis = new HashMap<>(); // the true time of the last write, by round
     private final Set<UUID> released = new HashSet<>();
     private boolean areOffsetsLost;
 
@@ -106,6 +107,7 @@ public final class RestoreChecks {
     /** O17: the high watermarks are read last. A node with stale metadata can read those of another topic with the same name. */
     void checkpointing(RemotePrefix prefix, String key, byte[] bytes) {
         Checkpoint checkpoint = decode(key, bytes);
+        writtenMillis.put(checkpoint.getTimeMs(), checks.trueMillis());
         if (checkpoint.getHighWatermarksCount() == 0
                 || idsByName.getOrDefault(checkpoint.getTopic(), Set.of()).size() > 1) {
             return;
@@ -199,7 +201,8 @@ public final class RestoreChecks {
     private void checkOffset(TierLog log, Backup source, long pointMillis) {
         NavigableMap<Long, Long> original = offsetsOf(source.log().id);
         long restored = at(offsetsOf(log.id), Long.MAX_VALUE);
-        long highest = original.values().stream().reduce(0L, Math::max);
+        long highest = original.headMap(writtenMillis.getOrDefault(pointMillis, Long.MAX_VALUE), true).values().stream()
+                .reduce(0L, Math::max);
         if (!hasFaults && pointMillis > 0) {
             long lowest = at(original, pointMillis - VISIBLE_MILLIS);
             if (restored < lowest && !areOffsetsLost) {

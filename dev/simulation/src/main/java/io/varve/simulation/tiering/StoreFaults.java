@@ -54,7 +54,8 @@ public final class StoreFaults {
                 int node = random.nextInt(3) == 0 || kind == Kind.WRONG_BUCKET
                         ? 1 + random.nextInt(shape.nodes())
                         : ALL_NODES;
-                windows.add(new Window(kind, node, from, to));
+                // Only a process that starts within the window is affected, so that window is long.
+                windows.add(new Window(kind, node, from, kind == Kind.WRONG_BUCKET ? endNanos : to));
                 if (kind == Kind.MISSING_OBJECT) {
                     scheduler.at(from, "an object is missing", () -> hide(to));
                 }

@@ -272,14 +272,13 @@ public final class TierChecks implements UserLogs.Observer {
     /** I52: only trims and the total retention delete the last copy of a record. */
     void startMoves(TierLog log, History history, long offset, String what) {
         if (offset > startOffset(log)) {
-            long allowed =
-                    Math.max(Math.max(log.startOffset, log.requestedTrim), log.expiredOffset(history, latestMillis()));
+            long allowed = Math.max(deletableOffset(log), log.expiredOffset(history, latestMillis()));
             if (offset > allowed) {
                 fail(
                         "I52",
                         log,
                         "lets " + what + " start at offset " + offset + ", but only the records below " + allowed
-                                + " are trimmed or expired");
+                                + " are trimmed or expired under " + log.topic.configs());
             }
             log.startOffset = offset;
         }
@@ -328,7 +327,7 @@ public final class TierChecks implements UserLogs.Observer {
             seen.add(new BatchSeen(batch.baseOffset(), batch.endOffset(), History.epochOf(batch), batchId));
         }
         checker.userLogs().resetting(node, id, seen);
-        count("resets to the remote end");
+        count(log.topic.isRestoring() ? "resets by restores" : "resets after a loss");
     }
 
     @Override
@@ -370,6 +369,9 @@ public final class TierChecks implements UserLogs.Observer {
             if (lack != null) {
                 return new Violation("L14", log.id, log + " " + lack + "; its leader reports " + status);
             }
+        }
+        if (earliestMillis() == 0) {
+            return null; // A wall clock that has jumped back delays a purge beyond the end of the run.
         }
         String left = image.removedPrefixes().isEmpty()
                 ? bucketChecks.unpurged()
