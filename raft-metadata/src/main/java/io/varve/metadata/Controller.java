@@ -323,7 +323,10 @@ public final class Controller {
         if (FeatureLevels.needsMqtt(command.body())
                 || command.body() instanceof MirrorCommand
                 || command.body() instanceof CommandBody.OfTiering) {
-            var refusal = FeatureLevels.refusal(image.get(), command.body());
+            var refusal = FeatureLevels.refusal(image.get(), command.body())
+                    .or(() -> command.body() instanceof MirrorCommand.SetLink set
+                            ? FeatureLevels.configRefusal(image.get(), set)
+                            : Optional.empty());
             if (refusal.isPresent()) {
                 return CompletableFuture.failedFuture(
                         new MetadataRejection(refusal.get(), Outcome.OUTCOME_NOT_APPLIED));

@@ -153,6 +153,30 @@ class TopicGuardsTest {
     }
 
     @Test
+    void shouldNameBothFeatureLevelsAndTheUpgradeWhenTieringIsTooNew() {
+        node.image.plus(new FeatureRecord(FeatureRange.TIERING - 1));
+        create(false, topic("a", 1));
+        var request = AlterTopicConfigsRequest.newBuilder();
+        request.addChangesBuilder().setTopic("a").putSet("remote.storage.enable", "TRUE");
+
+        Error altered = node.broker
+                .admin()
+                .configs()
+                .alterTopicConfigs(ADMIN, request.build())
+                .join()
+                .getResults(0)
+                .getError();
+        Error created = create(false, topic("b", 1).putConfigs("remote.storage.enable", "true"))
+                .get(0)
+                .getError();
+
+        assertThat(List.of(altered, created)).allSatisfy(error -> {
+            assertThat(error.getMessage()).endsWith("needs feature level 11, and the cluster is at level 10");
+            assertThat(error.getHint()).contains("varve cluster upgrade");
+        });
+    }
+
+    @Test
     void shouldNameTheStoredConfigsThatBeginToApplyWhenTieringIsEnabled() {
         create(false, topic("a", 1).putConfigs("local.retention.ms", "1h").putConfigs("local.retention.bytes", "-2"));
         node.image.plus(new RemoteStoreRecord(Optional.of(new UUID(1, 1))));

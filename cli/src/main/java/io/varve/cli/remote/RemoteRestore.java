@@ -122,6 +122,9 @@ final class RemoteRestore extends ReportCommand {
                     topic.getState().name().replace("RESTORE_STATE_", "").toLowerCase(Locale.ROOT));
         }
         return table.render()
+                + (plan.getTopicsList().stream().anyMatch(topic -> topic.getGroups() > 0)
+                        ? "If a queue's dead-letter topic neither exists nor is listed here, the restore creates it empty.\n"
+                        : "")
                 + plan.getOmittedIdsList().stream()
                         .map(id -> "warning: prefix " + id + " is left out, because it has no readable checkpoint\n")
                         .collect(Collectors.joining())

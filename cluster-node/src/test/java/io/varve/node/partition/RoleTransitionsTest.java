@@ -18,7 +18,9 @@ import io.varve.metadata.image.MetadataRecord.PartitionRecord;
 import io.varve.metadata.image.MetadataRecord.TopicModeRecord;
 import io.varve.metadata.image.MetadataRecord.TopicRecord;
 import io.varve.metadata.image.PartitionImage;
+import io.varve.metadata.image.RemotePrefix;
 import io.varve.metadata.image.TopicMode;
+import io.varve.metadata.image.TopicRestore;
 import io.varve.metadata.stream.MetadataUpdate;
 import io.varve.replication.LeaderState;
 import io.varve.replication.LoopGroup;
@@ -45,6 +47,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.slf4j.LoggerFactory;
 
 class RoleTransitionsTest {
@@ -175,6 +179,22 @@ class RoleTransitionsTest {
         assertThat(lines.list)
                 .filteredOn(line -> line.getFormattedMessage().contains("orders-0 epoch 2: became the leader"))
                 .hasSize(1);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"LOADING, 0", "DONE, 1"})
+    void shouldReportLostRecordsUnlessARestoreImitatesTheUncleanElection(
+            TopicRestore.Phase phase, long reported) { // O18
+        var restore = new TopicRestore(new RemotePrefix(new UUID(4, 4), 0), phase);
+        var unclean = partition(0).nextUnclean(partition(0).inSync(), new PartitionImage.Leadership(1, 2));
+
+        take(List.of(
+                new BrokerRecord(self()),
+                topic(Map.of("remote.storage.enable", "true")),
+                new MetadataRecord.TopicRemoteRecord(new RemotePrefix(TOPIC, 0), Optional.of(restore)),
+                new PartitionRecord(TOPIC, unclean)));
+
+        assertThat(transitions.uncleanElections()).isEqualTo(reported);
     }
 
     private PartitionLog log(int partition) {

@@ -2,6 +2,7 @@
 package io.varve.node.partition;
 
 import io.netty.buffer.UnpooledByteBufAllocator;
+import io.varve.broker.fixture.TestRemoteLogs;
 import io.varve.memory.StateMemory;
 import io.varve.node.config.CompactionConfig;
 import io.varve.node.config.DiskConfig;
@@ -14,6 +15,7 @@ import io.varve.replication.NodeFacts;
 import io.varve.replication.Partition;
 import io.varve.replication.PartitionEvents;
 import io.varve.replication.PartitionRuntime;
+import io.varve.replication.RemoteLog;
 import io.varve.replication.ReplicaSettings;
 import io.varve.storage.DataDirectory;
 import io.varve.storage.DirectoryIdentity;
@@ -27,6 +29,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 
 /** Creates the parts of a node that tests of replicas need. */
 public final class TestReplicas {
@@ -75,6 +78,16 @@ public final class TestReplicas {
         @Override
         public long metadataIndex() {
             return 0;
+        }
+
+        /** The store is empty, and answers at once. */
+        @Override
+        public RemoteLog.Opener remoteLogs() {
+            return (local, reconciles) -> {
+                var remote = (TestRemoteLogs.Remote) new TestRemoteLogs().open(local, reconciles);
+                remote.reconciled = CompletableFuture.completedFuture(RemoteLog.NO_RESET);
+                return remote;
+            };
         }
 
         @Override

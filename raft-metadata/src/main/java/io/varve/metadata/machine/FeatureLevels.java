@@ -126,16 +126,37 @@ public final class FeatureLevels {
                 .findFirst();
     }
 
+    /** The same for the configs that a link gives its mirror topics. Only the submitter asks, so the machine's answer is unchanged. */
+    public static Optional<MetadataError> configRefusal(MetadataImage image, MirrorCommand.SetLink set) {
+        return TopicConfigCatalog.levels().stream()
+                .flatMap(needed ->
+                        configRefusal(
+                                image.featureLevel(),
+                                needed,
+                                "mirror link " + set.link(),
+                                set.spec().configs())
+                                .stream())
+                .findFirst();
+    }
+
+    private static String needs(int level, int needed) {
+        return " needs feature level " + needed + ", and the cluster is at level " + level;
+    }
+
     private static Optional<MetadataError> topicRefusal(
             int level, int needed, String topic, Map<String, String> configs) {
-        String why = " needs feature level " + needed + ", and the cluster is at level " + level;
         if (TopicNames.problemAt(level, topic).isPresent()
                 && TopicNames.problemAt(needed, topic).isEmpty()) {
             return Optional.of(MetadataError.of(
                     ErrorReason.ERROR_REASON_INVALID_TOPIC_EXCEPTION,
-                    "topic " + topic + ": a name that begins with \"__\"" + why,
+                    "topic " + topic + ": a name that begins with \"__\"" + needs(level, needed),
                     UPGRADE));
         }
+        return configRefusal(level, needed, "topic " + topic, configs);
+    }
+
+    private static Optional<MetadataError> configRefusal(
+            int level, int needed, String subject, Map<String, String> configs) {
         return configs.entrySet().stream()
                 .filter(config -> TopicConfigCatalog.problem(level, config.getKey(), config.getValue())
                                 .isPresent()
@@ -144,7 +165,7 @@ public final class FeatureLevels {
                 .findFirst()
                 .map(config -> MetadataError.of(
                         ErrorReason.ERROR_REASON_INVALID_CONFIG,
-                        "topic " + topic + ": " + config.getKey() + " = \"" + config.getValue() + "\"" + why,
+                        subject + ": " + config.getKey() + " = \"" + config.getValue() + "\"" + needs(level, needed),
                         UPGRADE));
     }
 

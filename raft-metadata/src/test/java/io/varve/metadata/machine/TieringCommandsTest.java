@@ -160,6 +160,23 @@ class TieringCommandsTest {
     }
 
     @Test
+    void shouldNameTheFeatureLevelThatALinkNeedsToTierItsMirrors() {
+        world.atLevel(FeatureRange.TIERING - 1);
+        var set = new MirrorCommand.SetLink(
+                "old", MirrorCommand.NEW_LINK, "c", MirrorWorld.withConfigs(configs(ENABLE + "=true")));
+
+        assertThatThrownBy(() -> controller.mirror(set).join())
+                .hasMessageContaining("needs feature level 11, and the cluster is at level 10");
+        assertThat(world.applied(MetadataCommand.unfenced(set))
+                        .result()
+                        .rejection()
+                        .orElseThrow()
+                        .message())
+                .as("the machine answers as older voters do")
+                .contains("is not one of: false");
+    }
+
+    @Test
     void shouldCheckTheStoreForALinkThatTiersItsMirrors() {
         world.apply(new MirrorCommand.SetLink(
                 "old", MirrorCommand.NEW_LINK, "c", MirrorWorld.withConfigs(configs(ENABLE + "=true"))));

@@ -46,11 +46,14 @@ public interface BackupPort {
     /** Reads one consumer group or queue, which need not exist. */
     CompletableFuture<GroupOffsets> readGroup(String name, boolean isQueue);
 
-    /** Writes the offsets of a consumer group or a queue. The result is the reason for a failure, or empty. */
+    /** Writes the offsets of a consumer group or a queue, whose dead-letter topic it creates if that is missing. The result is the reason for a failure, or empty. */
     CompletableFuture<String> commit(OffsetCopy copy);
 
     /** Returns empty unless this node leads the partition. */
     CompletableFuture<Optional<LeaderState>> leaderState(LogId log);
+
+    /** Charges direct memory to the node's read budget, until the result is run. */
+    Runnable charge(long bytes);
 
     /** As {@code PartitionWriter.appendCopy}, on this node's replica. The batches are copied before it returns. */
     CompletableFuture<AppendResult> append(LogId log, int leaderEpoch, List<ByteBuffer> batches);

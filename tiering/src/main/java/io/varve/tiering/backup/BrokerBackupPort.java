@@ -4,12 +4,15 @@ package io.varve.tiering.backup;
 import io.varve.broker.Broker;
 import io.varve.broker.checkpoint.GroupOffsets;
 import io.varve.broker.checkpoint.OffsetCopy;
+import io.varve.broker.data.MemoryBudget;
 import io.varve.broker.data.PartitionWriter;
 import io.varve.broker.error.BrokerException;
 import io.varve.broker.error.Futures;
 import io.varve.broker.group.BoundedReads;
+import io.varve.broker.queue.admin.QueueCopies;
 import io.varve.broker.security.Caller;
 import io.varve.metadata.Controller;
+import io.varve.metadata.image.GroupConfigCatalog;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.proto.v1.Error;
 import io.varve.proto.v1.ErrorReason;
@@ -35,6 +38,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Serves backups from the node's broker. <i>Thread-safe.</i>
@@ -48,6 +53,7 @@ public record BrokerBackupPort(
         BooleanSupplier isActive,
         LongSupplier retentionClock)
         implements BackupPort {
+    private static final Logger LOG = LoggerFactory.getLogger(BrokerBackupPort.class);
     private static final Duration TIMEOUT = Duration.ofSeconds(5);
     private static final long APPEND_TIMEOUT_MILLIS = 30_000;
     private static final int GROUPS_AT_ONCE = 64;
@@ -178,8 +184,36 @@ public record BrokerBackupPort(
     public CompletableFuture<String> commit(OffsetCopy copy) {
         return bounded(
                 copy.isQueue()
-                        ? broker.queues().admin().copies().commit(copy)
+                        ? commitQueue(copy)
                         : broker.groups().checkpoints().commit(List.of(copy)).thenApply(results -> results.get(0)));
+    }
+
+    /** O18: a dead-letter topic that is being restored exists by now, so a missing one is created empty. */
+    private CompletableFuture<String> commitQueue(OffsetCopy copy) {
+        QueueCopies queues = broker.queues().admin().copies();
+        String topic = copy.configs().getOrDefault(GroupConfigCatalog.DEAD_LETTER_TOPIC, "");
+        return topic.isEmpty()
+                ? queues.commit(copy)
+                : queues.createDeadLetterTopic(topic).thenCompose(created -> {
+                    if (created) {
+                        LOG.info(
+                                "created the empty dead-letter topic {} for the restored queue {}",
+                                topic,
+                                copy.group());
+                    }
+                    return queues.commit(copy);
+                });
+    }
+
+    @Override
+    public Runnable charge(long bytes) {
+        MemoryBudget.Account account =
+                broker.data().budget(MemoryBudget.Kind.READ).open(BrokerBackupPort::node, () -> {});
+        account.charge(bytes);
+        return () -> {
+            account.release(bytes);
+            account.close();
+        };
     }
 
     @Override

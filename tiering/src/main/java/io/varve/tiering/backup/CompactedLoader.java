@@ -33,7 +33,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Appends the copied objects of compacted topics to the partitions that this node leads (O19). The log end offset is the only position, so a new
- * leader continues by itself. It holds one object in memory. <i>Confined to the loop.</i>
+ * leader continues by itself. It holds one object, which counts against the read budget (O12). <i>Confined to the loop.</i>
  */
 final class CompactedLoader {
     private static final Logger LOG = LoggerFactory.getLogger(CompactedLoader.class);
@@ -170,7 +170,9 @@ final class CompactedLoader {
         private CompletableFuture<Void> appendObject(ObjectEntry entry) {
             String key = Keys.object(load.directory(), entry);
             int size = Math.toIntExact(entry.getSizeBytes());
-            return bucket.call(store -> store.read(key, 0, size + entry.getIndexBytes()))
+            Runnable release = port.charge(entry.getSizeBytes() + entry.getIndexBytes());
+            return Bucket.done()
+                    .thenCompose(charged -> bucket.call(store -> store.read(key, 0, size + entry.getIndexBytes())))
                     .thenCompose(object -> Bucket.done()
                             .thenCompose(read -> {
                                 ByteBuffer bytes = object.nioBuffer().slice();
@@ -182,7 +184,8 @@ final class CompactedLoader {
                                     return append(copy -> copy.addAll(batches));
                                 });
                             })
-                            .whenComplete((appended, failure) -> object.release()));
+                            .whenComplete((appended, failure) -> object.release()))
+                    .whenComplete((appended, failure) -> release.run());
         }
 
         /** X7: the copy's producer ids cannot collide with those that this cluster issues. */

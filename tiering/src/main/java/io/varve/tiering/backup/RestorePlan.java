@@ -95,8 +95,7 @@ final class RestorePlan {
                 .thenCompose(chosen -> bucket.storeId())
                 // Every topic is validated before the first one is created.
                 .thenCompose(id -> bucket.each(List.copyOf(selected.keySet()), Bucket.PARALLEL, name -> plan(name, id))
-                        .thenCompose(planned -> bucket.each(
-                                request.getExecute() ? fresh() : List.of(), Bucket.PARALLEL, name -> begin(name, id))))
+                        .thenCompose(planned -> request.getExecute() ? beginAll(id) : Bucket.done()))
                 .thenApply(begun -> {
                     LongSummaryStatistics points = plans.values().stream()
                             .mapToLong(TopicRestorePlan::getRestorePointMs)
@@ -313,6 +312,18 @@ final class RestorePlan {
                     return resumed.build();
                 })
                 .toList();
+    }
+
+    /** O18: dead-letter topics come first, because a restored queue would otherwise create an empty one under the same name. */
+    private CompletableFuture<Void> beginAll(UUID storeId) {
+        Map<Boolean, List<String>> byPriority = fresh().stream()
+                .collect(Collectors.partitioningBy(name -> Boolean.parseBoolean(
+                        backup(name).newest.getConfigsMap().get(TopicConfigCatalog.DEAD_LETTERS_ENABLE))));
+        return bucket.each(
+                List.of(true, false),
+                1,
+                first -> bucket.each(
+                        Objects.requireNonNull(byPriority.get(first)), Bucket.PARALLEL, name -> begin(name, storeId)));
     }
 
     /** The checkpoint is stored first, because the source may prune it while the restore runs. */

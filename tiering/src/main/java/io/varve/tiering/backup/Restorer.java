@@ -352,14 +352,15 @@ final class Restorer {
             if (isLastAttempt
                     && !deadLetters.isEmpty()
                     && port.image().topic(deadLetters).isEmpty()) {
-                // That topic was not backed up. Without a limit, the queue discards no record that keeps failing.
+                // The cluster keeps refusing to create that topic. Without a limit, the queue discards no record that
+                // keeps failing.
                 configs.remove(GroupConfigCatalog.DEAD_LETTER_TOPIC);
                 configs.put(GroupConfigCatalog.DELIVERY_COUNT_LIMIT, "0");
                 note(
                         skipped,
                         group.getName(),
                         "its dead-letter topic " + deadLetters
-                                + " does not exist, so it has its offsets, but neither that topic nor a delivery limit");
+                                + " could not be created, so it has its offsets, but neither that topic nor a delivery limit");
             }
             GroupOffsets saved = new GroupOffsets(group.getName(), group.getQueue(), false, offsets, configs, "");
             return bucket.onLoop(port.readGroup(group.getName(), group.getQueue()))

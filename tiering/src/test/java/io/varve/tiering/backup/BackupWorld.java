@@ -84,6 +84,7 @@ final class BackupWorld implements BackupPort, Loop {
     final List<ByteBuffer> log = new ArrayList<>();
 
     long logStart;
+    long chargedBytes;
     boolean areCoordinatorsDown;
     Backups backups;
 
@@ -347,6 +348,12 @@ final class BackupWorld implements BackupPort, Loop {
                 image().partition(id.topicId(), id.partition()).orElseThrow().leaderEpoch();
         return CompletableFuture.completedFuture(Optional.of(
                 new LeaderState(epoch, WriteMode.MIRROR, logStart, logEnd(), logEnd(), logEnd(), List.of(), true)));
+    }
+
+    @Override
+    public Runnable charge(long bytes) {
+        chargedBytes += bytes;
+        return () -> chargedBytes -= bytes;
     }
 
     @Override

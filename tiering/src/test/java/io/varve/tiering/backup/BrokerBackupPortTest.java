@@ -2,11 +2,13 @@
 package io.varve.tiering.backup;
 
 import static io.varve.broker.fixture.Polling.soon;
+import static io.varve.metadata.image.GroupConfigCatalog.DEAD_LETTER_TOPIC;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.varve.broker.checkpoint.GroupOffsets;
 import io.varve.broker.checkpoint.NamedPartition;
 import io.varve.broker.checkpoint.OffsetCopy;
+import io.varve.broker.data.MemoryBudget;
 import io.varve.broker.fixture.TestBroker;
 import io.varve.broker.fixture.TestDataPlane;
 import io.varve.metadata.Controller;
@@ -40,7 +42,8 @@ class BrokerBackupPortTest {
             soon().until(() -> port.readGroup("billing", false).join().problem().isEmpty());
             soon().until(() ->
                     port.commit(copy("billing", false, 4, Map.of())).join().isEmpty());
-            soon().until(() -> port.commit(copy("jobs", true, 6, Map.of("queue.order", "key")))
+            soon().until(() -> port.commit(
+                            copy("jobs", true, 6, Map.of("queue.order", "key", DEAD_LETTER_TOPIC, "dlq.jobs")))
                     .join()
                     .isEmpty());
 
@@ -49,8 +52,28 @@ class BrokerBackupPortTest {
             assertThat(groups)
                     .extracting(group -> group.offsets().get(ORDERS).offset())
                     .containsExactly(4L, 6L);
-            assertThat(groups.get(1).configs()).containsEntry("queue.order", "key");
+            assertThat(groups.get(1).configs())
+                    .containsEntry("queue.order", "key")
+                    .containsEntry(DEAD_LETTER_TOPIC, "dlq.jobs");
+            assertThat(port.image().topic("dlq.jobs").orElseThrow().acceptsDeadLetters())
+                    .isTrue();
             assertThat(port.readAllGroups(Set.of("other")).join()).isEmpty();
+        }
+    }
+
+    @Test
+    void shouldChargeTheReadBudgetUntilTheRelease() {
+        try (TestBroker node = new TestBroker()) {
+            var controller = new Controller(command -> new CompletableFuture<>(), node.image, UUID::randomUUID);
+            var port = new BrokerBackupPort(
+                    node.broker, controller, node.broker.data().writer(), () -> true, () -> 0);
+            MemoryBudget budget = node.broker.data().budget(MemoryBudget.Kind.READ);
+
+            Runnable release = port.charge(1000);
+            assertThat(budget.usedBytes()).isEqualTo(1000);
+
+            release.run();
+            assertThat(budget.usedBytes()).isZero();
         }
     }
 

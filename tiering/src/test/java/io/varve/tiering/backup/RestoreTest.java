@@ -11,6 +11,7 @@ import io.varve.metadata.image.GroupConfigCatalog;
 import io.varve.metadata.image.RemotePrefix;
 import io.varve.metadata.image.TopicImage;
 import io.varve.metadata.topic.TieringConfigs;
+import io.varve.metadata.topic.TopicConfigCatalog;
 import io.varve.proto.v1.ErrorReason;
 import io.varve.proto.v1.RestoreState;
 import io.varve.proto.v1.RestoreTopicsRequest;
@@ -263,7 +264,7 @@ class RestoreTest {
     }
 
     @Test
-    void shouldRestoreAQueueWithoutItsMissingDeadLetterTopicAndItsLimit() {
+    void shouldRestoreAQueueWithoutItsLimitIfItsDeadLetterTopicCannotBeCreated() {
         var configs = new TreeMap<>(
                 Map.of(GroupConfigCatalog.DEAD_LETTER_TOPIC, "dead", GroupConfigCatalog.DELIVERY_COUNT_LIMIT, "5"));
         old.groups.put(
@@ -282,9 +283,40 @@ class RestoreTest {
         next.pass(BackupWorld.DELAY);
 
         assertThat(next.progress("orders").getSkippedGroups(0).getReason())
-                .startsWith("its dead-letter topic dead does not exist");
+                .startsWith("its dead-letter topic dead could not be created");
         assertThat(next.groups.get("jobs").configs()).isEqualTo(Map.of(GroupConfigCatalog.DELIVERY_COUNT_LIMIT, "0"));
         assertThat(next.offsetsOf("jobs")).containsEntry("orders:0", 7L);
+    }
+
+    @Test
+    void shouldBeginADeadLetterTopicBeforeAQueueCanCreateIt() {
+        old.create("unsent", 1, TopicConfigCatalog.DEAD_LETTERS_ENABLE, "true");
+        orders();
+        BackupWorld next = old.successor();
+
+        var unused = next.backups.restore(all().setExecute(true).build());
+        for (int steps = 0; next.image().topic("orders").isEmpty(); steps++) {
+            assertThat(steps).isLessThan(10_000);
+            next.step();
+        }
+
+        assertThat(next.image().topic("unsent")).isPresent();
+    }
+
+    @Test
+    void shouldChargeEachObjectOfACompactedTopicWhileItIsLoaded() {
+        var object = old.manifest(orders("cleanup.policy", "compact"), 0).getEntries(2);
+        BackupWorld next = old.successor();
+
+        next.request(all().setExecute(true));
+        for (int steps = 0; next.logEnd() < 70; steps++) {
+            assertThat(steps).isLessThan(10_000);
+            next.step();
+        }
+
+        assertThat(next.chargedBytes).isEqualTo(object.getSizeBytes() + object.getIndexBytes());
+        next.pass(3000);
+        assertThat(next.chargedBytes).isZero();
     }
 
     @Test

@@ -73,7 +73,7 @@ public final class QueueAdmin {
 
     /** Returns the access of checkpoints to queues. It authorizes no caller, so a listener must not use it. */
     public QueueCopies copies() {
-        return new QueueCopies(this, cluster, configs);
+        return new QueueCopies(this, cluster, configs, creation);
     }
 
     /**

@@ -22,18 +22,20 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 
-/** Reads and writes the queues of a checkpoint through their administration, as the node itself (X18). Futures never fail. <i>Thread-safe.</i> */
+/** Reads and writes the queues of a checkpoint through their administration, as the node itself (X18). Unless stated, futures never fail. <i>Thread-safe.</i> */
 public final class QueueCopies {
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
     private final QueueAdmin admin;
     private final QueueCluster cluster;
     private final GroupConfigAdmin groupConfigs;
+    private final QueueCreation creation;
 
-    QueueCopies(QueueAdmin admin, QueueCluster cluster, GroupConfigAdmin groupConfigs) {
+    QueueCopies(QueueAdmin admin, QueueCluster cluster, GroupConfigAdmin groupConfigs, QueueCreation creation) {
         this.admin = admin;
         this.cluster = cluster;
         this.groupConfigs = groupConfigs;
+        this.creation = creation;
     }
 
     private static Caller node() {
@@ -94,6 +96,11 @@ public final class QueueCopies {
             }
             return write(copy);
         });
+    }
+
+    /** Creates a dead-letter topic as for a new queue. The future has false if the topic exists, and fails if it cannot be created. */
+    public CompletableFuture<Boolean> createDeadLetterTopic(String name) {
+        return creation.createDeadLetterTopic(node(), name);
     }
 
     /** The configs come first, because a queue with state and no configs would discard records at Kafka's delivery limit. */

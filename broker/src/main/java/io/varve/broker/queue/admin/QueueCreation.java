@@ -161,7 +161,7 @@ final class QueueCreation {
     }
 
     /** The future has false if the topic exists. */
-    private CompletableFuture<Boolean> createDeadLetterTopic(Caller caller, String name) {
+    CompletableFuture<Boolean> createDeadLetterTopic(Caller caller, String name) {
         caller.require(Operation.OPERATION_WRITE, Resource.RESOURCE_TOPIC, name); // Q22
         if (cluster.image().topic(name).isPresent()) {
             return CompletableFuture.completedFuture(false);

@@ -144,6 +144,12 @@ final class SimBackupPort implements BackupPort {
         return bounded(groups.commit(List.of(copy))).thenApply(results -> results.get(0));
     }
 
+    /** A simulated node has no read budget. */
+    @Override
+    public Runnable charge(long bytes) {
+        return () -> {};
+    }
+
     @Override
     public CompletableFuture<Optional<LeaderState>> leaderState(LogId log) {
         Partition partition = node.partition(log);
