@@ -159,7 +159,7 @@ final class BucketChecks implements Bucket.Watcher {
         Backup now = new Backup(log, manifest, history, batches, keys);
         if (source != null) {
             checks.restores().copied(log, source);
-        } else if (before != null) {
+        } else if (before != null && !isRecreatedByTrim(prefix, log, manifest)) {
             checkOrder(log, before.manifest(), manifest);
         }
         checks.startMoves(log, history, now.startOffset(), "the manifest");
@@ -212,6 +212,14 @@ final class BucketChecks implements Bucket.Watcher {
             }
         }
         return history;
+    }
+
+    /** O4: an operator ends the conflict about a missing manifest with a trim to the local start or beyond. */
+    private boolean isRecreatedByTrim(RemotePrefix prefix, TierLog log, Manifest manifest) {
+        return wasManifestHidden(prefix, log.id.partition())
+                && manifest.getSequence() == 1
+                && manifest.getLogStartOffset() > 0
+                && manifest.getLogStartOffset() <= log.requestedTrim;
     }
 
     private void checkOrder(TierLog log, Manifest before, Manifest now) {
