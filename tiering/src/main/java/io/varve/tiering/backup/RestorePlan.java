@@ -271,9 +271,24 @@ final class RestorePlan {
         return backup.read(backup.rounds, (round, checkpoint) -> Backup.isComplete(checkpoint))
                 .thenCompose(newest -> (point == null
                                 ? CompletableFuture.completedFuture(newest)
-                                : backup.read(backup.rounds.subSet(point, true, point, true), backup::isReached))
+                                : readPoint(backup, point))
                         .thenApply(atPoint -> applied.addAllGroups(resumed(atPoint, newest, backup))
                                 .build()));
+    }
+
+    /** The checkpoint has been read before. If that fails now, the groups must not silently lose their offsets (O18). */
+    private static CompletableFuture<Checkpoint> readPoint(Backup backup, Round point) {
+        return backup.read(backup.rounds.subSet(point, true, point, true), backup::isReached)
+                .thenApply(checkpoint -> {
+                    if (checkpoint.getPartitions() == 0 && backup.unreadable.contains(point)) {
+                        throw new BrokerException(
+                                ErrorReason.ERROR_REASON_REMOTE_STORE_UNAVAILABLE,
+                                "the checkpoint " + point.key(backup.prefix)
+                                        + " of the restore point could not be read",
+                                "repeat the command");
+                    }
+                    return checkpoint;
+                });
     }
 
     /**

@@ -92,7 +92,10 @@ public final class SimStore implements ObjectStore {
 
     @Override
     public CompletableFuture<Listing> list(String prefix, @Nullable String next) {
-        return call("list", prefix, false, bucket -> bucket.list(prefix, next));
+        return call("list", prefix, false, bucket -> {
+            checks.restores().listed(prefix, process.node());
+            return bucket.list(prefix, next);
+        });
     }
 
     @Override
@@ -129,10 +132,10 @@ public final class SimStore implements ObjectStore {
         } else if (writes && has(Kind.LATE_WRITES) && random.nextInt(3) == 0) {
             checks.count("late writes");
             fail(result, latencyNanos());
-            faults.later(random.logUniform(5 * MILLI, 6_000 * MILLI), key, () -> apply(operation, bucket));
+            faults.later(random.logUniform(5 * MILLI, 6_000 * MILLI), key, () -> apply(operation, bucket, 0));
         } else {
             scheduler.at(scheduler.now() + latencyNanos(), process.node(), what, key, () -> {
-                CompletableFuture<T> outcome = apply(operation, bucket);
+                CompletableFuture<T> outcome = apply(operation, bucket, process.node());
                 if (has(Kind.LOST_RESPONSES) && random.nextInt(3) == 0) {
                     checks.count("lost responses");
                     fail(result, latencyNanos());
@@ -144,7 +147,8 @@ public final class SimStore implements ObjectStore {
         return result;
     }
 
-    private static <T> CompletableFuture<T> apply(Function<Bucket, T> operation, Bucket bucket) {
+    private <T> CompletableFuture<T> apply(Function<Bucket, T> operation, Bucket bucket, int node) {
+        checks.actingNode = node;
         try {
             return CompletableFuture.completedFuture(operation.apply(bucket));
         } catch (StoreException e) {
