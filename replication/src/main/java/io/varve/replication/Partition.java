@@ -247,7 +247,7 @@ public final class Partition {
         return end(isolation)
                 .thenComposeAsync(
                         end -> end instanceof OffsetAnswer.Found found
-                                ? search.apply(new TimeSearch(name, shell.tiers, runtime.coldReads(), found))
+                                ? search.apply(new TimeSearch(name, shell.tiers, loop, runtime.coldReads(), found))
                                 : CompletableFuture.completedFuture(end),
                         runtime.coldReads());
     }

@@ -7,13 +7,18 @@ import io.varve.storage.TimestampOffset;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 
 /**
  * Looks up records by timestamp in both tiers (O11). The methods block on file I/O, and continue on {@code coldReads} after a remote search.
  *
  * @param end the search stops here; it is also the result if no record matches
  */
-record TimeSearch(String name, Tiers tiers, Executor coldReads, OffsetAnswer.Found end) {
+record TimeSearch(String name, Tiers tiers, PartitionLoop loop, Executor coldReads, OffsetAnswer.Found end) {
+    /** A request is answered as a whole, so a hanging store must not withhold its other partitions until the client gives up. */
+    private static final long STORE_WAIT_SECONDS = 10;
+
     /** Finds the first record with this timestamp or a later one. */
     CompletableFuture<OffsetAnswer> first(long timestampMillis) {
         return first(timestampMillis, 0);
@@ -44,14 +49,25 @@ record TimeSearch(String name, Tiers tiers, Executor coldReads, OffsetAnswer.Fou
         if (tier == null || unknown != null) { // O9
             return CompletableFuture.completedFuture(unknown);
         }
-        return tier.remote()
-                .offsetForTimestamp(timestampMillis, from, to)
+        return withDeadline(tier.remote().offsetForTimestamp(timestampMillis, from, to))
                 .thenComposeAsync(
                         found -> found.isPresent()
                                 ? CompletableFuture.completedFuture(answer(found))
                                 : first(timestampMillis, to),
                         coldReads)
                 .exceptionally(tiers::refusal);
+    }
+
+    /** The search itself continues, so a retry finds its blocks in the cache. */
+    private <T> CompletableFuture<T> withDeadline(CompletableFuture<T> search) {
+        CompletableFuture<T> limited = search.copy();
+        if (!limited.isDone()) {
+            Runnable giveUp = () -> limited.completeExceptionally(
+                    new TimeoutException("the object store did not answer a lookup by time within " + STORE_WAIT_SECONDS
+                            + " s; try again, and run varve cluster health if the error persists"));
+            loop.post(() -> loop.schedule(TimeUnit.SECONDS.toNanos(STORE_WAIT_SECONDS), giveUp));
+        }
+        return limited;
     }
 
     private OffsetAnswer answer(Optional<TimestampOffset> found) {

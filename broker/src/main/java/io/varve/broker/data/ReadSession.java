@@ -263,7 +263,8 @@ public final class ReadSession implements AutoCloseable {
     /** O10: the connection's other partitions do not wait for the object store. The connection keeps its place in the budget's queue. */
     void passTurn(ReadHandle handle) {
         synchronized (budget) {
-            if (waiting.remove(handle)) {
+            // A paused reader has got its block meanwhile, and is resumed only if it stays in the queue.
+            if (!handle.isPaused && waiting.remove(handle)) {
                 resumeFirst();
             }
         }

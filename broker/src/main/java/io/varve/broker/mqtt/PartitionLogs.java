@@ -200,7 +200,8 @@ public final class PartitionLogs implements DataLogs {
 
         @Override
         public void onStoreWait() {
-            passPermit(); // O10
+            passPermit(); // O10. The block may have arrived meanwhile, so a read that waits for a permit keeps its
+            // place.
         }
 
         @Override
@@ -245,13 +246,15 @@ public final class PartitionLogs implements DataLogs {
         }
 
         private void finish(@Nullable Page page) {
-            passPermit();
+            synchronized (permitted) {
+                waiting.remove(this);
+                passPermit();
+            }
             done.accept(page);
         }
 
         private void passPermit() {
             synchronized (permitted) {
-                waiting.remove(this);
                 if (permitted.remove(this) && !waiting.isEmpty()) {
                     Read next = waiting.iterator().next();
                     waiting.remove(next);

@@ -78,15 +78,23 @@ final class CorePort implements QueuePort {
         return node.data
                 .queries()
                 .find(List.of(start, start.toBuilder().setBeginning(true).build()), QueueStateCalls.TIMEOUT)
-                .thenCompose(
-                        found -> node.states.open(request.setStartOffset(offset(found.get(0), start.getBeginning()))
+                .thenCompose(found -> startOffset(start, found.get(0))
+                        .thenCompose(offset -> node.states.open(request.setStartOffset(offset)
                                 .setLogStartOffset(offset(found.get(1), true))
-                                .build()));
+                                .build())));
+    }
+
+    /** O9: a lookup by time can need the object store, but a partition that has state does not need the result. */
+    private CompletableFuture<Long> startOffset(OffsetQuery query, OffsetResult result) {
+        if (query.hasTimestampMs() && result.getError().getReason() == ErrorReason.ERROR_REASON_KAFKA_STORAGE_ERROR) {
+            return node.states.hasState(partition).thenApply(hasState -> offset(result, hasState));
+        }
+        return CompletableFuture.completedFuture(offset(result, query.getBeginning()));
     }
 
     /** O9: while the object store is down, an offset below the true beginning lets the queue go on with the local records, and skips none. */
-    private long offset(OffsetResult result, boolean isBeginning) {
-        if (isBeginning && result.getError().getReason() == ErrorReason.ERROR_REASON_KAFKA_STORAGE_ERROR) {
+    private long offset(OffsetResult result, boolean acceptsLowerOffset) {
+        if (acceptsLowerOffset && result.getError().getReason() == ErrorReason.ERROR_REASON_KAFKA_STORAGE_ERROR) {
             return logStartOffset();
         }
         if (result.hasError()) {

@@ -14,6 +14,7 @@ import io.varve.broker.fixture.TestProducer;
 import io.varve.broker.fixture.TestRemoteLogs;
 import io.varve.broker.fixture.TestRemoteLogs.Remote;
 import io.varve.broker.security.Caller;
+import io.varve.loop.Loop;
 import io.varve.proto.v1.Acks;
 import io.varve.proto.v1.ErrorReason;
 import io.varve.proto.v1.Isolation;
@@ -36,6 +37,7 @@ import io.varve.storage.AbortedRange;
 import io.varve.storage.CompactionSettings;
 import io.varve.storage.LogSettings;
 import io.varve.transport.ProduceBatch;
+import java.lang.reflect.Proxy;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -270,6 +272,20 @@ class TieredPartitionTest {
         }
     }
 
+    @Test
+    void shouldResumeAReaderThatWasRefusedJustBeforeItsWaitForTheStoreWasReported() { // O10
+        setup.connectionBytes = 1;
+        start(6);
+        setup.remote.offload(partition, 6);
+        try (TestReader reader = new TestReader(node, 0, 0, 1 << 20)) {
+            soon().until(() -> reader.readyDeliveries() == 1 && isPaused(reader.handles.get(0)));
+
+            reader.session.passTurn(reader.handles.get(0));
+
+            assertThat(take(reader, 6)).isEqualTo(range(0, 6));
+        }
+    }
+
     private boolean isPaused(ReadHandle handle) {
         synchronized (node.readBudget()) {
             return handle.isPaused;
@@ -328,6 +344,35 @@ class TieredPartitionTest {
         gate.complete(null);
 
         assertThat(offset(found)).isEqualTo(1);
+    }
+
+    @Test
+    void shouldGiveUpALookupByTimeWhileTheStoreHangs() { // O11
+        Loop.Factory real = setup.loops;
+        setup.loops = (name, endOfTurn, onFailure) -> withFastTimers(real.open(name, endOfTurn, onFailure));
+        start(3);
+        setup.remote.offload(partition, 3);
+        remote.gate = new CompletableFuture<>();
+        var query = OffsetQuery.newBuilder().setTopic(NAME).setTimestampMs(1);
+
+        var found = node.plane
+                .queries()
+                .find(List.of(query.build(), query.setPartition(1).build()), Duration.ofMinutes(1));
+
+        soon().until(found::isDone);
+        assertThat(found.join().get(0).getError().getReason()).isEqualTo(ErrorReason.ERROR_REASON_KAFKA_STORAGE_ERROR);
+        assertThat(found.join().get(0).getError().getMessage()).contains("did not answer a lookup by time within 10 s");
+        assertThat(found.join().get(1).hasError()).isFalse();
+    }
+
+    private static Loop withFastTimers(Loop loop) {
+        return (Loop) Proxy.newProxyInstance(
+                Loop.class.getClassLoader(), new Class<?>[] {Loop.class}, (proxy, method, arguments) -> {
+                    if (method.getName().equals("schedule")) {
+                        arguments[0] = (long) arguments[0] / 100;
+                    }
+                    return method.invoke(loop, arguments);
+                });
     }
 
     @Test

@@ -86,12 +86,8 @@ class PartitionLogsTest {
 
     @Test
     void shouldGiveNoTurnToReadsThatWaitForTheObjectStore() { // O10
-        append(EPOCH, 10);
         Partition partition = node.partition(0);
-        partition.configure(new ReplicaSettings(1, Durability.FLUSHED, false, 1 << 20, 1 << 20)
-                .withTiering(TestRemoteLogs.SETTINGS));
-        node.reelect(0);
-        TestRemoteLogs.Remote remote = setup.remote.offload(partition, 1);
+        TestRemoteLogs.Remote remote = offloadOneRecord();
         append(EPOCH + 1, 10);
         int turns = PartitionLogs.UNPARSED_READS_MAX;
         IntStream.range(0, 2 * turns).forEach(unused -> read(EPOCH + 1, 0));
@@ -105,6 +101,52 @@ class PartitionLogsTest {
         assertThat(parsedEnds).as("the local record has overtaken the others").endsWith(2L);
         remote.gate.complete(null);
         parseUntil(2 * turns + 1);
+    }
+
+    @Test
+    void shouldResumeAReadThatWasRefusedJustBeforeItsWaitForTheStoreWasReported() { // O10
+        TestRemoteLogs.Remote remote = offloadOneRecord();
+        int turns = PartitionLogs.UNPARSED_READS_MAX;
+        IntStream.range(0, turns).forEach(unused -> read(EPOCH + 1, 0));
+        soon().until(() -> parsing.size() == turns);
+        AtomicInteger checks = new AtomicInteger();
+        remote.gate = new SeemsUnfinished<>(checks);
+        remote.gate.complete(null);
+
+        read(EPOCH + 1, 0);
+        soon().until(() -> checks.get() == 2); // The second check is the timer's.
+        node.partition(0).end().join();
+
+        parseUntil(turns + 1);
+    }
+
+    /** Stands for a load that completes directly after the reader has checked it. */
+    private static final class SeemsUnfinished<T> extends CompletableFuture<T> {
+        private final AtomicInteger checks;
+
+        SeemsUnfinished(AtomicInteger checks) {
+            this.checks = checks;
+        }
+
+        @Override
+        public boolean isDone() {
+            checks.incrementAndGet();
+            return false;
+        }
+
+        @Override
+        public <U> CompletableFuture<U> newIncompleteFuture() {
+            return new SeemsUnfinished<>(checks);
+        }
+    }
+
+    private TestRemoteLogs.Remote offloadOneRecord() {
+        append(EPOCH, 10);
+        Partition partition = node.partition(0);
+        partition.configure(new ReplicaSettings(1, Durability.FLUSHED, false, 1 << 20, 1 << 20)
+                .withTiering(TestRemoteLogs.SETTINGS));
+        node.reelect(0);
+        return setup.remote.offload(partition, 1);
     }
 
     private void parseUntil(int reads) {

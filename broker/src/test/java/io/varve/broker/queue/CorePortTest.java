@@ -98,6 +98,31 @@ class CorePortTest extends QueueFixture {
     }
 
     @Test
+    void shouldOpenAQueueWithALookBackWhileTheStoreIsDownOnlyIfItHasState() { // O9
+        TestRemoteLogs[] logs = new TestRemoteLogs[1];
+        start(setup -> {
+            setup.tiering = TestRemoteLogs.SETTINGS;
+            logs[0] = setup.remote;
+        });
+        configure(QUEUE, Map.of(AUTO_OFFSET_RESET, "by_duration:PT1H"));
+        configure("archivers", Map.of(AUTO_OFFSET_RESET, "by_duration:PT1H"));
+        node.fill(0, 5, 10);
+        openWorker().close();
+        broker.queues.parts.cores().closeUnused(KEY::equals).join();
+        TestRemoteLogs.Remote remote = logs[0].offload(node.partition(0), 4);
+        remote.isKnown = false;
+        remote.storeError = "the store is down";
+        appendOne(System.currentTimeMillis(), "new");
+
+        TestWorker withoutState = session(Caller.cluster(), "archivers").attach();
+        assertThat(openWorker().drain(1)).containsExactly(5L);
+
+        remote.isKnown = true;
+        remote.storeError = "";
+        assertThat(withoutState.drain(1)).containsExactly(5L);
+    }
+
+    @Test
     void shouldSkipAbortedRecordsAndMarkersAndWaitForOpenTransactions() {
         start();
         configure(QUEUE, Map.of(ISOLATION_LEVEL, "read_committed", AUTO_OFFSET_RESET, "latest"));

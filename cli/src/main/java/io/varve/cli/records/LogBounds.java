@@ -4,12 +4,15 @@ package io.varve.cli.records;
 import io.varve.client.Admin;
 import io.varve.client.Isolation;
 import io.varve.client.Start;
+import io.varve.client.TopicDescription;
 import io.varve.client.TopicPartition;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,6 +20,8 @@ import org.jspecify.annotations.Nullable;
  * ends at 0. Immutable, but for the questions that {@link #offsets} asks.
  */
 public final class LogBounds {
+    private static final long START_WAIT_SECONDS = 3;
+
     private final Admin admin;
     private final List<TopicPartition> partitions;
     private final Map<TopicPartition, Long> starts;
@@ -45,7 +50,45 @@ public final class LogBounds {
                 : Map.copyOf(watermarks);
         stable.forEach((partition, offset) -> watermarks.merge(partition, offset, Math::max));
         ends = isCommitted ? stable : watermarks;
-        starts = resolve(Start.EARLIEST);
+        starts = view == null ? resolve(Start.EARLIEST) : startsForReading(notices);
+    }
+
+    /**
+     * O9: a new leader cannot name the earliest offset while the object store is down, and the client keeps asking. The log start in a
+     * partition's description is never above the true one, so a read from there skips nothing.
+     */
+    private Map<TopicPartition, Long> startsForReading(Set<String> notices) {
+        CompletableFuture<Map<TopicPartition, Long>> earliest = lookUp(Start.EARLIEST);
+        if (earliest.handle((found, failure) -> failure == null)
+                .completeOnTimeout(false, START_WAIT_SECONDS, TimeUnit.SECONDS)
+                .join()) {
+            return earliest.join();
+        }
+        List<TopicDescription> topics = admin.describeTopics(partitions.stream()
+                        .map(TopicPartition::topic)
+                        .distinct()
+                        .toList())
+                .exceptionally(failure -> List.of())
+                .join();
+        if (topics.stream().noneMatch(LogBounds::isTiered)) {
+            return earliest.join();
+        }
+        notices.add(
+                "the earliest offsets are unknown, so records that are only in the object store may be unavailable; run varve cluster health");
+        Map<TopicPartition, Long> described = new LinkedHashMap<>();
+        for (TopicDescription topic : topics) {
+            topic.partitions()
+                    .forEach(seen -> described.put(
+                            TopicPartition.of(topic.name(), seen.partition()),
+                            Math.max(0, seen.offsets().logStartOffset())));
+        }
+        return described;
+    }
+
+    private static boolean isTiered(TopicDescription topic) {
+        return topic.configs().stream()
+                .anyMatch(config ->
+                        config.name().equals("remote.storage.enable") && Boolean.parseBoolean(config.value()));
     }
 
     public static LogBounds ask(Admin admin, List<TopicPartition> partitions) {
@@ -98,10 +141,16 @@ public final class LogBounds {
     }
 
     private Map<TopicPartition, Long> resolve(Start position) {
+        return lookUp(position).join();
+    }
+
+    private CompletableFuture<Map<TopicPartition, Long>> lookUp(Start position) {
         Map<TopicPartition, Start> asked = new LinkedHashMap<>();
         partitions.forEach(partition -> asked.put(partition, position));
-        Map<TopicPartition, Long> offsets = new LinkedHashMap<>();
-        admin.listOffsets(asked).join().forEach((partition, found) -> offsets.put(partition, found.offset()));
-        return offsets;
+        return admin.listOffsets(asked).thenApply(listed -> {
+            Map<TopicPartition, Long> offsets = new LinkedHashMap<>();
+            listed.forEach((partition, found) -> offsets.put(partition, found.offset()));
+            return offsets;
+        });
     }
 }

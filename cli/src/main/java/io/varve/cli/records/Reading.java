@@ -5,6 +5,7 @@ import io.varve.cli.CommandFailure;
 import io.varve.cli.Console;
 import io.varve.cli.ExitStatus;
 import io.varve.cli.Interruption;
+import io.varve.cli.Table;
 import io.varve.cli.Throughput;
 import io.varve.cli.Units;
 import io.varve.cli.WaitIndicator;
@@ -123,7 +124,7 @@ final class Reading {
 
     static void tellStorageError(Console console, Consumer<byte[], byte[]> consumer) {
         if (consumer instanceof StorageErrors errors) {
-            errors.takeStorageError().ifPresent(message -> console.note(message + "; retrying"));
+            errors.takeStorageError().ifPresent(message -> console.note(Table.printable(message) + "; retrying"));
         }
     }
 
