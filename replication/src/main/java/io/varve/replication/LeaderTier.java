@@ -208,6 +208,11 @@ final class LeaderTier implements LocalLog {
     }
 
     @Override
+    public long minBytesFrom(long offset) {
+        return log.minSizeBytesFrom(offset);
+    }
+
+    @Override
     public CompletableFuture<RemoteLog.Block> read(long offset, int maxBytes) {
         Executor loop = source.loop()::post;
         return CompletableFuture.supplyAsync(() -> startRead(offset, maxBytes), loop)

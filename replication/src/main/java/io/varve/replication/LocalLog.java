@@ -62,6 +62,9 @@ public interface LocalLog {
     /** See {@link io.varve.storage.PartitionLog#sizeBytesFrom}. */
     long bytesFrom(long offset);
 
+    /** See {@link io.varve.storage.PartitionLog#minSizeBytesFrom}. */
+    long minBytesFrom(long offset);
+
     /**
      * Reads the batches from the one that has {@code offset} on, below the last stable offset (O3): at most {@code maxBytes}, and at most to the
      * end of a segment, but at least one batch if there is any. The block lists exactly the aborted transactions that have records or their marker in it, by first offset. Every

@@ -105,6 +105,9 @@ public interface PartitionLog {
      */
     long sizeBytesFrom(long offset);
 
+    /** Returns a lower bound for the size of the written batches from {@code offset} on: that of the segments that begin there or later. */
+    long minSizeBytesFrom(long offset);
+
     /** Returns the number of segments. */
     int segmentCount();
 

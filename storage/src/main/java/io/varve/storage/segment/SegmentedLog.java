@@ -195,6 +195,16 @@ public final class SegmentedLog implements PartitionLog {
     }
 
     @Override
+    public long minSizeBytesFrom(long offset) {
+        long bytes = 0;
+        List<Segment> all = state.segments().all();
+        for (int i = all.size() - 1; i >= 0 && all.get(i).baseOffset() >= offset; i--) {
+            bytes += all.get(i).sizeBytes();
+        }
+        return bytes;
+    }
+
+    @Override
     public int segmentCount() {
         return state.segments().all().size();
     }

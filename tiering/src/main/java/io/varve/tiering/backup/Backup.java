@@ -70,6 +70,7 @@ final class Backup {
     final Set<Round> unreadable = new TreeSet<>();
 
     private final Bucket bucket;
+    private List<Round> laterListing = List.of();
 
     private Backup(Bucket bucket, RemotePrefix prefix, List<Round> rounds) {
         this.bucket = bucket;
@@ -81,6 +82,17 @@ final class Backup {
     static CompletableFuture<Backup> open(Bucket bucket, RemotePrefix prefix) {
         return bucket.parseAll(Keys.checkpoints(Keys.topic(prefix)), Round::parse)
                 .thenApply(rounds -> new Backup(bucket, prefix, rounds));
+    }
+
+    /** Prepares {@link #mayBePruned}. It must follow {@link #measure}, so that a prune that lists still later finds no older manifests. */
+    CompletableFuture<Void> listAgain() {
+        return open(bucket, prefix).thenAccept(again -> laterListing = List.copyOf(again.rounds));
+    }
+
+    /** Whether the round is no longer among the newest ones, which no prune deletes. */
+    boolean mayBePruned(Round round) {
+        return laterListing.stream().filter(other -> other.compareTo(round) > 0).count()
+                >= bucket.settings.checkpointsKept();
     }
 
     static boolean isComplete(Checkpoint checkpoint) {

@@ -20,6 +20,7 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -265,13 +266,28 @@ final class Checkpointer {
                     common.ifPresent(restorePoints::add);
                     opened.forEach(backup -> restorePoints.addAll(backup.unreadable));
                     backups.forEach(backup -> restorePoints.add(backup.restorePoint));
-                    List<String> surplus = backups.stream()
-                            .flatMap(backup -> backup.rounds.descendingSet().stream()
-                                    .skip(settings.checkpointsKept())
-                                    .filter(round -> !restorePoints.contains(round))
-                                    .map(round -> round.key(backup.prefix)))
-                            .toList();
-                    return bucket.each(surplus, Bucket.PARALLEL, key -> bucket.call(store -> store.delete(key)));
+                    return bucket.each(backups, Bucket.PARALLEL, Backup::listAgain)
+                            .thenCompose(listed -> deleteSurplus(backups, common.orElse(null), restorePoints));
                 });
+    }
+
+    /**
+     * O17: another controller may be deleting a restore point that is not among the newest rounds, because it was not reached when that one looked.
+     * Such a point therefore does not replace the rounds before it.
+     */
+    private CompletableFuture<Void> deleteSurplus(
+            List<Backup> backups, @Nullable Round common, Set<Round> restorePoints) {
+        boolean isCommonAtRisk = common != null && backups.stream().anyMatch(backup -> backup.mayBePruned(common));
+        List<String> surplus = new ArrayList<>();
+        for (Backup backup : backups) {
+            Round own = backup.restorePoint;
+            Round keptUpTo = own != null && backup.mayBePruned(own) ? own : isCommonAtRisk ? common : null;
+            backup.rounds.descendingSet().stream()
+                    .skip(settings.checkpointsKept())
+                    .filter(round -> keptUpTo == null || round.compareTo(keptUpTo) > 0)
+                    .filter(round -> !restorePoints.contains(round))
+                    .forEach(round -> surplus.add(round.key(backup.prefix)));
+        }
+        return bucket.each(surplus, Bucket.PARALLEL, key -> bucket.call(store -> store.delete(key)));
     }
 }

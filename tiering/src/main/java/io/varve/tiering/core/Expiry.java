@@ -27,9 +27,7 @@ record Expiry(long nowMillis, long localExpiredOffset, LogSettings settings) {
         if (local.mode() == WriteMode.MIRROR || current.compaction().enabled()) { // O20, O16
             return start;
         }
-        // O7: the local bytes below the remote end are in the manifest too, and count once.
-        long remainingBytes = Manifests.sizeBytes(manifest.getEntriesList())
-                + local.bytesFrom(Math.max(manifest.getEndOffset(), local.startOffset()));
+        long remainingBytes = Manifests.sizeBytes(manifest.getEntriesList()) + bytesAbove(manifest, local);
         for (ObjectEntry entry : manifest.getEntriesList()) {
             remainingBytes -= entry.getSizeBytes();
             boolean isBeyondSize =
@@ -42,6 +40,16 @@ record Expiry(long nowMillis, long localExpiredOffset, LogSettings settings) {
             start = Math.max(start, entry.getEndOffset());
         }
         return current.equals(settings) ? Math.max(start, localExpiredOffset) : start; // O8
+    }
+
+    /**
+     * O7: the local bytes below the remote end are in the manifest too, and count once. Those above it need a lower bound, because an estimate could
+     * expire records early. After a gap, the question is only whether retention explains what a leader has already deleted (O8).
+     */
+    private static long bytesAbove(ManifestOrBuilder manifest, LocalLog local) {
+        long localStart = local.startOffset();
+        long end = manifest.getEndOffset();
+        return localStart > end ? local.bytesFrom(localStart) : local.minBytesFrom(end);
     }
 
     /** Whether records may have expired that {@link #start} cannot know of yet. */

@@ -72,6 +72,33 @@ class CheckpointsAndPurgeTest {
     }
 
     @Test
+    void shouldKeepARestorePointWhenAnEarlierControllerDeletesItsSuccessorLate() {
+        long first = world.nowMillis();
+        world.pass(1);
+        world.ends.put("orders:0", 10L);
+        world.pass(INTERVAL);
+        String second =
+                Keys.checkpoints(Keys.topic(orders)) + checkpoints(orders).get(1);
+        byte[] bytes = world.store.objects().get(second);
+        world.ends.put("orders:0", 20L);
+        world.pass(2 * KEPT * INTERVAL);
+        assertThat(world.store.objects().put(second, bytes))
+                .as("pruned, but the deletion is delayed")
+                .isNull();
+
+        world.upload(orders, 0, 1);
+        world.failOver();
+        world.pass(INTERVAL);
+        assertThat(world.list().get(0).getRestorePointMs()).isEqualTo(first + INTERVAL);
+        world.store.objects().remove(second);
+
+        assertThat(world.list().get(0).getRestorePointMs()).isEqualTo(first);
+        world.upload(orders, 0, 1);
+        world.pass(INTERVAL);
+        assertThat(checkpoints(orders)).hasSize(KEPT);
+    }
+
+    @Test
     void shouldPruneOtherTopicsWhileAManifestIsCorrupt() {
         RemotePrefix prices = world.create("prices", 1);
         world.store.objects().put(Keys.manifest(Bucket.directory(orders, 0)), new byte[20]);

@@ -94,6 +94,17 @@ class CheckedStoreTest {
     }
 
     @Test
+    void shouldRecoverWithTheNextCallIfItsFirstCheckMetAnOutage() {
+        become(OURS);
+        store.failWith(new StoreException(Kind.UNAVAILABLE, "down"));
+        assertFails(Kind.UNAVAILABLE, checked.put("a", BYTES));
+
+        store.failWith(null);
+
+        assertThat(checked.put("a", BYTES)).isCompleted();
+    }
+
+    @Test
     void shouldAgreeOnOneIdWhenTwoNodesCreateIt() {
         store.hold();
         CompletableFuture<UUID> first = new CheckedStore(store, Optional::empty).identify(OURS);

@@ -44,6 +44,7 @@ final class FakeLog implements LocalLog {
     long stableMax = Long.MAX_VALUE;
     long horizon;
     long compactedEnd;
+    long overestimateBytes;
     int unreleasedBlocks;
 
     FakeLog(int partition, int epoch) {
@@ -167,7 +168,7 @@ final class FakeLog implements LocalLog {
 
     @Override
     public long sizeBytes() {
-        return bytesFrom(start);
+        return minBytesFrom(start);
     }
 
     @Override
@@ -182,6 +183,11 @@ final class FakeLog implements LocalLog {
 
     @Override
     public long bytesFrom(long offset) {
+        return minBytesFrom(offset) + overestimateBytes;
+    }
+
+    @Override
+    public long minBytesFrom(long offset) {
         return batches.stream()
                 .skip(Math.max(start, offset))
                 .mapToLong(ByteBuffer::limit)

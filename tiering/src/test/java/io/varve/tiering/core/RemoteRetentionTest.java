@@ -53,6 +53,18 @@ class RemoteRetentionTest extends TieringFixture {
     }
 
     @Test
+    void shouldExpireNothingBecauseOfAnOverestimate() {
+        RemoteLog remote = lead(log.append(16, 1));
+        log.append(2, 1);
+        log.overestimateBytes = 2L * FakeLog.BATCH_BYTES;
+        retain(15L * FakeLog.BATCH_BYTES, LogSettings.UNLIMITED);
+
+        expire(remote, 1, 0);
+
+        assertThat(remote.status().logStartOffset()).isZero();
+    }
+
+    @Test
     void shouldExpireNothingWithoutTheLeaseOrOnAMirror() {
         retain(0, 0);
         RemoteLog remote = lead(log.append(8, 1));

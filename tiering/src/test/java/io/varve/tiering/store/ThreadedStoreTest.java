@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
@@ -65,6 +66,23 @@ class ThreadedStoreTest {
             await().until(() -> allocator.metric().usedDirectMemory() == 8L * answers.getQueueLength());
             assertThat(answers.getQueueLength()).isLessThanOrEqualTo(17);
             assertThat(store.errors(ThreadedStore.Operation.PUT)).isEqualTo(40);
+        }
+    }
+
+    @Test
+    void shouldKeepAClientWhoseStartOutlastsTheDeadline() {
+        Semaphore started = new Semaphore(0);
+        Supplier<BlockingStore> slow = () -> {
+            started.acquireUninterruptibly();
+            return new HangingStore();
+        };
+        try (ThreadedStore store = new ThreadedStore("test", slow, allocator, Duration.ofMillis(200))) {
+            assertFails(Kind.UNAVAILABLE, store.get("a"));
+            started.release(1000);
+
+            await().ignoreExceptions()
+                    .until(() -> store.get("a").join().version().equals("1"));
+            assertThat(opened).hasValue(1);
         }
     }
 

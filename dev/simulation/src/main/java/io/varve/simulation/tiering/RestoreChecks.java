@@ -36,10 +36,6 @@ public final class RestoreChecks {
     private final Map<String, Set<UUID>> idsByName = new HashMap<>();
     private final Map<Long, Long> writtenMillis = new HashMap<>(); // the true time of the last write, by round
     private final Set<UUID> released = new HashSet<>();
-
-    /** By a prefix of checkpoints, the nodes that know of every deletion in it. */
-    private final Map<String, Set<Integer>> informed = new HashMap<>();
-
     private boolean areOffsetsLost;
 
     RestoreChecks(TierChecks checks, FaultPlan plan) {
@@ -139,23 +135,13 @@ public final class RestoreChecks {
         }
     }
 
-    void listed(String prefix, int node) {
-        informedOf(prefix).add(node);
-    }
-
-    private Set<Integer> informedOf(String prefix) {
-        return informed.computeIfAbsent(prefix, absent -> new HashSet<>());
-    }
-
-    /** O17: a topic that has a restore point keeps one, unless two prunes overlap and each deletes the one that the other keeps. */
+    /** O17: a topic that has a restore point keeps one. */
     void deletingCheckpoint(RemotePrefix prefix, String key) {
-        Set<Integer> nodes = informedOf(Keys.checkpoints(Keys.topic(prefix)));
-        nodes.retainAll(Set.of(checks.actingNode));
         List<String> reached = checkpoints(prefix).entrySet().stream()
                 .filter(checkpoint -> isReached(prefix, checkpoint.getValue()))
                 .map(Map.Entry::getKey)
                 .toList();
-        if (reached.equals(List.of(key)) && !nodes.isEmpty()) {
+        if (reached.equals(List.of(key))) {
             checks.fail("I55", key + " is deleted, although it is the topic's only restore point");
         }
     }

@@ -92,10 +92,7 @@ public final class SimStore implements ObjectStore {
 
     @Override
     public CompletableFuture<Listing> list(String prefix, @Nullable String next) {
-        return call("list", prefix, false, bucket -> {
-            checks.restores().listed(prefix, process.node());
-            return bucket.list(prefix, next);
-        });
+        return call("list", prefix, false, bucket -> bucket.list(prefix, next));
     }
 
     @Override
@@ -132,10 +129,10 @@ public final class SimStore implements ObjectStore {
         } else if (writes && has(Kind.LATE_WRITES) && random.nextInt(3) == 0) {
             checks.count("late writes");
             fail(result, latencyNanos());
-            faults.later(random.logUniform(5 * MILLI, 6_000 * MILLI), key, () -> apply(operation, bucket, 0));
+            faults.later(random.logUniform(5 * MILLI, 6_000 * MILLI), key, () -> apply(operation, bucket));
         } else {
             scheduler.at(scheduler.now() + latencyNanos(), process.node(), what, key, () -> {
-                CompletableFuture<T> outcome = apply(operation, bucket, process.node());
+                CompletableFuture<T> outcome = apply(operation, bucket);
                 if (has(Kind.LOST_RESPONSES) && random.nextInt(3) == 0) {
                     checks.count("lost responses");
                     fail(result, latencyNanos());
@@ -147,8 +144,7 @@ public final class SimStore implements ObjectStore {
         return result;
     }
 
-    private <T> CompletableFuture<T> apply(Function<Bucket, T> operation, Bucket bucket, int node) {
-        checks.actingNode = node;
+    private static <T> CompletableFuture<T> apply(Function<Bucket, T> operation, Bucket bucket) {
         try {
             return CompletableFuture.completedFuture(operation.apply(bucket));
         } catch (StoreException e) {

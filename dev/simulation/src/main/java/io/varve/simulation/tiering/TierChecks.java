@@ -58,10 +58,6 @@ public final class TierChecks implements UserLogs.Observer {
     final BucketChecks bucketChecks = new BucketChecks(this);
     final Bucket bucket;
     final Bucket wrongBucket;
-
-    /** The node whose call the bucket executes, or 0 for a late write. */
-    int actingNode;
-
     private final Checker checker;
     private final Clocks clocks;
     private final StoreFaults faults;

@@ -16,9 +16,6 @@ import org.jspecify.annotations.Nullable;
 
 /** What one partition has committed, and how much of that it may delete. */
 final class TierLog {
-    /** How much a leader may overestimate the part of a segment that is not uploaded (O7). */
-    private static final long ESTIMATE_BYTES = 512;
-
     final LogId id;
 
     /** The newest committed image of its topic, also after a deletion. */
@@ -104,8 +101,7 @@ final class TierLog {
         long bytes = TopicConfigCatalog.number(topic, TopicConfigCatalog.RETENTION_BYTES);
         long expired = Math.max(startOffset, requestedTrim);
         List<Batch> left = of.between(expired, Long.MAX_VALUE);
-        long leftBytes = ESTIMATE_BYTES
-                + uncommittedBytes
+        long leftBytes = uncommittedBytes
                 + left.stream().mapToLong(batch -> batch.bytes().remaining()).sum();
         for (Batch batch : left) {
             boolean isOld = millis >= 0 && BatchHeader.maxTimestamp(batch.bytes(), 0) <= nowMillis - millis;
