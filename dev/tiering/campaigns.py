@@ -272,6 +272,7 @@ def make_mistakes(run: Run, options: argparse.Namespace) -> None:
     run.ask("write", varve.bootstrap, 2 * options.rate, options.seed)
     run.wait("local retention", lambda: min(run.ask("offsets", varve.bootstrap, "orders", "local")) > 2 * LOCAL_KIB)
     run.ask("write-stop", varve.bootstrap)
+    varve.restart_with(store.settings)  # The node's caches could otherwise serve the records.
 
     # The second object of a partition is removed or damaged, so a reader must stop after the first.
     saved = {}
