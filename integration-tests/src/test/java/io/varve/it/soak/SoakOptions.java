@@ -19,7 +19,10 @@ record SoakOptions(
         Path launcher,
         Path directory) {
 
-    /** These let the stored state level off within the first half of an hour, and bound the disk at any rate. */
+    /**
+     * These let the stored state level off within the first half of an hour, and bound the disk at any rate. The link and the uploads reserve
+     * 40 MiB of the state memory, and the guarantees of the other shares leave about 2 MiB for producers.
+     */
     private static final Map<String, String> SHORT_RETENTIONS = Map.of(
             "topic.default.retention.ms", "600000",
             "topic.default.retention.bytes", Long.toString(64 << 20),
@@ -30,7 +33,7 @@ record SoakOptions(
             "offsets.retention.check.interval.ms", "30s",
             "mqtt.max.session.expiry.ms", Long.toString(MqttLoad.SESSION_EXPIRY.toMillis()),
             "producer.min.idle.ms", "3m",
-            "state.memory.bytes", "2MiB");
+            "state.memory.bytes", "49MiB");
 
     /** @throws IllegalArgumentException with a message for the user */
     static SoakOptions parse(String[] arguments) throws IOException {
