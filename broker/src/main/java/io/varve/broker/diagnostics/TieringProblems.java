@@ -76,8 +76,8 @@ public final class TieringProblems {
                             + errors.get(0).tiers().getStoreError(),
                     UNKNOWN,
                     errors.size(),
-                    "repair the store or the node's remote settings; until then the local logs grow, and remote records may be"
-                            + " unreadable"));
+                    "repair the store, object or setting that the message names; until then remote records may be unreadable,"
+                            + " and the local logs may grow"));
         }
         if (!behind.isEmpty()) {
             Led oldest = behind.get(0);
