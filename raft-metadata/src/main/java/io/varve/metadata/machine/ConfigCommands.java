@@ -6,6 +6,7 @@ import io.varve.metadata.image.CommandResult;
 import io.varve.metadata.image.CommandResult.Rejected;
 import io.varve.metadata.image.CommandResult.TopicResult;
 import io.varve.metadata.image.CommandResult.Topics;
+import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.MetadataError;
 import io.varve.metadata.image.MetadataRecord.TopicRecord;
 import io.varve.metadata.image.TopicImage;
@@ -74,7 +75,9 @@ final class ConfigCommands {
             return problems; // it is no number
         }
         int minIsr = minIsr(topic, configs);
-        if (minIsr > topic.replicationFactor()) {
+        // A reassignment can leave fewer replicas than the minimum, which must not block changes of other configs.
+        boolean isChecked = level < FeatureRange.TIERING || changes.containsKey(TopicConfigCatalog.MIN_INSYNC_REPLICAS);
+        if (isChecked && minIsr > topic.replicationFactor()) {
             problems.add(minAboveReplicas(minIsr, topic.replicationFactor()));
             return problems;
         }

@@ -164,6 +164,20 @@ class MovesTest {
     }
 
     @Test
+    void shouldAcceptOtherConfigsAfterAMoveToFewerReplicasThanTheMinimum() {
+        world.create("t", List.of(1, 2, 3), Map.of("min.insync.replicas", "2"));
+        assertThat(move(1)).isEqualTo(OK);
+        var retention = World.setConfig("t", "retention.ms", "5000");
+        // Older voters refuse it, and all voters must agree.
+        assertThat(world.reasonOf(retention)).isEqualTo(ErrorReason.ERROR_REASON_INVALID_CONFIG);
+        world.atLevel(FeatureRange.TIERING);
+        assertThat(world.reasonOf(retention)).isEqualTo(OK);
+        assertThat(world.partition("t").effectiveMinIsr()).isEqualTo(1);
+        assertThat(world.reasonOf(World.setConfig("t", "min.insync.replicas", "2")))
+                .isEqualTo(ErrorReason.ERROR_REASON_INVALID_CONFIG);
+    }
+
+    @Test
     void shouldRefuseWhatOlderVotersWouldStopAt() {
         var old = new World().nodes(1, 2, 3);
         old.create("t", List.of(1, 2), Map.of());
