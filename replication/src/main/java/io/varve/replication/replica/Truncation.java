@@ -79,11 +79,7 @@ final class Truncation {
 
     private void apply(TruncationRequest request) {
         if (request.reset()) {
-            if (request.producers() == null) {
-                producers.replayed(new ProducerStates());
-            } else {
-                producers.lost(); // The state is unknown until the leader's is installed.
-            }
+            producers.lost(); // I18: the log keeps its records until the reset is done.
             work.resetTo(request.toOffset(), end -> applied(request), onChangeFailed);
         } else if (request.toOffset() < log.stagedEndOffset() || hasEpochFrom(request.toOffset())) {
             if (request.toOffset() < log.stagedEndOffset()) {
@@ -103,6 +99,9 @@ final class Truncation {
 
     private void applied(TruncationRequest request) {
         started = request;
+        if (request.reset() && request.producers() == null) {
+            producers.replayed(new ProducerStates());
+        }
         follower.logTruncated();
     }
 
