@@ -252,12 +252,12 @@ final class TieringTraffic {
         }
         purgeInVain(Objects.requireNonNull((goal >= 7 && random.nextBoolean() ? own : foreign).get(name)));
         switch (goal) {
-            case 0 -> configure(EVENTS, Map.of(TieringConfigs.ENABLE, "true"), this::finish);
+            case 0 -> finishWith(EVENTS, TieringConfigs.ENABLE, "true");
             case 1, 2 ->
                 configure(
                         name,
                         Map.of(TieringConfigs.ENABLE, "false"),
-                        () -> after(3_000, () -> configure(name, Map.of(TieringConfigs.ENABLE, "true"), this::finish)));
+                        () -> after(3_000, () -> finishWith(name, TieringConfigs.ENABLE, "true")));
             case 3 -> suspendUploads(name);
             case 4, 5 -> delete(names, () -> restore(own, ""));
             case 6 -> delete(names, () -> restore(foreign, ""));
@@ -285,10 +285,7 @@ final class TieringTraffic {
                 "-2",
                 TieringConfigs.LOCAL_RETENTION_BYTES,
                 "-2");
-        configure(
-                name,
-                suspended,
-                () -> after(10_000, () -> configure(name, Map.of(TieringConfigs.COPY_DISABLE, "false"), this::finish)));
+        configure(name, suspended, () -> after(10_000, () -> finishWith(name, TieringConfigs.COPY_DISABLE, "false")));
     }
 
     /** The prefix is live, or belongs to another cluster that has written to it today, so the purge must be refused (I56). */
@@ -370,7 +367,15 @@ final class TieringTraffic {
 
     private void releaseHold(String name) {
         image().topic(name).filter(topic -> topic.restore().isPresent()).ifPresent(checks.restores()::release);
-        configure(name, Map.of(TieringConfigs.RETENTION_HOLD, "false"), this::finish);
+        finishWith(name, TieringConfigs.RETENTION_HOLD, "false");
+    }
+
+    /** Sets a config, and keeps it set, because an earlier request that has timed out can still be applied. */
+    private void finishWith(String name, String config, String value) {
+        configure(name, Map.of(config, value), () -> {
+            finish();
+            world.scheduler().after(1_000 * MILLI, "the operator checks", () -> finishWith(name, config, value));
+        });
     }
 
     private void finish() {
