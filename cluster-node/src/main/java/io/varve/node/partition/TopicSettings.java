@@ -64,6 +64,7 @@ public record TopicSettings(UUID topicId, SortedMap<String, String> configs, Log
         return topic.isTiered()
                 ? new TierSettings(
                         topic.remotePrefix().number(),
+                        topic.isTieredSinceCreation(),
                         TieringConfigs.localRetentionBytes(topic),
                         TieringConfigs.localRetentionMillis(topic),
                         TieringConfigs.isCopyDisabled(topic))

@@ -132,7 +132,7 @@ class RoleTransitionsTest {
         assertThat(TopicSettings.of(image.topic(TOPIC).orElseThrow(), 1)
                         .replica()
                         .tiering())
-                .isEqualTo(new TierSettings(0, 20_000_000, 5, false));
+                .isEqualTo(new TierSettings(0, true, 20_000_000, 5, false));
     }
 
     @Test

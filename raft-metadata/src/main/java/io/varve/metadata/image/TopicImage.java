@@ -26,7 +26,7 @@ import org.pcollections.TreePVector;
  *
  * @param configs only those that were set
  * @param dataLoss the unacknowledged data-loss notices, by partition
- * @param remote empty unless a restore created the topic, or it has left a prefix
+ * @param remote empty unless a restore created the topic, or its tiering was switched on or off
  */
 public record TopicImage(
         UUID id,
@@ -85,6 +85,11 @@ public record TopicImage(
             return restore().orElseThrow().phase() == Phase.LOADING && !TopicConfigCatalog.isCompacted(this);
         }
         return TieringConfigs.isEnabled(configs);
+    }
+
+    /** Whether it has always been tiered under the same prefix, so that no record has left its disks before a manifest existed (O4). */
+    public boolean isTieredSinceCreation() {
+        return isTiered() && remotePrefix().number() == 0 && (remote.isEmpty() || restore().isPresent());
     }
 
     /** Present if a restore created the topic. */

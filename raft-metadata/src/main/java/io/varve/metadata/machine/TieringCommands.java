@@ -125,6 +125,9 @@ final class TieringCommands {
         }
         if (topic.isTiered()) {
             keepStoreId(draft);
+            if (topic.remote().isEmpty()) { // It tells TopicImage.isTieredSinceCreation.
+                draft.emit(new TopicRemoteRecord(topic.remotePrefix(), Optional.empty()));
+            }
         } else {
             replacePrefix(draft, before);
         }

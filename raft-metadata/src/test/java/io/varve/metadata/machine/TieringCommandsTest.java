@@ -143,6 +143,17 @@ class TieringCommandsTest {
     }
 
     @Test
+    void shouldRememberWhetherATopicHasAlwaysBeenTiered() {
+        create("always", ENABLE + "=true");
+        create("later", "");
+        alter("later", ENABLE + "=true");
+        assertThat(world.image().topic("always").orElseThrow().isTieredSinceCreation())
+                .isTrue();
+        assertThat(world.image().topic("later").orElseThrow().isTieredSinceCreation())
+                .isFalse();
+    }
+
+    @Test
     void shouldCheckTheStoreInADryRunAndKeepNothing() {
         create("a", "");
 

@@ -98,7 +98,9 @@ final class Claim {
         }
         long start = local.startOffset();
         return manifests.isPrefixEmpty(null).thenCompose(isEmpty -> {
-            boolean hasLostRecords = hasCommitted() && decidedStart.getAsLong() < start && !isCompacted();
+            // O6: in a topic that has always been tiered, the local start moves only after a claim.
+            boolean hadManifest = hasCommitted() || local.tiering().isSinceCreation();
+            boolean hasLostRecords = hadManifest && Math.max(0, decidedStart.getAsLong()) < start && !isCompacted();
             if (trimOffset < start && (!isEmpty || hasLostRecords)) { // O4
                 throw new Conflict(
                         Conflict.Kind.UNREADABLE,

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.varve.record.BatchHeader;
 import io.varve.record.TransactionMarker;
 import io.varve.replication.RemoteLog;
+import io.varve.replication.TierSettings;
 import io.varve.replication.WriteMode;
 import io.varve.storage.AbortedRange;
 import java.nio.ByteBuffer;
@@ -112,6 +113,17 @@ class ClaimTest extends TieringFixture {
 
         assertThat(remote.reconcile()).isCompletedWithValue(8L);
         assertThat(remote.status().conflict()).isEmpty();
+    }
+
+    @Test
+    void shouldNotTakeAnEmptiedPrefixForANewOneAfterAFailover() {
+        uploaded(first);
+        store.objects().clear();
+        FakeLog next = first.successor(8);
+        next.start = 8;
+        next.tiering = new TierSettings(0, true, 1, 1, false);
+        assertConflict(next, "is missing from the remote store");
+        assertThat(store.objects()).isEmpty();
     }
 
     @Test

@@ -37,7 +37,7 @@ final class FakeLog implements LocalLog {
     final List<AbortedRange> aborted = new ArrayList<>();
 
     WriteMode mode = WriteMode.WRITABLE;
-    TierSettings tiering = new TierSettings(0, LogSettings.UNLIMITED, LogSettings.UNLIMITED, false);
+    TierSettings tiering = new TierSettings(0, false, LogSettings.UNLIMITED, LogSettings.UNLIMITED, false);
     LogSettings settings = LogSettings.DEFAULT.withRetention(LogSettings.UNLIMITED, LogSettings.UNLIMITED);
     LongConsumer beforeRead = offset -> {};
     long start;

@@ -38,7 +38,7 @@ class UploadTest extends TieringFixture {
     @Test
     void shouldSendNoRequestWhileIdleOrWhileCopyingIsDisabled() {
         lead(log.append(1, 1));
-        log.tiering = new TierSettings(0, -1, -1, true);
+        log.tiering = new TierSettings(0, false, -1, -1, true);
         log.append(20, 1);
         store.calls().clear();
 

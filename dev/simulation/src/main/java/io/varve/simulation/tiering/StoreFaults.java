@@ -68,8 +68,8 @@ public final class StoreFaults {
 
     private void hide(long untilNanos) {
         List<String> keys = checks.bucketChecks.referencedKeys(random.nextInt(3));
-        if (!keys.isEmpty()) {
-            String key = random.pick(keys);
+        String key = keys.isEmpty() ? null : random.pick(keys);
+        if (key != null && !checks.bucketChecks.wouldLookNewWithout(key)) {
             checks.bucketChecks.hiding(key);
             checks.bucket.setHidden(key, true);
             scheduler.at(untilNanos, "the object is back", () -> checks.bucket.setHidden(key, false));
