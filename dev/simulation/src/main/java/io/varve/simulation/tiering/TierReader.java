@@ -89,7 +89,8 @@ public final class TierReader {
                 Batch previous = random.nextBoolean() ? log.history.at(from - 1) : null;
                 int credit = random.pick(CREDITS);
                 int lastEpoch = previous == null ? 0 : History.epochOf(previous);
-                var request = new ReadRequest(from, lastEpoch, epoch, credit, credit, isolation, random.nextBoolean());
+                int known = Math.max(epoch, lastEpoch); // P32
+                var request = new ReadRequest(from, lastEpoch, known, credit, credit, isolation, random.nextBoolean());
                 new Reading(log, partition, request, trimmed);
             }
         }
