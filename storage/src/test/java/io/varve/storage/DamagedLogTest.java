@@ -56,6 +56,21 @@ class DamagedLogTest extends LogFixture {
     }
 
     @Test
+    void shouldReportADamagedHeaderBelowTheLogStartThatHidesLaterBatches() throws Exception {
+        directory.close();
+        files = new SimFs(1);
+        create(LogSettings.DEFAULT);
+        appendPairs(1, 3);
+        log.attach(listener);
+        log.advanceLogStart(2, 6).join();
+        files.flipBit(FOLDER.resolve("00000000000000000000.log"), 8 * 16); // the format version
+
+        assertFails(Kind.DAMAGED, () -> log.read(4, 100, 100, Batches.MEMORY));
+
+        assertThat(found).extracting(Damage::offset).containsExactly(2L);
+    }
+
+    @Test
     void shouldSayNothingOfWhatReaderOnlySawOnTheWay() throws Exception {
         flipFirstBatch();
         log.advanceLogStart(2, 4).join();

@@ -47,8 +47,10 @@ final class DamageVerifier {
         });
     }
 
-    private void verify(long offset) {
-        if (!state.health.isReadable() || offset < state.offsets.start() || offset >= state.offsets.writtenEnd()) {
+    private void verify(long suspected) {
+        // A damaged header among deleted records matters if it hides the first batch that is not deleted.
+        long offset = Math.max(suspected, state.offsets.start());
+        if (!state.health.isReadable() || offset >= state.offsets.writtenEnd()) {
             return;
         }
         try {
