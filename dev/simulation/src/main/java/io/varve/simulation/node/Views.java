@@ -193,7 +193,17 @@ final class Views implements ClusterView {
 
         @Override
         public @Nullable ProducerStates producers() {
-            return hosted.replica().producers().orElse(null);
+            return rots && hasLostProducers() ? null : hosted.replica().producers().orElse(null);
+        }
+
+        /** P34, P41: the only copy leads even without the snapshot at its log start, which no replay can replace. */
+        private boolean hasLostProducers() {
+            try {
+                hosted.log().checkProducersAtStart();
+                return false;
+            } catch (LogException e) {
+                return e.kind() == LogException.Kind.DAMAGED;
+            }
         }
 
         @Override

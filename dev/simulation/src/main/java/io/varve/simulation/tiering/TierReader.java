@@ -86,10 +86,11 @@ public final class TierReader {
             }
             default -> {
                 long from = random.nextInt(4) == 0 ? start : Math.min(offset, log.history.endOffset());
-                Batch previous = random.nextBoolean() ? log.history.at(from - 1) : null;
+                Batch previous = log.history.at(from - 1);
+                int previousEpoch = previous == null ? 0 : History.epochOf(previous);
+                int lastEpoch = random.nextBoolean() ? previousEpoch : 0;
                 int credit = random.pick(CREDITS);
-                int lastEpoch = previous == null ? 0 : History.epochOf(previous);
-                int known = Math.max(epoch, lastEpoch); // P32
+                int known = Math.max(epoch, previousEpoch); // P32
                 var request = new ReadRequest(from, lastEpoch, known, credit, credit, isolation, random.nextBoolean());
                 new Reading(log, partition, request, trimmed);
             }
