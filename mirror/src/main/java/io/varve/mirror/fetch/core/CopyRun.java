@@ -255,8 +255,12 @@ final class CopyRun {
     /** X13 */
     private boolean pauseIfStale() {
         long retentionMillis = partition.topic.deleteRetentionMillis();
-        long behindMillis = core.port.wallMillis()
-                - Math.max(partition.completeAtMillis, partition.topic.mode().caughtUpMillis());
+        long storedMillis = partition.topic.mode().caughtUpMillis();
+        if (partition.topic.mode().mustMatch() && lastBatch != null) {
+            // After a forced failover, the source was written to long before this topic was demoted.
+            storedMillis = Math.min(storedMillis, lastBatch.newestMillis);
+        }
+        long behindMillis = core.port.wallMillis() - Math.max(partition.completeAtMillis, storedMillis);
         if (behindMillis <= retentionMillis || partition.topic.mode().acceptLoss()) {
             return false;
         }

@@ -20,6 +20,7 @@ final class LastBatch {
 
     final long baseOffset;
     final long endOffset;
+    final long newestMillis;
 
     private final long[] offsets;
     private final int[] digests;
@@ -28,6 +29,7 @@ final class LastBatch {
     LastBatch(ByteBuffer batch) {
         baseOffset = BatchHeader.baseOffset(batch, batch.position());
         endOffset = BatchHeader.nextOffset(batch, batch.position());
+        newestMillis = BatchHeader.maxTimestamp(batch, batch.position());
         int records = BatchHeader.recordCount(batch, batch.position());
         offsets = new long[Math.min(records, RECORDS_MAX)];
         digests = new int[offsets.length];

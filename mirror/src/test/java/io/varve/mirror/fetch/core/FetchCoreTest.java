@@ -357,6 +357,20 @@ class FetchCoreTest {
     }
 
     @Test
+    void shouldCountTheTimeThatAnAdoptedTopicWasBehindFromItsLastRecord() {
+        world.run(21_000);
+        Topic table = world.topic("table", COMPACTED);
+        table.mirror.write("a");
+        table.source.write("a").write("b").write("c").compact(1);
+        table.change(mode -> TopicMode.readOnly(world.wallMillis()).adoptedBy("old", table.sourceId));
+
+        world.settle();
+
+        assertThat(table.pause()).contains(PauseReason.STALE);
+        assertThat(table.mirror.end).isEqualTo(1);
+    }
+
+    @Test
     void shouldPauseIfATransactionIsOpenOnlyInTheMirror() {
         orders.source.writeInTransaction(5, "a");
         copy("b");
