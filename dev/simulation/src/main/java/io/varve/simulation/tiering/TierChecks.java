@@ -382,9 +382,9 @@ public final class TierChecks implements UserLogs.Observer {
     private @Nullable String lack(TierLog log, @Nullable TierStatus status) {
         Backup backup = backup(log);
         if (status != null && !status.remote().conflict().isEmpty()) {
-            // A hold keeps remote records that had expired during an outage, so the gap above them is not accepted (O8,
-            // O15).
-            log.mayConflict |= isHeld(log.topic) && backup != null && log.startOffset > backup.endOffset();
+            // O8, O15: a hold or another clock keeps remote records that had expired during an outage.
+            boolean mayKeepExpired = isHeld(log.topic) || earliestMillis() == 0;
+            log.mayConflict |= mayKeepExpired && backup != null && log.startOffset > backup.endOffset();
             return mayConflict(log) ? null : "has a conflict that nothing explains";
         } else if (status == null || backup == null) {
             return "has no manifest, or no leader";
