@@ -66,6 +66,10 @@ final class Backup {
     @Nullable
     Round restorePoint;
 
+    /** The restore point, or without one, the oldest complete round, which the uploads will reach first. */
+    @Nullable
+    Round neededRound;
+
     /** The rounds that a search has passed over, any of which may be a restore point. */
     final Set<Round> unreadable = new TreeSet<>();
 
@@ -129,7 +133,10 @@ final class Backup {
                                             .mapToLong(ObjectEntry::getSizeBytes)
                                             .sum();
                                 }))
-                .thenCompose(measured -> find(rounds, this::isReached))
+                .thenCompose(measured -> find(rounds, (round, checkpoint) -> {
+                    neededRound = isComplete(checkpoint) ? round : neededRound;
+                    return isReached(round, checkpoint);
+                }))
                 .thenAccept(found -> restorePoint = found.orElse(null));
     }
 

@@ -265,7 +265,7 @@ final class Checkpointer {
                     Set<Round> restorePoints = new HashSet<>();
                     common.ifPresent(restorePoints::add);
                     opened.forEach(backup -> restorePoints.addAll(backup.unreadable));
-                    backups.forEach(backup -> restorePoints.add(backup.restorePoint));
+                    backups.forEach(backup -> restorePoints.add(backup.neededRound));
                     return bucket.each(backups, Bucket.PARALLEL, Backup::listAgain)
                             .thenCompose(listed -> deleteSurplus(backups, common.orElse(null), restorePoints));
                 });

@@ -72,6 +72,19 @@ class CheckpointsAndPurgeTest {
     }
 
     @Test
+    void shouldKeepTheOldestRoundOfATopicWhoseFirstUploadIsLate() {
+        world.ends.put("orders:0", 10L);
+        long first = world.nowMillis();
+        world.pass(1);
+        world.ends.put("orders:0", 20L);
+        world.pass(3 * KEPT * INTERVAL);
+
+        world.upload(orders, 0, 1);
+
+        assertThat(world.list().get(0).getRestorePointMs()).isEqualTo(first);
+    }
+
+    @Test
     void shouldKeepARestorePointWhenAnEarlierControllerDeletesItsSuccessorLate() {
         long first = world.nowMillis();
         world.pass(1);
