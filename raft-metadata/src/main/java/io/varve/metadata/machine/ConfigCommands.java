@@ -76,7 +76,7 @@ final class ConfigCommands {
         }
         int minIsr = minIsr(topic, configs);
         // A reassignment can leave fewer replicas than the minimum, which must not block changes of other configs.
-        boolean isChecked = level < FeatureRange.TIERING || changes.containsKey(TopicConfigCatalog.MIN_INSYNC_REPLICAS);
+        boolean isChecked = level < FeatureRange.TIERING || minIsr != minIsr(topic, topic.configs());
         if (isChecked && minIsr > topic.replicationFactor()) {
             problems.add(minAboveReplicas(minIsr, topic.replicationFactor()));
             return problems;

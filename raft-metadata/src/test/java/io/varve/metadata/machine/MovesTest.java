@@ -174,6 +174,9 @@ class MovesTest {
         assertThat(world.reasonOf(retention)).isEqualTo(OK);
         assertThat(world.partition("t").effectiveMinIsr()).isEqualTo(1);
         assertThat(world.reasonOf(World.setConfig("t", "min.insync.replicas", "2")))
+                .as("a link repeats all configs")
+                .isEqualTo(OK);
+        assertThat(world.reasonOf(World.setConfig("t", "min.insync.replicas", "3")))
                 .isEqualTo(ErrorReason.ERROR_REASON_INVALID_CONFIG);
     }
 
