@@ -255,13 +255,14 @@ final class PartitionTruth {
     @Nullable
     String uncleanElection(int epoch, MirrorLog chosen) {
         uncleanEpoch = epoch;
+        MirrorLog kept = isRecovering && isForgotten ? new MirrorLog() : chosen; // Its node may yet delete the old log.
         if (isRecovering) {
             exemptFrom = isForgotten ? 0 : firstLostOffset();
             isRecovering = false;
             isForgotten = false;
             lost.clear();
         }
-        String wrong = givenUp(chosen);
+        String wrong = givenUp(kept);
         if (image != null) {
             promise(image);
         }

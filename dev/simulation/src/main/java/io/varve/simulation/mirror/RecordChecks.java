@@ -101,11 +101,12 @@ final class RecordChecks {
                         + " is still open");
             }
         }
+        long start = Math.max(source.startOffset(), local.startOffset); // An adopted log may have its own start.
         for (Map.Entry<Long, String> tombstone : source.expiredTombstones()
                 .subMap(copy.baseOffset(), copy.endOffset())
                 .entrySet()) {
             if (copy.itemAt(tombstone.getKey()) == null
-                    && lastValues(local, source, tombstone.getKey()).containsKey(tombstone.getValue())) {
+                    && lastValues(local, start, tombstone.getKey()).containsKey(tombstone.getValue())) {
                 return Optional.of("has skipped the tombstone of key " + tombstone.getValue() + " at offset "
                         + tombstone.getKey());
             }
@@ -114,13 +115,13 @@ final class RecordChecks {
     }
 
     /** Returns what the batches of the mirror that end at or below this offset leave of each key. */
-    private static Map<String, String> lastValues(LocalLog local, SourceLog source, long endOffset) {
+    private static Map<String, String> lastValues(LocalLog local, long startOffset, long endOffset) {
         Map<String, String> values = new TreeMap<>();
         for (Batch batch : local.batches) {
             boolean isOpen =
                     local.open.getOrDefault(batch.producerId(), List.of()).contains(batch);
             if (batch.endOffset() <= endOffset && !isOpen && !local.aborted.contains(batch.baseOffset())) {
-                read(batch, source.startOffset(), values);
+                read(batch, startOffset, values);
             }
         }
         return values;
@@ -128,7 +129,7 @@ final class RecordChecks {
 
     /** I58: a committed reader of the caught-up mirror gets the source's last value of each key. */
     static Optional<String> ofLastValues(LocalLog local, SourceLog source) {
-        Map<String, String> here = lastValues(local, source, Long.MAX_VALUE);
+        Map<String, String> here = lastValues(local, source.startOffset(), Long.MAX_VALUE);
         Map<String, String> there = new TreeMap<>();
         for (Entry entry : source.from(source.startOffset())) {
             if (!entry.isAborted() && !entry.isOpen()) {

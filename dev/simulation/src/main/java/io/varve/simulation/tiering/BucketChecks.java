@@ -19,7 +19,6 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -297,13 +296,11 @@ final class BucketChecks implements Bucket.Watcher {
         return keys;
     }
 
-    /** Whether a partition would look new without this object, which a leader cannot detect if tiering was enabled later (O4). */
+    /** Whether a partition would look new without this object, so that a leader may begin a new manifest (O4). */
     boolean wouldLookNewWithout(String key) {
         String directory = key.substring(0, key.lastIndexOf('/') + 1);
-        Backup backup = Objects.requireNonNull(backups.get(directory));
-        return !backup.log().topic.isTieredSinceCreation()
-                && checks.bucket.under(directory).keySet().stream()
-                        .allMatch(other -> other.equals(key) || everHidden.contains(other));
+        return checks.bucket.under(directory).keySet().stream()
+                .allMatch(other -> other.equals(key) || everHidden.contains(other));
     }
 
     void hiding(String key) {
