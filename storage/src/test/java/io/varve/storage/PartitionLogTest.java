@@ -199,6 +199,27 @@ class PartitionLogTest extends LogFixture {
     }
 
     @Test
+    void shouldKeepTheSnapshotAtAStartThatAPeriodicCheckpointHasStored() throws Exception {
+        create(LogSettings.DEFAULT);
+        append(log, 10, new ArrayList<>());
+        log.flush().join();
+        log.checkpointHighWatermark(20);
+        for (long start : new long[] {2, 4, 6, 8}) {
+            log.writeProducerSnapshot(start, ByteBuffer.allocate(1));
+            log.expireBelow(start, 20).join();
+            if (start == 2) {
+                directory.checkpoint();
+            }
+        }
+
+        files.crash();
+        open();
+
+        assertThat(log.logStartOffset()).isEqualTo(2);
+        assertThat(log.producerSnapshot(2)).isPresent();
+    }
+
+    @Test
     void shouldMoveTheStartAndDeleteSegmentsBelowIt() throws Exception {
         create(SMALL);
         List<String> expected = new ArrayList<>();

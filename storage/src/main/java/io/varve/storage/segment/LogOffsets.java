@@ -3,6 +3,7 @@ package io.varve.storage.segment;
 
 import io.varve.storage.LogException;
 import io.varve.storage.LogException.Kind;
+import java.util.stream.LongStream;
 
 /**
  * The start and end offsets of a log, and the checkpoint that is derived from them. Invariant (I10):
@@ -21,6 +22,10 @@ final class LogOffsets {
     private volatile long start;
     /** The log start offset that is known to be in the checkpoint file. It exceeds {@link #start} only during a reset. */
     private volatile long durableStart;
+    /** The last two different starts that {@link #checkpoint} has returned. The checkpoint file may have either. Guarded by this. */
+    private long offeredStart;
+
+    private long earlierOfferedStart;
     /** The offset below which all records are flushed in the segments. */
     private volatile long segmentFlushedEnd;
     /** The offset below which all records are flushed, either in the segments or in the journal. */
@@ -80,7 +85,21 @@ final class LogOffsets {
         long recoveryPoint = segmentFlushedEnd;
         return reset >= 0
                 ? Checkpoint.ofReset(reset)
-                : new Checkpoint(Math.min(highWatermark, recoveryPoint), recoveryPoint, start);
+                : new Checkpoint(Math.min(highWatermark, recoveryPoint), recoveryPoint, offerStart());
+    }
+
+    private synchronized long offerStart() {
+        long now = start;
+        if (now != offeredStart) {
+            earlierOfferedStart = offeredStart;
+            offeredStart = now;
+        }
+        return now;
+    }
+
+    /** Returns the log start offset, and those to which a crash can revert it. */
+    synchronized LongStream possibleStarts() {
+        return LongStream.of(start, durableStart, offeredStart, earlierOfferedStart);
     }
 
     /** Records the end of the chunks that were handed to the I/O task, which may already have written them. */

@@ -73,17 +73,18 @@ final class ProducerSnapshots {
     }
 
     /**
-     * Deletes the obsolete snapshots. Of those that no truncation can remove, it keeps the newest, the newest at or below the log start
-     * offset, and the newest at or below the durable start offset. It also keeps the one just written, because the start may be about to
-     * move there.
+     * Deletes the obsolete snapshots. Of those that no truncation can remove, it keeps the newest, and the newest at or below each log
+     * start offset that is possible after a crash. It also keeps the one just written, because the start may be about to move there.
      */
     private void deleteOld(long justWritten) throws IOException {
         List<Long> ends = ends();
         int safe = newest(ends, Math.min(state.offsets.highWatermark(), state.offsets.flushedEnd()));
-        int atStart = newest(ends, state.offsets.start());
-        int atDurableStart = newest(ends, state.offsets.durableStart());
+        List<Integer> atStarts = state.offsets
+                .possibleStarts()
+                .mapToObj(start -> newest(ends, start))
+                .toList();
         for (int i = 0; i < safe; i++) {
-            if (i != atStart && i != atDurableStart && ends.get(i) != justWritten) {
+            if (!atStarts.contains(i) && ends.get(i) != justWritten) {
                 delete(ends.get(i));
             }
         }
