@@ -196,11 +196,11 @@ final class Views implements ClusterView {
             return rots && hasLostProducers() ? null : hosted.replica().producers().orElse(null);
         }
 
-        /** P34, P41: the only copy leads even without the snapshot at its log start, which no replay can replace. */
+        /** P34, P41: the only copy leads even with a damaged header, or without the snapshot at its log start. */
         private boolean hasLostProducers() {
             try {
                 hosted.log().checkProducersAtStart();
-                return false;
+                return !hosted.replica().hasOtherCopy() && readBack() == null;
             } catch (LogException e) {
                 return e.kind() == LogException.Kind.DAMAGED;
             }
