@@ -237,8 +237,10 @@ class MockRequest(http.server.BaseHTTPRequestHandler):
             modified = time.strftime("%Y-%m-%dT%H:%M:%S.000Z", time.gmtime(stat.st_mtime))
             facts = f"<Size>{stat.st_size}</Size><LastModified>{modified}</LastModified>"
             parts.append(f"<Contents><Key>{key}</Key>{facts}</Contents>")
-        if page and page[-1] != found[-1]:
-            parts.append(f"<IsTruncated>true</IsTruncated><NextContinuationToken>{page[-1]}</NextContinuationToken>")
+        is_truncated = bool(page) and page[-1] != found[-1]
+        parts.append(f"<IsTruncated>{str(is_truncated).lower()}</IsTruncated>")
+        if is_truncated:
+            parts.append(f"<NextContinuationToken>{page[-1]}</NextContinuationToken>")
         self.answer(200, f"<ListBucketResult>{''.join(parts)}</ListBucketResult>")
 
     def do_PUT(self) -> None:
