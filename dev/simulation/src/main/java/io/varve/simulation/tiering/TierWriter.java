@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
 public final class TierWriter {
     private static final long MILLI = 1_000_000L;
     private static final long TIMEOUT_NANOS = 1_500 * MILLI;
-    private static final long FIRST_PRODUCER_ID = 1L << 40;
+    private static final long FIRST_PRODUCER_ID = 1L << 50;
     private static final int PRODUCERS = 2;
     private static final int KEYS = 6;
 
