@@ -156,7 +156,8 @@ public final class TierReader {
             this.trimmed = trimmed;
             this.position = request.offset();
             this.reader = partition.read(request, this);
-            scheduler.after(READ_NANOS, "a reader gives up", this::close);
+            // The final readers need the time for a whole log, through a cache that may hold only one block.
+            scheduler.after(isStopped ? 4 * READ_NANOS : READ_NANOS, "a reader gives up", this::close);
         }
 
         private void close() {
