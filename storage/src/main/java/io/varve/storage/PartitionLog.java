@@ -219,8 +219,8 @@ public interface PartitionLog {
 
     /**
      * Durably stores the producer state as of {@code endOffset}, and deletes obsolete snapshots. It keeps the newest
-     * snapshot at or below the log start offset, from which a replica can be rebuilt, the newest one that no truncation
-     * can remove, and all later ones.
+     * snapshot at or below the log start offset, from which a replica can be rebuilt, those at the starts to which a
+     * crash can revert, the newest one that no truncation can remove, and all later ones.
      */
     void writeProducerSnapshot(long endOffset, ByteBuffer state) throws LogException;
 

@@ -266,7 +266,7 @@ final class CopyRun {
         }
         partition.pause(
                 PauseReason.STALE,
-                "was last caught up " + behindMillis + " ms ago, and delete.retention.ms is " + retentionMillis
+                "may have been behind for " + behindMillis + " ms, and delete.retention.ms is " + retentionMillis
                         + ", so it may have missed tombstones or transaction markers; delete the topic to copy it again,"
                         + " or resume it with --accept-loss");
         return true;
