@@ -89,7 +89,9 @@ public record TopicImage(
 
     /** Whether it has always been tiered under the same prefix, so that no record has left its disks before a manifest existed (O4). */
     public boolean isTieredSinceCreation() {
-        return isTiered() && remotePrefix().number() == 0 && (remote.isEmpty() || restore().isPresent());
+        return isTiered()
+                && remotePrefix().number() == 0
+                && (remote.isEmpty() || restore().isPresent());
     }
 
     /** Present if a restore created the topic. */

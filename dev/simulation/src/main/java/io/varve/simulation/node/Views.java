@@ -193,7 +193,9 @@ final class Views implements ClusterView {
 
         @Override
         public @Nullable ProducerStates producers() {
-            return rots && hasLostProducers() ? null : hosted.replica().producers().orElse(null);
+            return rots && hasLostProducers()
+                    ? null
+                    : hosted.replica().producers().orElse(null);
         }
 
         /** P34, P41: the only copy leads even with a damaged header, or without the snapshot at its log start. */
