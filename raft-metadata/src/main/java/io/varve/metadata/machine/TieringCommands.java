@@ -125,7 +125,7 @@ final class TieringCommands {
         }
         if (topic.isTiered()) {
             keepStoreId(draft);
-            if (topic.remote().isEmpty()) { // It tells TopicImage.isTieredSinceCreation.
+            if (topic.remote().isEmpty()) { // The record shows that it was once untiered (O4).
                 draft.emit(new TopicRemoteRecord(topic.remotePrefix(), Optional.empty()));
             }
         } else {

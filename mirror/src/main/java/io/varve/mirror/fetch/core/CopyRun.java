@@ -257,7 +257,7 @@ final class CopyRun {
         long retentionMillis = partition.topic.deleteRetentionMillis();
         long storedMillis = partition.topic.mode().caughtUpMillis();
         if (partition.topic.mode().mustMatch() && lastBatch != null) {
-            // After a forced failover, the source was written to long before this topic was demoted.
+            // X13: after a forced failover, the source took writes long before this topic was demoted.
             storedMillis = Math.min(storedMillis, lastBatch.newestMillis);
         }
         long behindMillis = core.port.wallMillis() - Math.max(partition.completeAtMillis, storedMillis);
