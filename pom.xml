@@ -36,6 +36,7 @@
     <module>listeners/mqtt</module>
     <module>mirror</module>
     <module>tiering</module>
+    <module>schemas</module>
     <module>client</module>
     <module>cluster-node</module>
     <module>dev/simulation</module>
@@ -70,6 +71,12 @@
     <preact.version>10.28.0</preact.version>
     <nimbus.version>10.10</nimbus.version>
     <aws.version>2.59.7</aws.version>
+    <avro.version>1.12.2</avro.version>
+    <wire.version>7.2.2</wire.version>
+    <!-- Wire fails with the older version that it declares. -->
+    <kotlin.version>2.3.20</kotlin.version>
+    <!-- Version 3 needs Jackson 3. -->
+    <networknt.version>2.0.8</networknt.version>
     <jctools.version>4.0.7</jctools.version>
     <pcollections.version>4.0.2</pcollections.version>
     <zstd.version>1.5.7-28</zstd.version>
@@ -205,6 +212,11 @@
       <dependency>
         <groupId>io.varve</groupId>
         <artifactId>varve-tiering</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.varve</groupId>
+        <artifactId>varve-schemas</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
@@ -358,6 +370,42 @@
         <groupId>software.amazon.awssdk</groupId>
         <artifactId>apache5-client</artifactId>
         <version>${aws.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.apache.avro</groupId>
+        <artifactId>avro</artifactId>
+        <version>${avro.version}</version>
+        <exclusions>
+          <exclusion>
+            <groupId>org.apache.commons</groupId>
+            <artifactId>*</artifactId>
+          </exclusion>
+        </exclusions>
+      </dependency>
+      <dependency>
+        <groupId>com.squareup.wire</groupId>
+        <artifactId>wire-schema-jvm</artifactId>
+        <version>${wire.version}</version>
+        <exclusions>
+          <exclusion>
+            <groupId>*</groupId>
+            <artifactId>javapoet</artifactId>
+          </exclusion>
+          <exclusion>
+            <groupId>*</groupId>
+            <artifactId>kotlinpoet-jvm</artifactId>
+          </exclusion>
+        </exclusions>
+      </dependency>
+      <dependency>
+        <groupId>org.jetbrains.kotlin</groupId>
+        <artifactId>kotlin-stdlib</artifactId>
+        <version>${kotlin.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.networknt</groupId>
+        <artifactId>json-schema-validator</artifactId>
+        <version>${networknt.version}</version>
       </dependency>
       <dependency>
         <groupId>info.picocli</groupId>

@@ -341,6 +341,7 @@ public final class Caller {
     private static ErrorReason reason(Resource resource) {
         return switch (resource) {
             case RESOURCE_TOPIC, RESOURCE_MQTT_TOPIC -> ErrorReason.ERROR_REASON_TOPIC_AUTHORIZATION_FAILED;
+            case RESOURCE_SUBJECT -> ErrorReason.ERROR_REASON_SUBJECT_AUTHORIZATION_FAILED;
             case RESOURCE_GROUP -> ErrorReason.ERROR_REASON_GROUP_AUTHORIZATION_FAILED;
             case RESOURCE_TRANSACTIONAL_ID -> ErrorReason.ERROR_REASON_TRANSACTIONAL_ID_AUTHORIZATION_FAILED;
             case RESOURCE_CLUSTER, RESOURCE_UNSPECIFIED, UNRECOGNIZED ->
