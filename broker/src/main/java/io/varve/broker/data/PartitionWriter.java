@@ -4,6 +4,7 @@ package io.varve.broker.data;
 import com.google.common.util.concurrent.MoreExecutors;
 import io.netty.buffer.ByteBufAllocator;
 import io.varve.broker.error.BrokerException;
+import io.varve.broker.schema.SchemaIds;
 import io.varve.metadata.image.TopicImage;
 import io.varve.metadata.topic.TopicConfigCatalog;
 import io.varve.proto.v1.Error;
@@ -82,6 +83,7 @@ public final class PartitionWriter {
     private final LongSupplier nanoTime;
     private final LongConsumer onAppended;
     private final TopicBytes topicBytes = new TopicBytes();
+    private volatile @Nullable SchemaIds schemaIds; // volatile: set by the thread that starts the node
 
     /**
      * @param maxBatchBytes the node's limit, which applies in addition to that of a topic
@@ -104,6 +106,11 @@ public final class PartitionWriter {
     private void appended(Write write) {
         topicBytes.produced(Objects.requireNonNull(write.partition).id().topicId(), write.sizeBytes);
         onAppended.accept(nanoTime.getAsLong() - write.startNanos);
+    }
+
+    /** Sets the registry for the topics that validate schema ids. Until then, their batches are refused retriably. */
+    public void validateWith(SchemaIds ids) {
+        schemaIds = ids;
     }
 
     AppendGate disk() {

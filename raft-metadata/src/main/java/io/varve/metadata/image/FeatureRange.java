@@ -62,8 +62,11 @@ public record FeatureRange(int min, int max) {
     /** From here on topics can be tiered, and the metadata has the remote store's id and the removed prefixes (O1, O14). */
     public static final int TIERING = 11;
 
+    /** From here on a topic can hold the schema registry (R1), topics can validate schema ids, and there are ACLs for subjects. */
+    public static final int SCHEMAS = 12;
+
     /** What this software understands. */
-    public static final FeatureRange SUPPORTED = new FeatureRange(1, TIERING);
+    public static final FeatureRange SUPPORTED = new FeatureRange(1, SCHEMAS);
 
     public boolean contains(int level) {
         return min <= level && level <= max;

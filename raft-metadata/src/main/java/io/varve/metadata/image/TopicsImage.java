@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.metadata.image;
 
+import io.varve.metadata.topic.SchemaConfigs;
 import java.util.Collection;
 import java.util.Optional;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 import org.pcollections.PSortedMap;
 import org.pcollections.TreePMap;
 
@@ -11,10 +13,17 @@ import org.pcollections.TreePMap;
  * All topics, by id and by name, and what topics have left in the remote store. *Immutable.*
  *
  * <p>Invariant: {@code names} holds exactly one entry for each topic of {@code byId}.
+ *
+ * @param schemaTopicId the id of the {@link SchemaTopic}, which is derived from the configs and not stored
  */
-public record TopicsImage(PSortedMap<UUID, TopicImage> byId, PSortedMap<String, UUID> names, RemoteImage remote) {
+public record TopicsImage(
+        PSortedMap<UUID, TopicImage> byId,
+        PSortedMap<String, UUID> names,
+        RemoteImage remote,
+        @Nullable UUID schemaTopicId) {
 
-    public static final TopicsImage EMPTY = new TopicsImage(TreePMap.empty(), TreePMap.empty(), RemoteImage.EMPTY);
+    public static final TopicsImage EMPTY =
+            new TopicsImage(TreePMap.empty(), TreePMap.empty(), RemoteImage.EMPTY, null);
 
     public Optional<TopicImage> find(UUID id) {
         return Optional.ofNullable(byId.get(id));
@@ -41,15 +50,22 @@ public record TopicsImage(PSortedMap<UUID, TopicImage> byId, PSortedMap<String, 
         var nextNames = byId.containsKey(topic.id()) && names.containsKey(topic.name())
                 ? names // a name never changes
                 : names.plus(topic.name(), topic.id());
-        return new TopicsImage(byId.plus(topic.id(), topic), nextNames, remote);
+        UUID schemas = SchemaConfigs.isRegistry(topic.configs()) ? topic.id() : schemaTopicUnless(topic.id());
+        return new TopicsImage(byId.plus(topic.id(), topic), nextNames, remote, schemas);
     }
 
     TopicsImage minus(UUID id) {
         var topic = byId.get(id);
-        return topic == null ? this : new TopicsImage(byId.minus(id), names.minus(topic.name()), remote);
+        return topic == null
+                ? this
+                : new TopicsImage(byId.minus(id), names.minus(topic.name()), remote, schemaTopicUnless(id));
     }
 
     TopicsImage with(RemoteImage next) {
-        return new TopicsImage(byId, names, next);
+        return new TopicsImage(byId, names, next, schemaTopicId);
+    }
+
+    private @Nullable UUID schemaTopicUnless(UUID id) {
+        return id.equals(schemaTopicId) ? null : schemaTopicId;
     }
 }

@@ -22,7 +22,7 @@ public final class MirrorConfigs {
             "follower.replication.throttled.replicas",
             "flush.messages",
             "flush.ms",
-            "schema.registry");
+            TopicConfigCatalog.SCHEMA_REGISTRY);
 
     private static final List<String> TIERING_PREFIXES = List.of("remote.", "local.retention.");
 

@@ -41,6 +41,7 @@ public final class TopicConfigCatalog {
     public static final String MIN_INSYNC_REPLICAS = "min.insync.replicas";
     public static final String RETENTION_BYTES = "retention.bytes";
     public static final String RETENTION_MS = "retention.ms";
+    public static final String SCHEMA_REGISTRY = "schema.registry";
     public static final String SEGMENT_BYTES = "segment.bytes";
     public static final String SEGMENT_MS = "segment.ms";
     public static final String UNCLEAN_RECOVERY = "unclean.recovery";
@@ -111,6 +112,7 @@ public final class TopicConfigCatalog {
                         "Whether requests to delete the topic are refused with POLICY_VIOLATION, even those of super users."
                                 + " Retention, compaction and requests to delete records still apply. Kafka has no such config."));
         add(levels, FeatureRange.TIERING, TieringConfigs.KEYS.toArray(TopicConfigKey[]::new));
+        add(levels, FeatureRange.SCHEMAS, SchemaConfigs.KEYS.toArray(TopicConfigKey[]::new));
         return Collections.unmodifiableNavigableMap(levels);
     }
 
@@ -375,6 +377,8 @@ public final class TopicConfigCatalog {
                     MESSAGE_TIMESTAMP_AFTER_MAX_MS,
                     MESSAGE_TIMESTAMP_BEFORE_MAX_MS,
                     MESSAGE_TIMESTAMP_TYPE,
+                    SchemaConfigs.KEY_VALIDATION,
+                    SchemaConfigs.VALUE_VALIDATION,
                     SEGMENT_BYTES -> "with the next batch";
             case CLEANUP_POLICY,
                     DELETE_RETENTION_MS,
