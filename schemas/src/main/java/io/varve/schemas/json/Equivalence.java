@@ -1,0 +1,71 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.schemas.json;
+
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+
+/** Recognizes a subschema that is unchanged with all that it refers to, and so is compatible whatever its keywords are. */
+final class Equivalence {
+    private final Budget steps;
+    private final Map<Pair, Boolean> known = new HashMap<>();
+
+    private record Pair(Subschema left, Subschema right) {}
+
+    Equivalence(Budget steps) {
+        this.steps = steps;
+    }
+
+    boolean holds(Subschema left, Subschema right) {
+        if (left.fingerprint != right.fingerprint) {
+            return false;
+        }
+        var first = new Pair(left, right);
+        Map<Pair, @Nullable Pair> parents = new HashMap<>();
+        parents.put(first, null);
+        for (Deque<Pair> pending = new ArrayDeque<>(List.of(first)); !pending.isEmpty(); ) {
+            Pair pair = pending.remove();
+            Boolean verdict = known.get(pair);
+            boolean equal = verdict != null
+                    ? verdict
+                    : matches(pair.left.keywords, pair.right.keywords, child -> {
+                        if (!parents.containsKey(child)) {
+                            parents.put(child, pair);
+                            pending.add(child);
+                        }
+                    });
+            steps.spend(3);
+            if (!equal) {
+                for (Pair changed = pair; changed != null; changed = parents.get(changed)) {
+                    known.put(changed, false);
+                }
+                return false;
+            }
+        }
+        parents.keySet().forEach(pair -> known.put(pair, true));
+        return true;
+    }
+
+    private boolean matches(Object left, @Nullable Object right, Consumer<Pair> children) {
+        steps.spend(left instanceof Set<?> set ? set.size() : 1);
+        if (left instanceof Subschema a && right instanceof Subschema b) {
+            children.accept(new Pair(a, b));
+            return a.fingerprint == b.fingerprint;
+        }
+        if (left instanceof Map<?, ?> a && right instanceof Map<?, ?> b) {
+            return a.size() == b.size()
+                    && a.entrySet().stream().allMatch(each -> matches(each.getValue(), b.get(each.getKey()), children));
+        }
+        if (left instanceof List<?> a && right instanceof List<?> b) {
+            return a.size() == b.size()
+                    && IntStream.range(0, a.size()).allMatch(i -> matches(a.get(i), b.get(i), children));
+        }
+        return left.equals(right);
+    }
+}

@@ -1,0 +1,208 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.schemas.json;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.varve.schemas.format.FormatException;
+import io.varve.schemas.format.JsonText;
+import java.net.URI;
+import java.net.URISyntaxException;
+import java.net.URLDecoder;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.IdentityHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Finds the target of a reference in a document and its declared references, and nowhere else (R9). A URI is only a name here. */
+final class SchemaIndex {
+    private static final int VALUES = 100_000;
+    private static final List<String> REFERENCES = List.of("$ref", "$recursiveRef", "$dynamicRef");
+    private static final Set<String> NAMED_SCHEMAS =
+            Set.of("properties", "patternProperties", "definitions", "$defs", "dependencies", "dependentSchemas");
+    private static final Set<String> SCHEMAS = Set.of(
+            "allOf",
+            "anyOf",
+            "oneOf",
+            "not",
+            "if",
+            "then",
+            "else",
+            "items",
+            "prefixItems",
+            "additionalItems",
+            "unevaluatedItems",
+            "contains",
+            "additionalProperties",
+            "unevaluatedProperties",
+            "propertyNames");
+
+    private final Budget size = new Budget(
+            VALUES,
+            "the schema and its references have more than " + VALUES + " JSON values; remove unused definitions");
+    private final IdentityHashMap<JsonNode, Resource> resourceOf = new IdentityHashMap<>();
+    private final Map<String, Resource> byUri = new HashMap<>();
+    private final Map<String, Resource> byName = new HashMap<>();
+    private final Map<String, List<JsonNode>> dynamicAnchors = new HashMap<>();
+    private final List<JsonNode> ownSchemas = new ArrayList<>();
+
+    /** A document, or a part of it with an {@code $id}; {@code siblings} has all the resources of that document by their URIs. */
+    private record Resource(
+            String uri,
+            JsonNode root,
+            Draft draft,
+            Map<String, JsonNode> anchors,
+            Map<String, Resource> siblings,
+            boolean own) {}
+
+    SchemaIndex(JsonNode document, Map<String, String> dependencies) {
+        Resource main = addDocument(document, "/", Draft.V7, true);
+        dependencies.forEach((name, text) -> {
+            String uri = absolute(main.uri, withoutFragment(name));
+            Resource resource = addDocument(JsonText.read(text), uri, main.draft, false);
+            byName.put(withoutFragment(name), resource);
+            byUri.put(uri, resource);
+        });
+    }
+
+    /** Refuses a document that names anything outside the index. */
+    void checkReferences() {
+        // The list grows when a pointer leads below an unknown keyword.
+        for (int i = 0; i < ownSchemas.size(); i++) {
+            JsonNode schema = ownSchemas.get(i);
+            if (schema.path("$schema").isTextual()
+                    && Draft.named(schema.get("$schema").asText()) == null) {
+                throw new FormatException(
+                        "$schema " + Literals.quote(schema.get("$schema").asText())
+                                + " is not draft 4, 6, 7, 2019-09 or 2020-12 of JSON Schema; use one such as \"http://json-schema.org/draft-07/schema#\"");
+            }
+            for (String keyword : REFERENCES) {
+                String reference = schema.path(keyword).textValue();
+                if (reference != null
+                        && draft(schema).has(keyword)
+                        && resolve(schema, reference) == null
+                        && Draft.named(withoutFragment(reference)) == null) {
+                    throw new FormatException(
+                            keyword + " " + Literals.quote(reference)
+                                    + " is not in the schema or its references, and nothing is fetched; correct it, or register its target and declare a reference with that name");
+                }
+            }
+        }
+    }
+
+    Draft draft(JsonNode schema) {
+        return Objects.requireNonNull(resourceOf.get(schema)).draft;
+    }
+
+    /** Returns all that a dynamic reference may lead to. */
+    List<JsonNode> dynamicTargets(String reference) {
+        return dynamicAnchors.getOrDefault(fragment(reference), List.of());
+    }
+
+    @Nullable
+    JsonNode resolve(JsonNode from, String reference) {
+        Resource resource = Objects.requireNonNull(resourceOf.get(from));
+        String name = withoutFragment(reference);
+        if (!name.isEmpty()) {
+            String uri = absolute(resource.uri, name);
+            resource = Stream.of(byName.get(name), resource.siblings.get(uri), byUri.get(uri))
+                    .filter(Objects::nonNull)
+                    .findFirst()
+                    .orElse(null);
+            if (resource == null) {
+                return null;
+            }
+        }
+        String fragment = fragment(reference);
+        JsonNode target = fragment.isEmpty() || fragment.startsWith("/") ? resource.root.at(fragment) : null;
+        if (target == null || !(target.isObject() || target.isBoolean())) {
+            return resource.anchors.get(fragment);
+        }
+        add(target, resource);
+        return target;
+    }
+
+    private Resource addDocument(JsonNode document, String uri, Draft inherited, boolean own) {
+        count(document);
+        var resource =
+                new Resource(uri, document, Draft.of(document, inherited), new HashMap<>(), new HashMap<>(), own);
+        add(document, resource);
+        return resourceOf.getOrDefault(document, resource);
+    }
+
+    private void count(JsonNode value) {
+        size.spend(1);
+        value.forEach(this::count);
+    }
+
+    private void add(JsonNode schema, Resource outer) {
+        if (!schema.isObject() || resourceOf.containsKey(schema)) {
+            return;
+        }
+        Draft draft = Draft.of(schema, outer.draft);
+        String id = schema.path(draft == Draft.V4 && schema.has("id") ? "id" : "$id")
+                .asText("");
+        // Up to draft 7, an $id beside a $ref is ignored. Generators expect it to count at the root all the same.
+        boolean ignored = schema.has("$ref") && !draft.since(Draft.V2019) && resourceOf.containsKey(outer.root);
+        Resource resource = outer;
+        if (!ignored && !withoutFragment(id).isEmpty()) {
+            String uri = absolute(outer.uri, withoutFragment(id));
+            if (!uri.equals(outer.uri)) {
+                resource = new Resource(uri, schema, draft, new HashMap<>(), outer.siblings, outer.own);
+                resource.siblings.putIfAbsent(uri, resource);
+                byUri.putIfAbsent(uri, resource);
+            }
+        }
+        resourceOf.put(schema, resource);
+        if (resource.own) {
+            ownSchemas.add(schema);
+        }
+        String dynamicAnchor = schema.path("$dynamicAnchor").asText("");
+        for (String anchor : List.of(fragment(id), schema.path("$anchor").asText(""), dynamicAnchor)) {
+            if (!anchor.isEmpty()) {
+                resource.anchors.putIfAbsent(anchor, schema);
+            }
+        }
+        if (!dynamicAnchor.isEmpty() || schema.path("$recursiveAnchor").asBoolean()) {
+            dynamicAnchors
+                    .computeIfAbsent(dynamicAnchor, unused -> new ArrayList<>())
+                    .add(schema);
+        }
+        for (var keyword : schema.properties()) {
+            boolean named = NAMED_SCHEMAS.contains(keyword.getKey());
+            if (named || SCHEMAS.contains(keyword.getKey())) {
+                for (JsonNode child :
+                        named || keyword.getValue().isArray() ? keyword.getValue() : List.of(keyword.getValue())) {
+                    add(child, resource);
+                }
+            }
+        }
+    }
+
+    private String absolute(String base, String name) {
+        // A long base is copied for each name below it.
+        size.spend((base.length() + name.length()) / 100);
+        try {
+            return new URI(base).resolve(new URI(name)).toString();
+        } catch (URISyntaxException e) {
+            return name;
+        }
+    }
+
+    private static String withoutFragment(String reference) {
+        return reference.split("#", 2)[0];
+    }
+
+    private static String fragment(String reference) {
+        String fragment = reference.contains("#") ? reference.substring(reference.indexOf('#') + 1) : "";
+        try {
+            return URLDecoder.decode(fragment.replace("+", "%2B"), StandardCharsets.UTF_8);
+        } catch (IllegalArgumentException e) {
+            return fragment;
+        }
+    }
+}
