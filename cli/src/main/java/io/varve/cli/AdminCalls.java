@@ -13,6 +13,7 @@ import io.varve.client.internal.messages.MqttMessages;
 import io.varve.client.internal.messages.PlacementMessages;
 import io.varve.client.internal.messages.QueueMessages;
 import io.varve.client.internal.messages.RemoteMessages;
+import io.varve.client.internal.messages.SchemaMessages;
 import io.varve.client.internal.messages.TopicMessages;
 import io.varve.client.internal.messages.TransactionMessages;
 import java.util.concurrent.CompletableFuture;
@@ -75,6 +76,10 @@ public record AdminCalls(Console console, ConnectionOptions connection, VarveCli
         try (WaitIndicator wait = waitFor(what)) {
             return wait.join(call.apply(messages().remoteMessages()));
         }
+    }
+
+    public <T> T schemas(Function<SchemaMessages, CompletableFuture<T>> call) {
+        return ask(messages().schemaMessages(), call);
     }
 
     public <T> T security(Function<AccessMessages, CompletableFuture<T>> call) {

@@ -34,6 +34,7 @@ public final class CommandHelp {
             Map.entry(
                     "Manage topics, consumer groups, queues and transactions",
                     List.of("topic", "partition", "group", "queue", "transaction", "config")),
+            Map.entry("Manage schemas", List.of("schema")),
             Map.entry("Manage MQTT", List.of("mqtt")),
             Map.entry("Operate a cluster", List.of("cluster", "why", "broker", "quorum", "reassign", "kubernetes")),
             Map.entry("Restore backups", List.of("remote")),

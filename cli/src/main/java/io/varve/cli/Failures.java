@@ -96,7 +96,7 @@ public final class Failures {
             thrown.printStackTrace(console.err());
         }
         if (json) {
-            console.err().println(asJson(failure));
+            console.err().println(Table.printableDocument(asJson(failure)));
             return;
         }
         String label = console.takesColour() ? "\u001b[31merror:\u001b[0m " : "error: ";

@@ -24,7 +24,22 @@ public final class InputFile {
 
     /** Returns the text with {@code \n} as its line end and without byte-order marks. The file may be a pipe. */
     public static String read(Path file) {
-        byte[] bytes = bytes(file);
+        return text(bytes(file, MAX_BYTES), file.toString());
+    }
+
+    /** As {@link #read(Path)}, with a lower limit, and with standard input for the name {@code -}. */
+    public static String read(Path file, Console console, int maxBytes) throws IOException {
+        return text(
+                file.toString().equals("-") ? bytes(console.in(), name(file), maxBytes) : bytes(file, maxBytes),
+                name(file));
+    }
+
+    /** Returns what messages call a file that may be {@code -}. */
+    public static String name(Path file) {
+        return file.toString().equals("-") ? "standard input" : file.toString();
+    }
+
+    private static String text(byte[] bytes, String file) {
         String start = new String(bytes, 0, Math.min(bytes.length, 4), StandardCharsets.ISO_8859_1);
         if (start.equals("PK\3\4") || start.startsWith("\u00d0\u00cf") || start.startsWith("\u001f\u008b")) {
             throw CommandFailure.usage(
@@ -54,17 +69,20 @@ public final class InputFile {
         };
     }
 
-    private static byte[] bytes(Path file) {
+    private static byte[] bytes(InputStream in, String file, int maxBytes) throws IOException {
+        byte[] bytes = in.readNBytes(maxBytes + 1);
+        if (bytes.length > maxBytes) {
+            throw CommandFailure.usage(file + " is larger than " + Units.humanBytes(maxBytes), "check the file's name");
+        }
+        return bytes;
+    }
+
+    private static byte[] bytes(Path file, int maxBytes) {
         if (Files.isDirectory(file)) {
             throw CommandFailure.usage(file + " is a directory", "give the path of a file");
         }
         try (InputStream in = Files.newInputStream(file)) {
-            byte[] bytes = in.readNBytes(MAX_BYTES + 1);
-            if (bytes.length > MAX_BYTES) {
-                throw CommandFailure.usage(
-                        file + " is larger than " + Units.humanBytes(MAX_BYTES), "check the file's name");
-            }
-            return bytes;
+            return bytes(in, file.toString(), maxBytes);
         } catch (NoSuchFileException e) {
             throw CommandFailure.usage(
                     "there is no file " + file,

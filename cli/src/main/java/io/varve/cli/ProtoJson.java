@@ -12,7 +12,8 @@ public final class ProtoJson {
     /** Fields that are zero or empty are there, so that scripts need no defaults. */
     public static String of(MessageOrBuilder answer) {
         try {
-            return JsonFormat.printer().alwaysPrintFieldsWithNoPresence().print(answer);
+            return Table.printableDocument(
+                    JsonFormat.printer().alwaysPrintFieldsWithNoPresence().print(answer));
         } catch (InvalidProtocolBufferException e) {
             throw new IllegalStateException("only an Any of unknown type cannot be printed", e);
         }

@@ -2,6 +2,7 @@
 package io.varve.cli;
 
 import java.util.ArrayList;
+import java.util.HexFormat;
 import java.util.List;
 
 /**
@@ -48,13 +49,32 @@ public final class Table {
     public static String printable(String text) {
         StringBuilder plain = new StringBuilder();
         text.codePoints().forEach(c -> {
-            if (Character.isISOControl(c) || Character.getType(c) == Character.FORMAT) {
+            if (isControl(c)) {
                 plain.append(c == '\n' ? "\\n" : c == '\t' ? "\\t" : "\\" + "u%04x".formatted(c));
             } else {
                 plain.appendCodePoint(c);
             }
         });
         return plain.toString();
+    }
+
+    /** As {@link #printable}, but keeps line feeds and tabs, and uses JSON's escapes, so that JSON keeps its meaning. */
+    public static String printableDocument(String text) {
+        StringBuilder plain = new StringBuilder(text.length());
+        text.replace("\r\n", "\n").codePoints().forEach(c -> {
+            if (isControl(c) && c != '\n' && c != '\t') {
+                for (char unit : Character.toChars(c)) {
+                    plain.append('\\').append('u').append(HexFormat.of().toHexDigits(unit));
+                }
+            } else {
+                plain.appendCodePoint(c);
+            }
+        });
+        return plain.toString();
+    }
+
+    private static boolean isControl(int c) {
+        return Character.isISOControl(c) || Character.getType(c) == Character.FORMAT;
     }
 
     private void add(List<String> cells) {

@@ -25,6 +25,7 @@ import io.varve.cli.reassign.ReassignCommand;
 import io.varve.cli.records.ConsumeCommand;
 import io.varve.cli.records.ProduceCommand;
 import io.varve.cli.remote.RemoteCommand;
+import io.varve.cli.schema.SchemaCommand;
 import io.varve.cli.topic.TopicCommand;
 import io.varve.cli.transaction.TransactionCommand;
 import java.io.PrintWriter;
@@ -89,6 +90,7 @@ public final class VarveCommand implements Runnable {
             ProfileCommand.class,
             ProduceCommand.class,
             ConsumeCommand.class,
+            SchemaCommand.class,
             BenchCommand.class,
             KubernetesCommand.class,
             LauncherCommands.Node.class,

@@ -7,6 +7,7 @@ import io.varve.cli.Confirmation;
 import io.varve.cli.ExitStatus;
 import io.varve.cli.Table;
 import io.varve.cli.WaitIndicator;
+import io.varve.cli.schema.AdoptionNote;
 import io.varve.proto.v1.MirrorFinding;
 import io.varve.proto.v1.MirrorTopicDescription;
 import io.varve.proto.v1.PromoteMirrorRequest;
@@ -108,6 +109,13 @@ final class MirrorPromote extends LinkCommand {
             promoted = wait.join(calls.messages().mirrorMessages().promote(request));
         }
         print(promoted, () -> render(promoted, shown));
+        if (group.isEmpty()) {
+            AdoptionNote.print(
+                    calls,
+                    promoted.getTopicsList().stream()
+                            .map(MirrorTopicDescription::getName)
+                            .toList());
+        }
         return ExitStatus.OK.code();
     }
 

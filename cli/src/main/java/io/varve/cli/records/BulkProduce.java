@@ -4,6 +4,7 @@ package io.varve.cli.records;
 import io.varve.cli.CommandFailure;
 import io.varve.cli.Console;
 import io.varve.cli.ExitStatus;
+import io.varve.cli.Failures;
 import io.varve.cli.Interruption;
 import io.varve.cli.Progress;
 import io.varve.cli.Throughput;
@@ -15,6 +16,7 @@ import io.varve.client.RecordMetadata;
 import io.varve.client.VarveException;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
@@ -34,6 +36,7 @@ final class BulkProduce {
     private final Producer<byte[], byte[]> producer;
     private final RecordTemplate template;
     private final Acks acks;
+    private final @Nullable RecordEncoder encoder;
 
     private final AtomicLong acknowledged = new AtomicLong();
     private final AtomicLong acknowledgedBytes = new AtomicLong();
@@ -43,7 +46,13 @@ final class BulkProduce {
     // Written by the thread of a signal, read by the one that sends.
     private volatile boolean stopped;
 
-    BulkProduce(Console console, Producer<byte[], byte[]> producer, RecordTemplate template, Acks acks) {
+    BulkProduce(
+            Console console,
+            Producer<byte[], byte[]> producer,
+            RecordTemplate template,
+            Acks acks,
+            @Nullable RecordEncoder encoder) {
+        this.encoder = encoder;
         this.console = console;
         this.producer = producer;
         this.template = template;
@@ -55,7 +64,7 @@ final class BulkProduce {
         long bar = input.sizeBytes() >= BAR_FROM_BYTES ? input.sizeBytes() : 0;
         try (Interruption interruption = Interruption.stopsBy(this::interrupt, Duration.ZERO);
                 Progress progress = bar > 0 ? Progress.of(console, template.topic(), bar) : Progress.none()) {
-            CommandFailure unreadable = sendAll(source, input, progress);
+            CommandFailure unreadable = sendRest(sendAll(source, input, progress));
             if (stopped) {
                 // The thread of the signal tells the rest.
                 return;
@@ -88,6 +97,8 @@ final class BulkProduce {
             // What was read before it is sent all the same, and counted.
             return new CommandFailure(
                     ExitStatus.USAGE, "INVALID_INPUT", input.name() + ": " + e.getMessage(), e.hint());
+        } catch (CommandFailure | CompletionException e) {
+            return Failures.of(e);
         } catch (IllegalStateException e) {
             if (!stopped) {
                 throw e;
@@ -102,7 +113,32 @@ final class BulkProduce {
         return null;
     }
 
+    /** Sends what the encoder still holds, and returns the failure that comes first in the input. */
+    private @Nullable CommandFailure sendRest(@Nullable CommandFailure later) {
+        try {
+            if (encoder != null && !stopped && failure.get() == null) {
+                encoder.flush();
+            }
+            return later;
+        } catch (CommandFailure | CompletionException | IllegalStateException e) {
+            return Failures.of(e);
+        }
+    }
+
     private void send(ProducerRecord<byte[], byte[]> record, long number, long size, String source) {
+        if (encoder == null) {
+            sendNow(record, number, size, source);
+        } else {
+            encoder.add(
+                    record,
+                    number,
+                    source,
+                    encoded -> sendNow(
+                            encoded, number, Reading.length(encoded.key()) + Reading.length(encoded.value()), source));
+        }
+    }
+
+    private void sendNow(ProducerRecord<byte[], byte[]> record, long number, long size, String source) {
         producer.send(record, (stored, error) -> completed(stored, error, number, size, source));
     }
 

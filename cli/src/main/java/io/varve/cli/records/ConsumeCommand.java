@@ -8,6 +8,8 @@ import io.varve.cli.Units;
 import io.varve.client.Isolation;
 import io.varve.client.Node;
 import io.varve.client.VarveClient;
+import io.varve.client.internal.messages.AdminMessages;
+import io.varve.client.internal.messages.SchemaMessages;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.List;
@@ -32,6 +34,8 @@ import picocli.CommandLine.Parameters;
             "  varve consume orders --from @-1h -f '%%p:%%o %%d{rfc3339} %%k %%v\\n'",
             "  # Follow new records as JSON Lines.",
             "  varve consume orders --from end -F -o jsonl",
+            "  # Print Avro, Protobuf and JSON Schema records as JSON.",
+            "  varve consume orders --decode",
             "  # Consume as a member of a consumer group.",
             "  varve consume orders -g billing -F",
             "  # Take one record from a queue.",
@@ -158,6 +162,13 @@ public final class ConsumeCommand extends ClientCommand {
                             + " that is not UTF-8 is in keyBase64 and valueBase64 (default: ${DEFAULT-VALUE}).")
     private Style style = Style.RAW;
 
+    @Option(
+            names = "--decode",
+            description =
+                    "Replace keys and values that carry a schema id with their JSON text, using the schema registry."
+                            + " All others are printed unchanged.")
+    private boolean decode;
+
     /** Their offsets are held in memory. */
     private static final long MAX_TAIL = 1_000_000;
 
@@ -198,10 +209,13 @@ public final class ConsumeCommand extends ClientCommand {
         }
         try (VarveClient client = connection.client(console(), rack)) {
             noteUnknownRack(client);
+            RecordDecoder decoder = decode ? decoder(client) : null;
+            printer = decoder == null ? printer : decoder.printingTo(printer);
             if (queue.isGiven()) {
                 QueueOptions.Request work = new QueueOptions.Request(
                         topics.stream().distinct().toList(), limit == null ? Long.MAX_VALUE : limit, follow);
-                queue.run(console(), connection, client, work, printer, commandInput());
+                RecordProcess.Input input = decoder == null ? commandInput() : decoder.feeding(commandInput());
+                queue.run(console(), connection, client, work, printer, input);
                 return ExitStatus.OK.code();
             }
             if (group != null) {
@@ -232,6 +246,11 @@ public final class ConsumeCommand extends ClientCommand {
                     .run(client);
         }
         return ExitStatus.OK.code();
+    }
+
+    private RecordDecoder decoder(VarveClient client) {
+        SchemaMessages schemas = AdminMessages.of(client).schemaMessages();
+        return new RecordDecoder(console(), request -> schemas.decode(request).join());
     }
 
     private void checkOptions() throws InterruptedException {

@@ -183,6 +183,7 @@ final class GroupReading {
 
     /** Returns where the group is after what was printed. */
     private Map<TopicPartition, OffsetAndMetadata> print(ConsumerRecords<byte[], byte[]> records) {
+        printer.expect(records);
         Map<TopicPartition, OffsetAndMetadata> done = new HashMap<>();
         try {
             for (TopicPartition partition : records.partitions()) {

@@ -2,6 +2,7 @@
 package io.varve.cli.records;
 
 import io.varve.cli.AcksOption;
+import io.varve.cli.AdminCalls;
 import io.varve.cli.ClientCommand;
 import io.varve.cli.CommandFailure;
 import io.varve.cli.ExitStatus;
@@ -17,6 +18,7 @@ import io.varve.client.TopicDescription;
 import io.varve.client.VarveClient;
 import io.varve.client.VarveException;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -34,7 +36,7 @@ import picocli.CommandLine.Parameters;
         name = "produce",
         description = {
             "Write records to a topic.",
-            "The command sends one VALUE, or each line of a file or of standard input. It sends the bytes unchanged, so a carriage return is part of the record."
+            "The command sends one VALUE, or each line of a file or of standard input. Without --schema, it sends the bytes unchanged, so a carriage return is part of the record."
                     + " The exit code is 0 only if every record was acknowledged (with --acks 0: sent).",
         },
         footer = {
@@ -43,6 +45,8 @@ import picocli.CommandLine.Parameters;
             "  varve produce logs --from-file /var/log/syslog",
             "  # Read tab-separated keys and values.",
             "  printf 'k1\\tv1\\n' | varve produce orders -f '%%k\\t%%v\\n'",
+            "  # Encode JSON with a registered schema.",
+            "  varve produce orders --schema orders-value --from-file orders.jsonl",
             "  # Delete a key from a compacted topic.",
             "  varve produce orders -k order-1 --tombstone",
             "  # Have queues deliver a record in ten minutes.",
@@ -129,9 +133,13 @@ public final class ProduceCommand extends ClientCommand {
     @Mixin
     private DelayOptions delay = new DelayOptions();
 
+    @Mixin
+    private SchemaOptions schemas = new SchemaOptions();
+
     @Override
     protected int run() throws IOException {
         checkSingle();
+        schemas.check();
         Supplier<Instant> dueTimes = delay.dueTimes();
         boolean single = value != null || tombstone;
         InputFormat lines = isJson() ? InputFormat.LINES : inputFormat();
@@ -140,6 +148,8 @@ public final class ProduceCommand extends ClientCommand {
         try (RecordInput input = single ? RecordInput.none() : RecordInput.open(file, console());
                 VarveClient client = connection.client(console())) {
             checkTopic(client);
+            RecordEncoder encoder =
+                    schemas.encoder(new AdminCalls(console(), connection, client), !single && format == null);
             Producer<byte[], byte[]> producer = client.producer()
                     .acks(acks)
                     .compression(codec)
@@ -148,13 +158,21 @@ public final class ProduceCommand extends ClientCommand {
                     .build();
             RecordTemplate template = new RecordTemplate(topic, partition, bytes(key), parsedHeaders, dueTimes);
             if (single) {
-                return one(producer, template.of(bytes(value)));
+                ProducerRecord<byte[], byte[]> record = template.of(bytes(value));
+                return one(producer, encoder == null ? record : encoder.encode(record));
             }
-            RecordSource source = isJson()
-                    ? new JsonInput(input.stream())
-                    : lines.read(input.stream(), notice -> note(input.name() + ": " + notice));
-            new BulkProduce(console(), producer, template, acks).run(source, input);
+            InputStream stream = encoder == null ? input.stream() : encoder.flushingWhenIdle(input.stream());
+            RecordSource source =
+                    isJson() ? new JsonInput(stream) : lines.read(stream, notice -> noteInput(input, notice));
+            new BulkProduce(console(), producer, template, acks, encoder).run(source, input);
             return ExitStatus.OK.code();
+        }
+    }
+
+    /** A carriage return or a byte-order mark does not change a line that is read as JSON. */
+    private void noteInput(RecordInput input, String notice) {
+        if (!schemas.encodesValues() || format != null) {
+            note(input.name() + ": " + notice);
         }
     }
 

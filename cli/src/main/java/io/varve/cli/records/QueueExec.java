@@ -4,6 +4,7 @@ package io.varve.cli.records;
 import io.varve.cli.CommandFailure;
 import io.varve.cli.Console;
 import io.varve.cli.ExitStatus;
+import io.varve.cli.Failures;
 import io.varve.cli.Interruption;
 import io.varve.cli.records.QueueWork.Decision;
 import io.varve.client.Delivery;
@@ -13,6 +14,7 @@ import io.varve.client.internal.messages.ReturnableDelivery;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Set;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -125,6 +127,17 @@ final class QueueExec {
             release(delivery, String.valueOf(e.getMessage()));
         } catch (IOException e) {
             release(delivery, "the command could not be started: " + e.getMessage());
+        } catch (CommandFailure | CompletionException e) {
+            // The registry cannot decode now, which must not use up the deliveries of the queue's records.
+            unusable = Failures.of(e);
+            stop.countDown();
+            paused.await();
+            work.track(
+                    delivery,
+                    Decision.RETURNED,
+                    delivery instanceof ReturnableDelivery returnable
+                            ? returnable.giveBack()
+                            : delivery.release("the worker is stopping"));
         } finally {
             finished.incrementAndGet();
         }

@@ -53,6 +53,7 @@ final class QueuePrinting {
     }
 
     private void print(List<Delivery<byte[], byte[]>> deliveries) throws IOException {
+        printer.expect(deliveries.stream().map(Delivery::record).toList());
         for (Delivery<byte[], byte[]> delivery : deliveries) {
             printer.print(ReadRecord.of(delivery, printed++));
         }

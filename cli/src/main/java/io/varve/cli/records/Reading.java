@@ -146,6 +146,7 @@ final class Reading {
     }
 
     private void print(ConsumerRecords<byte[], byte[]> records) {
+        printer.expect(records);
         try {
             for (TopicPartition partition : records.partitions()) {
                 ReadPlan.Range range = open.get(partition);

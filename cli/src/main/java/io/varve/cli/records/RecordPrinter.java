@@ -10,6 +10,9 @@ import java.util.Optional;
 interface RecordPrinter {
     void print(ReadRecord from) throws IOException;
 
+    /** Announces the records from which the next ones are printed, so that work on them can be batched. */
+    default void expect(Iterable<ConsumerRecord<byte[], byte[]>> records) {}
+
     /** Returns whether the record is to be printed and counted. */
     default boolean wants(ConsumerRecord<byte[], byte[]> record) {
         return true;

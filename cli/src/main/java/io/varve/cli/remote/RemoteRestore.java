@@ -9,6 +9,7 @@ import io.varve.cli.ProgressLine;
 import io.varve.cli.ReportCommand;
 import io.varve.cli.Table;
 import io.varve.cli.Units;
+import io.varve.cli.schema.AdoptionNote;
 import io.varve.proto.v1.RestoreProgress;
 import io.varve.proto.v1.RestoreState;
 import io.varve.proto.v1.RestoreTopicsRequest;
@@ -105,7 +106,14 @@ final class RemoteRestore extends ReportCommand {
                     .await(plan, progress -> show(line, plan, progress))
                     .join();
         }
-        return report(plan, results);
+        int code = report(plan, results);
+        AdoptionNote.print(
+                calls,
+                results.stream()
+                        .filter(RemoteRestore::isDone)
+                        .map(RestoreProgress::getTopic)
+                        .toList());
+        return code;
     }
 
     private static String render(RestoreTopicsResponse plan) {

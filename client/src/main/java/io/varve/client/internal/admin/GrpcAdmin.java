@@ -36,6 +36,7 @@ import io.varve.client.internal.messages.MqttMessages;
 import io.varve.client.internal.messages.PlacementMessages;
 import io.varve.client.internal.messages.QueueMessages;
 import io.varve.client.internal.messages.RemoteMessages;
+import io.varve.client.internal.messages.SchemaMessages;
 import io.varve.client.internal.messages.TopicMessages;
 import io.varve.client.internal.messages.TransactionMessages;
 import io.varve.proto.v1.CreatePartitionsRequest;
@@ -89,6 +90,11 @@ public final class GrpcAdmin implements Admin, AdminMessages {
     @Override
     public AdminMqtt mqtt() {
         return new GrpcMqtt(context);
+    }
+
+    @Override
+    public SchemaMessages schemaMessages() {
+        return new SchemaMessages(context);
     }
 
     @Override

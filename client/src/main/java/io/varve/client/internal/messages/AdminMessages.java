@@ -28,6 +28,8 @@ public interface AdminMessages {
 
     QueueMessages queueMessages();
 
+    SchemaMessages schemaMessages();
+
     AccessMessages securityMessages();
 
     TopicMessages topicMessages();

@@ -1,0 +1,154 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.cli.records;
+
+import com.google.protobuf.ByteString;
+import io.varve.cli.CommandFailure;
+import io.varve.cli.Console;
+import io.varve.cli.ExitStatus;
+import io.varve.cli.Failures;
+import io.varve.cli.Table;
+import io.varve.client.ConsumerRecord;
+import io.varve.proto.v1.DecodeValuesRequest;
+import io.varve.proto.v1.DecodeValuesResponse;
+import io.varve.proto.v1.DecodedValue;
+import io.varve.proto.v1.ErrorReason;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.IdentityHashMap;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Replaces keys and values in the wire format with their JSON, and leaves all others unchanged. Thread-safe. */
+final class RecordDecoder {
+    /** A zero byte and the id. */
+    private static final int PREFIX_BYTES = 5;
+
+    private static final int BATCH_BYTES = 512 << 10;
+    private static final int BATCH_VALUES = 2_000;
+    /** Binary data that begins with a zero byte can seem to have any number of ids. */
+    private static final int MAX_WARNINGS = 20;
+
+    private final Console console;
+    private final Function<DecodeValuesRequest, DecodeValuesResponse> registry;
+    private final Set<String> causes = new HashSet<>(); // guarded by this
+
+    RecordDecoder(Console console, Function<DecodeValuesRequest, DecodeValuesResponse> registry) {
+        this.console = console;
+        this.registry = registry;
+    }
+
+    RecordPrinter printingTo(RecordPrinter printer) {
+        return new RecordPrinter() {
+            private Batch batch = new Batch(List.of());
+
+            @Override
+            public void expect(Iterable<ConsumerRecord<byte[], byte[]>> records) {
+                batch = new Batch(records);
+            }
+
+            @Override
+            public void print(ReadRecord from) throws IOException {
+                printer.print(batch.decode(from));
+            }
+
+            @Override
+            public void end() throws IOException {
+                printer.end();
+            }
+
+            @Override
+            public Optional<String> notice() {
+                return printer.notice();
+            }
+        };
+    }
+
+    RecordProcess.Input feeding(RecordProcess.Input input) {
+        return (from, out) -> input.write(new Batch(List.of(from.record())).decode(from), out);
+    }
+
+    private static boolean isWireFormat(byte[] content) {
+        return content.length >= PREFIX_BYTES && content[0] == 0;
+    }
+
+    private synchronized void warn(String cause, String part, ReadRecord from, String why) {
+        if (causes.size() < MAX_WARNINGS && causes.add(part + " " + cause)) {
+            console.note("the " + part + " at " + QueueWork.name(from.record()) + ", and any like it, is not decoded: "
+                    + Table.printable(why)
+                    + (causes.size() == MAX_WARNINGS ? "; further causes are not reported" : ""));
+        }
+    }
+
+    /** The records of one poll. It holds one response at a time, because JSON can be far larger than its record. */
+    private final class Batch {
+        private final List<byte[]> contents = new ArrayList<>();
+        private final IdentityHashMap<byte[], DecodedValue> decoded = new IdentityHashMap<>();
+
+        Batch(Iterable<ConsumerRecord<byte[], byte[]>> records) {
+            records.forEach(record -> Stream.of(record.key(), record.value())
+                    .filter(content -> content != null && isWireFormat(content))
+                    .forEach(contents::add));
+        }
+
+        ReadRecord decode(ReadRecord from) {
+            ConsumerRecord<byte[], byte[]> raw = from.record();
+            var record = new ConsumerRecord<byte[], byte[]>(
+                    raw.topic(),
+                    raw.partition(),
+                    raw.offset(),
+                    raw.timestampMs(),
+                    raw.leaderEpoch(),
+                    decode(raw.key(), "key", from),
+                    decode(raw.value(), "value", from),
+                    raw.headers());
+            return new ReadRecord(record, from.log(), from.index(), from.deliveryCount());
+        }
+
+        private byte @Nullable [] decode(byte @Nullable [] content, String part, ReadRecord from) {
+            if (content == null || !isWireFormat(content)) {
+                // Plain keys beside encoded values are the usual case.
+                if (content != null && part.equals("value")) {
+                    warn("plain", part, from, "it does not begin with a zero byte and a schema id");
+                }
+                return content;
+            }
+            if (!decoded.containsKey(content)) {
+                fetch(contents.subList(contents.indexOf(content), contents.size()));
+            }
+            DecodedValue result = Objects.requireNonNull(decoded.get(content));
+            if (!result.hasError()) {
+                return Table.printableDocument(result.getJson()).getBytes(StandardCharsets.UTF_8);
+            }
+            CommandFailure failure = Failures.of(result.getError());
+            if (failure.status() == ExitStatus.UNAVAILABLE
+                    || result.getError().getReason() == ErrorReason.ERROR_REASON_SCHEMA_TOPIC_NOT_CHOSEN) {
+                throw failure;
+            }
+            warn(failure.reason() + " " + result.getId(), part, from, failure.message());
+            return content;
+        }
+
+        private void fetch(List<byte[]> next) {
+            var request = DecodeValuesRequest.newBuilder();
+            long bytes = 0;
+            for (byte[] content : next.subList(0, Math.min(next.size(), BATCH_VALUES))) {
+                bytes += content.length;
+                if (bytes > BATCH_BYTES && request.getValuesCount() > 0) {
+                    break;
+                }
+                request.addValues(ByteString.copyFrom(content));
+            }
+            decoded.clear();
+            Iterator<byte[]> sent = next.iterator();
+            registry.apply(request.build()).getValuesList().forEach(result -> decoded.put(sent.next(), result));
+        }
+    }
+}

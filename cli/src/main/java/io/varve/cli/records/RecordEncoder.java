@@ -1,0 +1,169 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.cli.records;
+
+import io.varve.cli.CommandFailure;
+import io.varve.cli.ExitStatus;
+import io.varve.cli.schema.ValueEncoder;
+import io.varve.client.ProducerRecord;
+import io.varve.proto.v1.EncodedValue;
+import java.io.FilterInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.ByteBuffer;
+import java.nio.charset.CharacterCodingException;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Iterator;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Collects records, encodes their keys and values in batches, and passes them on in order, up to the first invalid one. A
+ * null stays null. Confined to one thread.
+ */
+final class RecordEncoder {
+    /** A larger record is encoded alone. */
+    private static final int BATCH_BYTES = 1 << 20;
+    /** The most that a request adds to a key and a value. */
+    private static final int FRAMING_BYTES = 8;
+
+    private static final int BATCH_RECORDS = 2_000;
+
+    private final @Nullable Encoding keys;
+    private final @Nullable Encoding values;
+    private final boolean readsLines;
+    private final List<Pending> pending = new ArrayList<>();
+    private long pendingBytes;
+
+    /** See {@link ValueEncoder#encode}. */
+    interface Encoding {
+        List<EncodedValue> encode(List<String> json);
+    }
+
+    /** The key and the value are null unless they are to be encoded. */
+    private record Pending(
+            ProducerRecord<byte[], byte[]> record,
+            String place,
+            @Nullable String key,
+            @Nullable String value,
+            Consumer<ProducerRecord<byte[], byte[]>> then) {}
+
+    /** @param readsLines whether each line of the input is one value */
+    RecordEncoder(@Nullable Encoding keys, @Nullable Encoding values, boolean readsLines) {
+        this.keys = keys;
+        this.values = values;
+        this.readsLines = readsLines;
+    }
+
+    /** Encodes the record of the command line. */
+    ProducerRecord<byte[], byte[]> encode(ProducerRecord<byte[], byte[]> record) {
+        List<ProducerRecord<byte[], byte[]>> encoded = new ArrayList<>();
+        add(record, "", encoded::add);
+        flush();
+        return encoded.get(0);
+    }
+
+    void add(
+            ProducerRecord<byte[], byte[]> record,
+            long number,
+            String source,
+            Consumer<ProducerRecord<byte[], byte[]>> then) {
+        add(record, (readsLines ? "line " : "record ") + number + " of " + source + ": ", then);
+    }
+
+    private void add(
+            ProducerRecord<byte[], byte[]> record, String place, Consumer<ProducerRecord<byte[], byte[]>> then) {
+        String key = keys == null ? null : text(record.key(), place + "the key");
+        String value = values == null ? null : text(record.value(), place + "the value");
+        if (readsLines && value != null && value.isBlank()) {
+            return;
+        }
+        long bytes = Reading.length(record.key()) + Reading.length(record.value()) + FRAMING_BYTES;
+        if (pendingBytes + bytes > BATCH_BYTES || pending.size() == BATCH_RECORDS) {
+            flush();
+        }
+        pending.add(new Pending(record, place, key, value, then));
+        pendingBytes += bytes;
+    }
+
+    void flush() {
+        List<Pending> batch = List.copyOf(pending);
+        pending.clear();
+        pendingBytes = 0;
+        Iterator<EncodedValue> encodedKeys = results(keys, batch.stream().flatMap(one -> Stream.ofNullable(one.key())));
+        Iterator<EncodedValue> encodedValues =
+                results(values, batch.stream().flatMap(one -> Stream.ofNullable(one.value())));
+        for (Pending one : batch) {
+            ProducerRecord<byte[], byte[]> plain = one.record();
+            byte[] key =
+                    one.key() == null ? plain.key() : bytes(encodedKeys.next(), one.key(), one.place() + "the key");
+            byte[] value = one.value() == null
+                    ? plain.value()
+                    : bytes(encodedValues.next(), one.value(), one.place() + "the value");
+            one.then()
+                    .accept(new ProducerRecord<>(
+                            plain.topic(), plain.partition(), plain.timestampMs(), key, value, plain.headers()));
+        }
+    }
+
+    /** Wraps the input, so that no record is held back while a person or a slow pipe has yet to write the next one. */
+    InputStream flushingWhenIdle(InputStream input) {
+        return new FilterInputStream(input) {
+            @Override
+            public int read(byte[] target, int offset, int length) throws IOException {
+                if (isIdle(input)) {
+                    flush();
+                }
+                return super.read(target, offset, length);
+            }
+        };
+    }
+
+    private static boolean isIdle(InputStream input) {
+        try {
+            return input.available() == 0;
+        } catch (IOException e) {
+            return true; // The stream of a named pipe cannot tell.
+        }
+    }
+
+    private static Iterator<EncodedValue> results(@Nullable Encoding encoding, Stream<String> json) {
+        return encoding == null
+                ? Collections.emptyIterator()
+                : encoding.encode(json.toList()).iterator();
+    }
+
+    private static @Nullable String text(byte @Nullable [] content, String what) {
+        if (content == null) {
+            return null;
+        }
+        try {
+            String text = StandardCharsets.UTF_8
+                    .newDecoder()
+                    .decode(ByteBuffer.wrap(content))
+                    .toString();
+            return text.startsWith("\ufeff") ? text.substring(1) : text;
+        } catch (CharacterCodingException e) {
+            throw invalid(what + " is not UTF-8", "convert the input to UTF-8, for example with iconv");
+        }
+    }
+
+    private byte[] bytes(EncodedValue result, String json, String what) {
+        if (result.hasError()) {
+            String hint = readsLines && json.strip().matches("(?s).*[{\\[,]")
+                    ? "write each value on one line, for example with jq -c, or add -f %v to send the whole input as one record"
+                    : json.strip().matches("(?s)[{\\[\"].*")
+                            ? "compare it with the output of varve schema get"
+                            : "write it as JSON, in which a string has double quotes";
+            throw invalid(what + " " + result.getError().getMessage(), hint);
+        }
+        return result.getValue().toByteArray();
+    }
+
+    private static CommandFailure invalid(String message, String hint) {
+        return new CommandFailure(ExitStatus.USAGE, "INVALID_INPUT", message, hint);
+    }
+}

@@ -1,0 +1,37 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.cli.schema;
+
+import io.varve.cli.AdminCalls;
+import io.varve.proto.v1.DescribeSchemaRegistryRequest;
+import io.varve.proto.v1.DescribeSchemaRegistryResponse;
+import io.varve.proto.v1.SchemaRegistryDescription;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+
+/** Neither a link nor a restore copies {@code schema.registry} (R1), so an operator must adopt the copied topic. Stateless. */
+public final class AdoptionNote {
+    /** A failover must not wait for the registry. */
+    private static final long TIMEOUT_SECONDS = 2;
+
+    private AdoptionNote() {}
+
+    /** Says so if one of these topics holds a registry that the cluster does not own. */
+    public static void print(AdminCalls calls, List<String> topics) {
+        var unknown = DescribeSchemaRegistryResponse.getDefaultInstance();
+        SchemaRegistryDescription registry = calls.messages()
+                .schemaMessages()
+                .describeRegistry(DescribeSchemaRegistryRequest.getDefaultInstance())
+                .exceptionally(failure -> unknown)
+                .completeOnTimeout(unknown, TIMEOUT_SECONDS, TimeUnit.SECONDS)
+                .join()
+                .getRegistry();
+        String topic = topics.contains(registry.getTopic()) ? registry.getTopic() : "_schemas";
+        if (topics.contains(topic)
+                && !(registry.getOwned() && registry.getTopic().equals(topic))) {
+            calls.console()
+                    .note("topic " + topic
+                            + " holds schemas; before this cluster's registry can take them over, you must run varve schema adopt "
+                            + topic);
+        }
+    }
+}

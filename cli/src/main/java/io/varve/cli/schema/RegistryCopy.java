@@ -1,0 +1,233 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.cli.schema;
+
+import io.varve.cli.CommandFailure;
+import io.varve.cli.ExitStatus;
+import io.varve.cli.Failures;
+import io.varve.cli.ProgressLine;
+import io.varve.cli.Units;
+import io.varve.client.internal.messages.SchemaMessages;
+import io.varve.proto.v1.AlterSchemaConfigRequest;
+import io.varve.proto.v1.DeleteSchemasRequest;
+import io.varve.proto.v1.DescribeSchemaRegistryRequest;
+import io.varve.proto.v1.GetSchemaRequest;
+import io.varve.proto.v1.RegisterSchemaRequest;
+import io.varve.proto.v1.Schema;
+import io.varve.proto.v1.SchemaConfig;
+import io.varve.proto.v1.SchemaMode;
+import io.varve.proto.v1.SchemaVersion;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** One run of {@code varve schema import}. It does only what is still missing, so it can be repeated. Confined to one thread. */
+final class RegistryCopy {
+    static final String RESUME =
+            "the registry stays in the mode IMPORT; remove the cause and repeat the command, or accept"
+                    + " the copy as it is with varve schema mode --set READWRITE";
+
+    private final SourceRegistry source;
+    private final SchemaMessages target;
+    private final ProgressLine progress;
+    private final Map<VersionName, String> refusals = new HashMap<>();
+    private final List<String> problems = new ArrayList<>();
+
+    /** The names are those of the command's JSON output. */
+    record Result(
+            int subjects, int versions, int imported, int verified, List<String> warnings, List<String> problems) {}
+
+    RegistryCopy(SourceRegistry source, SchemaMessages target, ProgressLine progress) {
+        this.source = source;
+        this.target = target;
+        this.progress = progress;
+    }
+
+    Result run(boolean force) throws InterruptedException {
+        int existing = target.describeRegistry(DescribeSchemaRegistryRequest.getDefaultInstance())
+                .join()
+                .getRegistry()
+                .getVersions();
+        Map<VersionName, Boolean> listed = source.list();
+        List<SchemaVersion> versions = source.read(listed);
+        List<String> subjects =
+                versions.stream().map(SchemaVersion::getSubject).distinct().toList();
+        Map<String, SchemaConfig> configs = new LinkedHashMap<>(Map.of("", source.config("")));
+        for (String subject : subjects) {
+            progress.show("reading config " + configs.size() + " of " + subjects.size());
+            configs.put(subject, source.config(subject));
+        }
+        List<SchemaVersion> missing = existing == 0 ? versions : missing(versions);
+        int foreign = existing - (versions.size() - missing.size());
+        if (foreign > 0 && !force) {
+            throw conflict(
+                    "this registry has " + Units.counted(foreign, "version") + " that the source lacks",
+                    "add --force to keep them beside the imported ones");
+        }
+        SchemaMode before = setMode(SchemaMode.SCHEMA_MODE_IMPORT);
+        try {
+            each("importing", missing, this::register);
+            int imported = missing.size() - refusals.size();
+            // A version can be deleted only after those that refer to it.
+            List<SchemaVersion> deleted = new ArrayList<>(
+                    versions.stream().filter(SchemaVersion::getDeleted).toList());
+            Collections.reverse(deleted);
+            each("soft-deleting", deleted, this::softDelete);
+            configs.forEach(this::configure);
+            each("verifying", versions, this::verify);
+            int verified = versions.size() - problems.size();
+            if (!source.list().equals(listed)) {
+                problems.add("versions were added or deleted at the source during the import");
+            }
+            // An incomplete registry could give the id of a missing schema to another one.
+            if (problems.isEmpty()) {
+                setMode(before == SchemaMode.SCHEMA_MODE_READONLY ? before : SchemaMode.SCHEMA_MODE_READWRITE);
+            }
+            return new Result(subjects.size(), versions.size(), imported, verified, source.warnings(), problems);
+        } catch (CompletionException | CommandFailure e) {
+            CommandFailure failure = Failures.of(e);
+            throw failure.withHint(failure.hint().isEmpty() ? RESUME : failure.hint() + "; " + RESUME);
+        }
+    }
+
+    /** Also refuses a conflict, before anything is changed. */
+    private List<SchemaVersion> missing(List<SchemaVersion> versions) {
+        List<SchemaVersion> missing = new ArrayList<>();
+        String hint = "import into an empty registry, or delete the conflicting versions here permanently";
+        each("comparing", versions, version -> {
+            SchemaVersion stored = stored(version);
+            if (stored == null) {
+                var holder = found(target.getSchema(
+                        GetSchemaRequest.newBuilder().setId(version.getId()).build()));
+                if (holder != null && !isSame(holder.getSchema(), version.getSchema())) {
+                    throw conflict(
+                            "id " + version.getId() + " of " + VersionName.of(version)
+                                    + " belongs to another schema in this registry",
+                            hint);
+                }
+                missing.add(version);
+            } else if (!isSame(stored, version)) {
+                throw conflict(
+                        VersionName.of(version) + " (id " + version.getId()
+                                + ") differs from that version in this registry (id " + stored.getId() + ")",
+                        hint);
+            }
+        });
+        return missing;
+    }
+
+    private void register(SchemaVersion version) {
+        await(
+                version,
+                target.register(RegisterSchemaRequest.newBuilder()
+                        .setSubject(version.getSubject())
+                        .setVersion(version.getVersion())
+                        .setId(version.getId())
+                        .setSchema(version.getSchema())
+                        .build()));
+    }
+
+    private void softDelete(SchemaVersion version) {
+        SchemaVersion stored = stored(version);
+        if (stored != null && !stored.getDeleted()) {
+            await(
+                    version,
+                    target.delete(DeleteSchemasRequest.newBuilder()
+                            .setSubject(version.getSubject())
+                            .setVersion(version.getVersion())
+                            .build()));
+        }
+    }
+
+    /** One version that is refused must not keep the others from being copied. */
+    private void await(SchemaVersion version, CompletableFuture<?> change) {
+        try {
+            change.join();
+        } catch (CompletionException e) {
+            CommandFailure failure = Failures.of(e);
+            if (!Set.of(ExitStatus.USAGE, ExitStatus.CONFLICT, ExitStatus.NOT_FOUND)
+                    .contains(failure.status())) {
+                throw failure;
+            }
+            refusals.put(VersionName.of(version), ": " + failure.message());
+        }
+    }
+
+    private void configure(String subject, SchemaConfig config) {
+        if (!config.equals(SchemaConfig.getDefaultInstance())) {
+            progress.show("setting the compatibility level of " + (subject.isEmpty() ? "the registry" : subject));
+            target.alterConfig(AlterSchemaConfigRequest.newBuilder()
+                            .setSubject(subject)
+                            .setSet(config)
+                            .build())
+                    .join();
+        }
+    }
+
+    private void verify(SchemaVersion version) {
+        SchemaVersion stored = stored(version);
+        if (stored == null || !isSame(stored, version) || stored.getDeleted() != version.getDeleted()) {
+            String state = stored == null
+                    ? "is missing"
+                    : isSame(stored, version) ? "is soft-deleted on one side only" : "differs from the source";
+            VersionName name = VersionName.of(version);
+            problems.add(name + " (id " + version.getId() + ") " + state + refusals.getOrDefault(name, ""));
+        }
+    }
+
+    /** Returns the previous mode. */
+    private SchemaMode setMode(SchemaMode mode) {
+        var request = AlterSchemaConfigRequest.newBuilder()
+                .setSet(SchemaConfig.newBuilder().setMode(mode))
+                .setForce(true);
+        return target.alterConfig(request.build()).join().getPrevious().getMode();
+    }
+
+    private @Nullable SchemaVersion stored(SchemaVersion version) {
+        var answer = found(target.getVersion(
+                VersionName.of(version).request().setIncludeDeleted(true).build()));
+        return answer == null ? null : answer.getVersion();
+    }
+
+    private void each(String doing, List<SchemaVersion> versions, Consumer<SchemaVersion> step) {
+        for (int i = 0; i < versions.size(); i++) {
+            progress.show(doing + " version " + (i + 1) + " of " + versions.size());
+            step.accept(versions.get(i));
+        }
+    }
+
+    private static <T> @Nullable T found(CompletableFuture<T> lookup) {
+        try {
+            return lookup.join();
+        } catch (CompletionException e) {
+            // A subject whose name this registry refuses does not exist here either.
+            if (Set.of(ExitStatus.NOT_FOUND, ExitStatus.USAGE)
+                    .contains(Failures.of(e).status())) {
+                return null;
+            }
+            throw e;
+        }
+    }
+
+    private static boolean isSame(SchemaVersion one, SchemaVersion other) {
+        return one.getId() == other.getId() && isSame(one.getSchema(), other.getSchema());
+    }
+
+    /** Compares what decoding depends on. The registry may print the metadata differently. */
+    private static boolean isSame(Schema one, Schema other) {
+        return one.getType() == other.getType()
+                && one.getText().equals(other.getText())
+                && one.getReferencesList().equals(other.getReferencesList());
+    }
+
+    private static CommandFailure conflict(String message, String hint) {
+        return new CommandFailure(ExitStatus.CONFLICT, "IMPORT_CONFLICT", message + ", so nothing was imported", hint);
+    }
+}

@@ -1,0 +1,70 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.cli.schema;
+
+import static io.varve.cli.schema.SchemaCommand.word;
+
+import io.varve.cli.AdminCalls;
+import io.varve.cli.CommandFailure;
+import io.varve.proto.v1.EncodeValuesRequest;
+import io.varve.proto.v1.EncodedValue;
+import io.varve.proto.v1.GetSchemaVersionRequest;
+import io.varve.proto.v1.SchemaType;
+import io.varve.proto.v1.SchemaVersion;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** Converts JSON to the wire format, with the version that a name stood for at the start. Confined to one thread. */
+public final class ValueEncoder {
+    private final AdminCalls calls;
+    private final VersionName name;
+    private final String messageType;
+    private final @Nullable JsonValidation validation;
+
+    /** @param messageType empty for the first message of a Protobuf schema */
+    public ValueEncoder(AdminCalls calls, VersionName wanted, String messageType) {
+        SchemaVersion version = get(calls, wanted.request());
+        SchemaType type = version.getSchema().getType();
+        this.calls = calls;
+        this.name = VersionName.of(version);
+        this.messageType = messageType;
+        if (!messageType.isEmpty() && type != SchemaType.SCHEMA_TYPE_PROTOBUF) {
+            throw CommandFailure.usage(
+                    "a message type needs a Protobuf schema, but " + name + " is " + word(type), "omit the option");
+        }
+        this.validation = type == SchemaType.SCHEMA_TYPE_JSON
+                ? new JsonValidation(
+                        version,
+                        reference -> get(calls, reference.request().setIncludeDeleted(true))
+                                .getSchema())
+                : null;
+    }
+
+    private static SchemaVersion get(AdminCalls calls, GetSchemaVersionRequest.Builder request) {
+        return calls.schemas(schemas -> schemas.getVersion(request.build())).getVersion();
+    }
+
+    /** Returns one result for each value. An error's message continues a sentence whose subject is the value. */
+    public List<EncodedValue> encode(List<String> values) {
+        List<EncodedValue> results = new ArrayList<>();
+        while (results.size() < values.size()) {
+            var request = EncodeValuesRequest.newBuilder()
+                    .setSubject(name.subject())
+                    .setVersion(name.version())
+                    .setMessageType(messageType)
+                    .addAllValues(values.subList(results.size(), values.size()));
+            for (EncodedValue result :
+                    calls.schemas(schemas -> schemas.encode(request.build())).getValuesList()) {
+                String problem = result.hasError() || validation == null
+                        ? result.getError().getMessage()
+                        : validation.problems(values.get(results.size()));
+                EncodedValue.Builder checked = result.toBuilder();
+                if (!problem.isEmpty()) {
+                    checked.getErrorBuilder().setMessage("does not match " + name + ": " + problem);
+                }
+                results.add(checked.build());
+            }
+        }
+        return results;
+    }
+}
