@@ -1,0 +1,190 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.schemas.avro;
+
+import com.fasterxml.jackson.core.exc.StreamConstraintsException;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.google.protobuf.ByteString;
+import io.varve.proto.v1.SchemaTextFormat;
+import io.varve.schemas.format.FormatException;
+import io.varve.schemas.format.JsonText;
+import io.varve.schemas.format.ParsedSchema;
+import io.varve.schemas.format.SchemaLimits;
+import io.varve.schemas.format.SchemaSource;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.apache.avro.AvroRuntimeException;
+import org.apache.avro.NameValidator;
+import org.apache.avro.ParseContext;
+import org.apache.avro.Schema;
+import org.apache.avro.util.SchemaResolver;
+import org.jspecify.annotations.Nullable;
+
+/** An Avro schema with the types that it refers to. <i>Immutable.</i> */
+public final class AvroSchema implements ParsedSchema {
+    /** An optional record takes four levels: the record, its fields, one field, and the union. */
+    private static final int JSON_DEPTH = 4 * SchemaLimits.DEPTH;
+
+    private static final int HEAP_BYTES = 24 << 20;
+    private static final int HEAP_BYTES_PER_NODE = 250;
+
+    private final Map<String, String> dependencies;
+    private final Schema schema;
+    private final String text;
+
+    @SuppressWarnings("deprecation") // No other method prints referenced types by name.
+    private AvroSchema(SchemaSource source) {
+        dependencies = source.dependencies();
+        var context = new Names();
+        // Avro's own check of defaults can take exponential time.
+        var parser = new Schema.Parser(context).setValidateDefaults(false);
+        var heap = new Walk(
+                "the schema and its references are too complex: they need more than " + (HEAP_BYTES >> 20)
+                        + " MiB of memory; remove types or shorten namespaces",
+                HEAP_BYTES,
+                0);
+        for (String dependency : dependencies.values()) {
+            // Unlike parse, this does not copy all earlier types again.
+            parser.parseInternal(clean(dependency, heap));
+            context.commit();
+        }
+        Map<String, Schema> referenced = Map.copyOf(parser.getTypes());
+        schema = parser.parse(clean(source.text(), heap));
+        text = schema.toString(referenced.values(), false);
+        if (source.isNew()) {
+            // Printing moves each definition to its first use, which can nest it too deeply to be read again.
+            JsonText.read(text, JSON_DEPTH);
+            var check = new NewTypeCheck();
+            parser.getTypes().values().stream()
+                    .filter(type -> !referenced.containsKey(type.getFullName()))
+                    .forEach(check::check);
+        }
+    }
+
+    /** @throws FormatException if the schema is invalid or exceeds a limit */
+    public static ParsedSchema parse(SchemaSource source) {
+        return withAvro(() -> new AvroSchema(source));
+    }
+
+    @Override
+    public String print(boolean normalize) {
+        if (!normalize) {
+            return text;
+        }
+        JsonNode sorted = JsonText.sorted(JsonText.read(text, JSON_DEPTH));
+        sortAliases(sorted);
+        // Avro prints its own attributes in a fixed order, and keeps the order of the others.
+        return parse(new SchemaSource(JsonText.compact(sorted), dependencies, false))
+                .print(false);
+    }
+
+    @Override
+    public @Nullable String format(SchemaTextFormat format) {
+        return switch (format) {
+            case SCHEMA_TEXT_FORMAT_INDENTED -> JsonText.indented(JsonText.read(text, JSON_DEPTH));
+            case SCHEMA_TEXT_FORMAT_RESOLVED -> withAvro(schema::toString);
+            default -> null;
+        };
+    }
+
+    @Override
+    public List<String> problemsReading(ParsedSchema writer, String readerName, String writerName) {
+        return new AvroComparison(readerName, writerName).problems(schema, ((AvroSchema) writer).schema);
+    }
+
+    @Override
+    public String decode(ByteString payload) {
+        return JsonText.write(out -> new AvroDecoder(payload, out).decode(schema));
+    }
+
+    @Override
+    public ByteString encode(String json, String messageType) {
+        // The name of a union's branch adds a level.
+        return new AvroEncoder().encode(schema, JsonText.read(json, 2 * SchemaLimits.DEPTH + 1));
+    }
+
+    private static String clean(String text, Walk heap) {
+        JsonNode json = JsonText.read(text, JSON_DEPTH);
+        charge(json, 0, heap);
+        return JsonText.compact(json);
+    }
+
+    /** Avro copies a namespace into every name within it, so the size of the text does not bound the heap. */
+    private static void charge(JsonNode node, int outerNamespace, Walk heap) {
+        int namespace = Math.max(
+                outerNamespace,
+                Math.max(
+                        node.path("namespace").asText().length(),
+                        node.path("name").asText().lastIndexOf('.')));
+        heap.spend(HEAP_BYTES_PER_NODE + 2L * namespace);
+        node.forEach(child -> charge(child, namespace, heap));
+    }
+
+    private static void sortAliases(JsonNode node) {
+        if (node.isArray()) {
+            node.forEach(AvroSchema::sortAliases);
+        } else if (node.isObject()) {
+            if (node.get("aliases") instanceof ArrayNode aliases) {
+                List<JsonNode> sorted = aliases.valueStream()
+                        .sorted(Comparator.comparing(JsonNode::asText))
+                        .toList();
+                aliases.removeAll().addAll(sorted);
+            }
+            Stream.of("type", "fields", "items", "values").map(node::path).forEach(AvroSchema::sortAliases);
+        }
+    }
+
+    /** Avro refuses a schema with exceptions of many classes, and follows a chain of named types by recursion. */
+    private static <T> T withAvro(Supplier<T> call) {
+        try {
+            return call.get();
+        } catch (FormatException e) {
+            throw e;
+        } catch (RuntimeException | StackOverflowError e) {
+            if (e instanceof StackOverflowError || e.getCause() instanceof StreamConstraintsException) {
+                throw new FormatException(
+                        "the named types are nested more than " + SchemaLimits.DEPTH + " levels deep");
+            }
+            String message = String.valueOf(e.getMessage());
+            boolean isReadable = e instanceof AvroRuntimeException || e instanceof IllegalArgumentException;
+            throw new FormatException(
+                    isReadable
+                            ? Walk.shortened(message.replace(
+                                    "No enum constant org.apache.avro.Schema.Field.Order.", "Unknown order: "))
+                            : "an attribute of the schema has a value of the wrong JSON type");
+        }
+    }
+
+    /** Notes the names that are used before their definition, because Avro's message may not say which one is missing. */
+    private static final class Names extends ParseContext {
+        private final List<String> usedEarly = new ArrayList<>();
+
+        Names() {
+            super(NameValidator.NO_VALIDATION);
+        }
+
+        @Override
+        public Schema find(String name, @Nullable String namespace) {
+            Schema found = super.find(name, namespace);
+            if (SchemaResolver.isUnresolvedSchema(found)) {
+                usedEarly.add(SchemaResolver.getUnresolvedSchemaName(found));
+            }
+            return found;
+        }
+
+        @Override
+        public Schema resolve(Schema parsed) {
+            for (String name : usedEarly) {
+                if (!contains(name)) {
+                    throw new FormatException("the type '" + Walk.shortened(name)
+                            + "' is not defined; correct its name, or add a reference to it");
+                }
+            }
+            return super.resolve(parsed);
+        }
+    }
+}

@@ -1,0 +1,80 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.schemas.avro;
+
+import io.varve.schemas.format.FormatException;
+import io.varve.schemas.format.SchemaLimits;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Collectors;
+import org.apache.avro.Schema;
+
+/** The position and the remaining work of one pass over a schema or a value (R11). */
+final class Walk {
+    private static final int VALUE_STEPS = 10_000_000;
+    private static final int QUOTED_CHARS = 200;
+
+    private final List<String> path = new ArrayList<>();
+    private final String exhausted;
+    private final int maxDepth;
+    private long steps;
+
+    /** @param exhausted the message for when the steps are used up */
+    Walk(String exhausted, long steps, int maxDepth) {
+        this.exhausted = exhausted;
+        this.steps = steps;
+        this.maxDepth = maxDepth;
+    }
+
+    static Walk ofValue() {
+        return new Walk(
+                "a value needs more than " + VALUE_STEPS + " steps; simplify its unions and defaults",
+                VALUE_STEPS,
+                SchemaLimits.DEPTH);
+    }
+
+    void spend(long count) {
+        steps -= count;
+        if (steps < 0) {
+            throw new FormatException(exhausted);
+        }
+    }
+
+    /** @param name the name of a field or a key, or the brackets of an item */
+    void enter(String name) {
+        if (path.size() == maxDepth) {
+            throw new FormatException(place() + " is nested more than " + maxDepth + " levels deep");
+        }
+        path.add(name);
+    }
+
+    void leave() {
+        path.remove(path.size() - 1);
+    }
+
+    /** Returns the position as the subject of a sentence. */
+    String place() {
+        var text = new StringBuilder();
+        for (int i = 0; i < path.size() && text.length() <= QUOTED_CHARS; i++) {
+            text.append(i == 0 || path.get(i).startsWith("[") ? "" : ".").append(shortened(path.get(i)));
+        }
+        return path.isEmpty() ? "the value" : "field '" + shortened(text.toString()) + "'";
+    }
+
+    static String shortened(String text) {
+        return text.length() <= QUOTED_CHARS ? text : text.substring(0, QUOTED_CHARS) + "...";
+    }
+
+    /** Names a type for a message. */
+    static String name(Schema type) {
+        return switch (type.getType()) {
+            case UNION ->
+                type.getTypes().stream()
+                        .limit(10)
+                        .map(Walk::name)
+                        .collect(Collectors.joining(", ", "[", type.getTypes().size() > 10 ? ", ...]" : "]"));
+            case RECORD, ENUM -> type.getType().getName() + " " + shortened(type.getFullName());
+            case FIXED -> "fixed(" + type.getFixedSize() + ") " + shortened(type.getFullName());
+            default -> type.getName();
+        };
+    }
+}
