@@ -1,0 +1,369 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.schemas.protobuf;
+
+import com.google.protobuf.DescriptorProtos.DescriptorProto;
+import com.google.protobuf.DescriptorProtos.EnumDescriptorProto;
+import com.google.protobuf.DescriptorProtos.EnumValueDescriptorProto;
+import com.google.protobuf.DescriptorProtos.ExtensionRangeOptions;
+import com.google.protobuf.DescriptorProtos.FieldDescriptorProto;
+import com.google.protobuf.DescriptorProtos.FieldDescriptorProto.Label;
+import com.google.protobuf.DescriptorProtos.FileDescriptorProto;
+import com.google.protobuf.DescriptorProtos.OneofDescriptorProto;
+import com.google.protobuf.DescriptorProtos.ServiceDescriptorProto;
+import com.google.protobuf.DescriptorProtos.UninterpretedOption;
+import com.google.protobuf.Descriptors.FieldDescriptor;
+import com.google.protobuf.Message;
+import com.google.protobuf.TextFormat;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Parses a .proto file into the descriptor that protoc builds, except that type names and custom options are not resolved yet. */
+final class ProtoParser {
+    static final int MAX_FIELD = (1 << 29) - 1;
+    static final String NO_EDITIONS = "Protobuf editions are not supported; use syntax \"proto2\" or \"proto3\"";
+    static final String NO_GROUPS = "Protobuf groups are not supported; use a nested message";
+
+    private static final Map<String, FieldDescriptorProto.Type> SCALARS = Stream.of(FieldDescriptorProto.Type.values())
+            .filter(type -> type != FieldDescriptorProto.Type.TYPE_GROUP
+                    && type != FieldDescriptorProto.Type.TYPE_MESSAGE
+                    && type != FieldDescriptorProto.Type.TYPE_ENUM)
+            .collect(Collectors.toMap(ProtoParser::keyword, type -> type));
+
+    private static final Set<String> STATEMENTS =
+            Set.of("message enum extend extensions oneof option optional repeated required reserved stream group map"
+                    .split(" "));
+
+    private final Tokens in;
+    private final boolean strict;
+    private boolean proto3;
+
+    ProtoParser(Tokens in, boolean strict) {
+        this.in = in;
+        this.strict = strict;
+    }
+
+    FileDescriptorProto file() {
+        var file = FileDescriptorProto.newBuilder();
+        while (!in.peek().isEmpty()) {
+            if (in.peek().equals("edition")) throw in.error(NO_EDITIONS);
+            if (in.accept("message")) file.addMessageType(message());
+            else if (in.accept("enum")) file.addEnumType(enumeration());
+            else if (in.accept("service")) file.addService(service());
+            else if (in.accept("extend")) extend(file::addExtension);
+            else if (!optionStatement(file::getOptionsBuilder)) header(file);
+        }
+        return file.build();
+    }
+
+    private void header(FileDescriptorProto.Builder file) {
+        if (in.accept("syntax")) {
+            if (proto3 || file.getMessageTypeCount() + file.getExtensionCount() > 0)
+                throw in.error("the syntax must be the first statement");
+            in.expect("=");
+            String syntax = in.string().toStringUtf8();
+            proto3 = syntax.equals("proto3");
+            if (proto3) file.setSyntax(syntax);
+            else if (!syntax.equals("proto2"))
+                throw in.error("the syntax is " + Tokens.excerpt(syntax) + ", but must be \"proto2\" or \"proto3\"");
+        } else if (!file.hasPackage() && in.accept("package")) {
+            if (in.peek().startsWith(".")) throw in.expected("a name");
+            file.setPackage(in.name());
+        } else if (in.accept("import")) {
+            if (!in.accept("weak") && in.accept("public")) file.addPublicDependency(file.getDependencyCount());
+            file.addDependency(in.string().toStringUtf8());
+        } else if (!in.peek().equals(";")) throw in.expected("a declaration such as \"message\"");
+        in.expect(";");
+    }
+
+    private void block(Runnable statement) {
+        in.expect("{");
+        while (!in.accept("}")) {
+            if (in.peek().isEmpty()) throw in.expected("\"}\"");
+            if (!in.accept(";")) statement.run();
+        }
+    }
+
+    private DescriptorProto message() {
+        var message = DescriptorProto.newBuilder().setName(in.word());
+        block(() -> {
+            if (in.accept("message")) message.addNestedType(message());
+            else if (in.accept("enum")) message.addEnumType(enumeration());
+            else if (in.accept("extend")) extend(message::addExtension);
+            else if (in.accept("oneof")) oneof(message);
+            else if (in.accept("extensions")) extensionRanges(message);
+            else if (in.accept("reserved"))
+                reserved(
+                        1,
+                        MAX_FIELD,
+                        message::addReservedName,
+                        (from, to) ->
+                                message.addReservedRangeBuilder().setStart(from).setEnd(to + 1));
+            else if (!optionStatement(message::getOptionsBuilder)) message.addField(field(message, false));
+        });
+        // Each optional field of proto3 has a oneof of its own, after the declared ones.
+        Set<String> names = new HashSet<>();
+        message.getFieldList().forEach(field -> names.add(field.getName()));
+        message.getOneofDeclList().forEach(oneof -> names.add(oneof.getName()));
+        for (int i = 0; i < message.getFieldCount(); i++) {
+            FieldDescriptorProto field = message.getField(i);
+            if (!field.getProto3Optional()) continue;
+            String name = field.getName().startsWith("_") ? field.getName() : "_" + field.getName();
+            while (!names.add(name)) name = "X" + name;
+            message.setField(i, field.toBuilder().setOneofIndex(message.getOneofDeclCount()));
+            message.addOneofDecl(OneofDescriptorProto.newBuilder().setName(name));
+        }
+        return message.build();
+    }
+
+    private void oneof(DescriptorProto.Builder message) {
+        var oneof = OneofDescriptorProto.newBuilder().setName(in.word());
+        int fieldsBefore = message.getFieldCount();
+        block(() -> {
+            if (!optionStatement(oneof::getOptionsBuilder))
+                message.addField(field(null, true).setOneofIndex(message.getOneofDeclCount()));
+        });
+        if (message.getFieldCount() > fieldsBefore) message.addOneofDecl(oneof);
+    }
+
+    private void extend(Consumer<FieldDescriptorProto> extensions) {
+        String extendee = in.name();
+        block(() -> extensions.accept(field(null, false).setExtendee(extendee).build()));
+    }
+
+    /** Reads a field. {@code mapOwner} receives the entry type of a map, and is null where maps are not allowed. */
+    private FieldDescriptorProto.Builder field(DescriptorProto.@Nullable Builder mapOwner, boolean inOneof) {
+        Label label = in.accept("optional")
+                ? Label.LABEL_OPTIONAL
+                : in.accept("repeated") ? Label.LABEL_REPEATED : in.accept("required") ? Label.LABEL_REQUIRED : null;
+        if (inOneof && label != null) throw in.error("a field of a oneof cannot have a label");
+        if (strict && proto3 && label == Label.LABEL_REQUIRED) throw in.error("proto3 has no required fields");
+        String type = in.name();
+        FieldDescriptorProto.Builder field;
+        if (type.equals("map") && in.accept("<")) {
+            if (mapOwner == null || label != null)
+                throw in.error("a map cannot have a label, be in a oneof, or be an extension");
+            field = map(mapOwner);
+        } else {
+            if (strict && !proto3 && !inOneof && label == null)
+                throw in.error(
+                        "a proto2 field must be optional, required or repeated; add a label, or begin with syntax = \"proto3\";");
+            field = ofType(type).setName(in.word());
+            if (label != null) field.setLabel(label);
+            if (proto3 && label == Label.LABEL_OPTIONAL) field.setProto3Optional(true);
+        }
+        in.expect("=");
+        field.setNumber(in.integer(1, MAX_FIELD));
+        bracketed(() -> fieldOption(field));
+        if (type.equals("group") && in.peek().equals("{")) throw in.error(NO_GROUPS);
+        in.expect(";");
+        return field;
+    }
+
+    private FieldDescriptorProto.Builder map(DescriptorProto.Builder owner) {
+        var entry = DescriptorProto.newBuilder()
+                .addField(ofType(in.name()).setName("key").setNumber(1));
+        in.expect(",");
+        entry.addField(ofType(in.name()).setName("value").setNumber(2))
+                .getOptionsBuilder()
+                .setMapEntry(true);
+        in.expect(">");
+        String name = in.word();
+        owner.addNestedType(entry.setName(entryName(name)));
+        return ofType(entry.getName()).setName(name).setLabel(Label.LABEL_REPEATED);
+    }
+
+    private static FieldDescriptorProto.Builder ofType(String name) {
+        var field = FieldDescriptorProto.newBuilder().setLabel(Label.LABEL_OPTIONAL);
+        FieldDescriptorProto.Type scalar = SCALARS.get(name);
+        return scalar == null ? field.setTypeName(name) : field.setType(scalar);
+    }
+
+    private void fieldOption(FieldDescriptorProto.Builder field) {
+        if (in.accept("json_name")) {
+            in.expect("=");
+            field.setJsonName(in.string().toStringUtf8());
+        } else if (in.accept("default")) {
+            in.expect("=");
+            field.setDefaultValue(
+                    switch (field.hasType() ? field.getType() : FieldDescriptorProto.Type.TYPE_ENUM) {
+                        case TYPE_STRING -> in.string().toStringUtf8();
+                        case TYPE_BYTES -> TextFormat.escapeBytes(in.string());
+                        case TYPE_ENUM, TYPE_BOOL, TYPE_FLOAT, TYPE_DOUBLE ->
+                            in.atString() ? in.string().toStringUtf8() : in.literal();
+                        default -> in.integer().toString();
+                    });
+        } else option(field.getOptionsBuilder());
+    }
+
+    private void extensionRanges(DescriptorProto.Builder message) {
+        do
+            range(
+                    1,
+                    MAX_FIELD,
+                    (from, to) ->
+                            message.addExtensionRangeBuilder().setStart(from).setEnd(to + 1));
+        while (in.accept(","));
+        // These options only guide the compiler, which leaves them out of generated code too.
+        bracketed(() -> option(ExtensionRangeOptions.newBuilder()));
+        in.expect(";");
+    }
+
+    private void reserved(int min, int max, Consumer<String> names, BiConsumer<Integer, Integer> ranges) {
+        do {
+            if (in.atString()) names.accept(in.string().toStringUtf8());
+            else range(min, max, ranges);
+        } while (in.accept(","));
+        in.expect(";");
+    }
+
+    private void range(int min, int max, BiConsumer<Integer, Integer> ranges) {
+        int from = in.integer(min, max);
+        ranges.accept(from, !in.accept("to") ? from : in.accept("max") ? max : in.integer(from, max));
+    }
+
+    private EnumDescriptorProto enumeration() {
+        var type = EnumDescriptorProto.newBuilder().setName(in.word());
+        block(() -> {
+            if (in.accept("reserved")) {
+                reserved(
+                        Integer.MIN_VALUE,
+                        Integer.MAX_VALUE,
+                        type::addReservedName,
+                        (from, to) ->
+                                type.addReservedRangeBuilder().setStart(from).setEnd(to));
+            } else if (!optionStatement(type::getOptionsBuilder)) {
+                var value = EnumValueDescriptorProto.newBuilder().setName(in.word());
+                in.expect("=");
+                value.setNumber(in.integer(Integer.MIN_VALUE, Integer.MAX_VALUE));
+                bracketed(() -> option(value.getOptionsBuilder()));
+                in.expect(";");
+                type.addValue(value);
+            }
+        });
+        return type.build();
+    }
+
+    private ServiceDescriptorProto service() {
+        var service = ServiceDescriptorProto.newBuilder().setName(in.word());
+        block(() -> {
+            if (optionStatement(service::getOptionsBuilder)) return;
+            in.expect("rpc");
+            var method = service.addMethodBuilder().setName(in.word());
+            method.setInputType(parameter(method::setClientStreaming));
+            in.expect("returns");
+            method.setOutputType(parameter(method::setServerStreaming));
+            if (in.accept(";")) return;
+            block(() -> {
+                if (!optionStatement(method::getOptionsBuilder)) throw in.expected("an option");
+            });
+        });
+        return service.build();
+    }
+
+    private String parameter(Consumer<Boolean> streaming) {
+        in.expect("(");
+        if (in.accept("stream")) streaming.accept(true);
+        String type = in.name();
+        in.expect(")");
+        return type;
+    }
+
+    private void bracketed(Runnable item) {
+        if (!in.accept("[")) return;
+        while (!in.accept("]")) {
+            item.run();
+            if (!in.peek().equals("]")) in.expect(",");
+        }
+    }
+
+    private boolean optionStatement(Supplier<Message.Builder> options) {
+        if (!in.accept("option")) return false;
+        option(options.get());
+        in.expect(";");
+        return true;
+    }
+
+    /** Sets a standard option at once, since some determine the encoding. All others are left to {@link Options}, with their value as text. */
+    private void option(Message.Builder options) {
+        var option = UninterpretedOption.newBuilder();
+        do {
+            boolean custom = in.accept("(");
+            for (String part : custom ? new String[] {in.name()} : in.literal().split("\\.")) {
+                if (!part.isEmpty()) option.addNameBuilder().setNamePart(part).setIsExtension(custom);
+            }
+            if (custom) in.expect(")");
+            if (option.getNameCount() == 0 || option.getNameCount() > Options.NAME_PARTS)
+                throw in.error("an option's name must have 1 to " + Options.NAME_PARTS + " parts");
+        } while (in.peek().equals("(") || in.peek().startsWith("."));
+        in.expect("=");
+        option.setAggregateValue(value());
+        if (option.getName(0).getNamePart().equals("features")
+                && !option.getName(0).getIsExtension()) throw in.error(NO_EDITIONS);
+        FieldDescriptor standard = options.getDescriptorForType().findFieldByName(Options.name(option.build()));
+        if (standard != null && standard.getType() != FieldDescriptor.Type.MESSAGE) {
+            try {
+                TextFormat.merge(standard.getName() + ": " + option.getAggregateValue(), options);
+                return;
+            } catch (TextFormat.ParseException e) {
+                if (strict)
+                    throw in.error(Tokens.excerpt(option.getAggregateValue()) + " is not a valid value of the option "
+                            + standard.getName());
+            }
+        }
+        options.addRepeatedField(Options.uninterpreted(options.getDescriptorForType()), option.build());
+    }
+
+    /** Reads a value in Protobuf's text format, and returns it on one line. */
+    private String value() {
+        if (in.atString()) return Tokens.quote(in.string());
+        List<String> items = new ArrayList<>();
+        if (in.peek().equals("[")) {
+            bracketed(() -> items.add(value()));
+            return "[" + String.join(", ", items) + "]";
+        }
+        String close = in.accept("{") ? "}" : in.accept("<") ? ">" : null;
+        if (close == null) return in.literal();
+        while (!in.accept(close)) {
+            boolean extension = in.accept("[");
+            String key = extension ? "[" + in.name() + (in.accept("/") ? "/" + in.name() : "") + "]" : in.word();
+            if (extension) in.expect("]");
+            in.accept(":");
+            items.add(key + ": " + value());
+            if (!in.accept(",")) in.accept(";");
+        }
+        return "{" + String.join(", ", items) + "}";
+    }
+
+    static String keyword(FieldDescriptorProto.Type type) {
+        return type.name().substring("TYPE_".length()).toLowerCase(Locale.ROOT);
+    }
+
+    /** Returns whether a type with this name would be read as something else at the start of a field. */
+    static boolean isKeyword(String name) {
+        return SCALARS.containsKey(name) || STATEMENTS.contains(name);
+    }
+
+    static String entryName(String field) {
+        return jsonName("_" + field) + "Entry";
+    }
+
+    static String jsonName(String field) {
+        if (field.indexOf('_') < 0) return field;
+        var name = new StringBuilder();
+        for (int i = 0; i < field.length(); i++) {
+            char c = field.charAt(i);
+            if (c != '_') name.append(i > 0 && field.charAt(i - 1) == '_' ? Character.toUpperCase(c) : c);
+        }
+        return name.toString();
+    }
+}

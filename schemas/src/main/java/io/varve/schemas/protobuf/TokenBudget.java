@@ -1,0 +1,30 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.schemas.protobuf;
+
+import io.varve.schemas.format.FormatException;
+
+/** Bounds the heap of a schema with all its imports (R11). The size of the text does not: ten bytes can declare a field that takes 400. */
+final class TokenBudget {
+    private static final int TOKENS = 200_000;
+    private static final int NAME_CHARACTERS = 512;
+    private static final int CHARACTERS_PER_TOKEN = 64;
+
+    private int used;
+
+    void spend(int tokens) {
+        used += tokens;
+        if (used > TOKENS) {
+            throw new FormatException("the schema and its imports have more than " + TOKENS + " tokens (about "
+                    + TOKENS / 5 + " fields); remove unused types");
+        }
+    }
+
+    /** Counts a qualified name, which repeats the names of everything around it. */
+    void spendOn(String name) {
+        if (name.length() > NAME_CHARACTERS) {
+            throw new FormatException("the name " + Tokens.excerpt(name) + " has " + name.length()
+                    + " characters, but the limit is " + NAME_CHARACTERS);
+        }
+        spend(name.length() / CHARACTERS_PER_TOKEN);
+    }
+}

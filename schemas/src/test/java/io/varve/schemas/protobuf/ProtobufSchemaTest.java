@@ -1,0 +1,189 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.schemas.protobuf;
+
+import static io.varve.schemas.protobuf.Protos.LEGACY;
+import static io.varve.schemas.protobuf.Protos.ORDER;
+import static io.varve.schemas.protobuf.Protos.PROTO3;
+import static io.varve.schemas.protobuf.Protos.assertRefused;
+import static io.varve.schemas.protobuf.Protos.first;
+import static io.varve.schemas.protobuf.Protos.parse;
+import static io.varve.schemas.protobuf.Protos.serialized;
+import static io.varve.schemas.protobuf.Protos.stored;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.DescriptorProtos.FieldDescriptorProto;
+import com.google.protobuf.DescriptorProtos.FileDescriptorProto;
+import com.google.protobuf.DescriptorProtos.MethodDescriptorProto;
+import com.google.protobuf.Descriptors.Descriptor;
+import com.google.protobuf.Descriptors.FileDescriptor;
+import com.google.protobuf.Message;
+import io.varve.proto.v1.SchemaTextFormat;
+import io.varve.schemas.format.ParsedSchema;
+import io.varve.schemas.format.SchemaSource;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.util.Base64;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class ProtobufSchemaTest {
+    @Test
+    void aFileAndWhatProtocCompiledFromItAreTheSameSchema() throws IOException {
+        for (FileDescriptor compiled : List.of(
+                SchemaTextFormat.getDescriptor().getFile(),
+                io.varve.proto.v1.ErrorReason.getDescriptor().getFile(),
+                com.google.longrunning.OperationsProto.getDescriptor(),
+                com.google.rpc.context.AttributeContextProto.getDescriptor(),
+                com.google.type.DateTimeProto.getDescriptor())) {
+            Map<String, String> imports = new LinkedHashMap<>();
+            collect(compiled, imports);
+            ParsedSchema text = ProtobufSchema.parse(new SchemaSource(source(compiled), imports, false));
+            assertThat(parse(
+                                    Base64.getEncoder()
+                                            .encodeToString(compiled.toProto().toByteArray()),
+                                    imports)
+                            .print(false))
+                    .isEqualTo(text.print(false));
+            assertThat(comparable(Base64.getDecoder().decode(serialized(text))))
+                    .isEqualTo(comparable(compiled.toProto().toByteArray()));
+        }
+    }
+
+    /** Generated code has no default JSON names, and has empty options for a method with an empty body. */
+    private static Message comparable(byte[] file) throws IOException {
+        return Linker.rewrite(
+                FileDescriptorProto.parseFrom(file).toBuilder().clearName().build(), "", (declaration, name) -> {
+                    if (declaration instanceof FieldDescriptorProto.Builder field) field.clearJsonName();
+                    if (declaration instanceof MethodDescriptorProto.Builder method) method.getOptionsBuilder();
+                });
+    }
+
+    private static void collect(FileDescriptor file, Map<String, String> imports) throws IOException {
+        for (FileDescriptor imported : file.getDependencies()) {
+            collect(imported, imports);
+            imports.put(imported.getName(), source(imported));
+        }
+    }
+
+    private static String source(FileDescriptor file) throws IOException {
+        try (InputStream in =
+                Objects.requireNonNull(Protos.class.getResourceAsStream("/" + file.getName()), file.getName())) {
+            return new String(in.readAllBytes(), StandardCharsets.UTF_8);
+        }
+    }
+
+    @Test
+    void textIsPrintedInWiresLayout() {
+        assertThat(parse(
+                                PROTO3
+                                        + "package p; enum E{A=0;} message M{oneof o{.p.E e=2;} string s=1[json_name='t',deprecated=true,(x).y={a 1}];reserved 3;message N{}}")
+                        .print(false))
+                .isEqualTo("""
+                syntax = "proto3";
+                package p;
+
+                message M {
+                  reserved 3;
+
+                  string s = 1 [
+                    (x).y = {a: 1},
+                    deprecated = true,
+                    json_name = "t"
+                  ];
+
+                  oneof o {
+                    E e = 2;
+                  }
+
+                  message N {}
+                }
+                enum E {
+                  A = 0;
+                }
+                """);
+    }
+
+    @Test
+    void aByteOrderMarkLineEndsCommentsAndCompilationDoNotChangeTheText() {
+        for (String text : List.of(ORDER, LEGACY)) {
+            String printed = parse(text).print(false);
+            assertThat(parse("\uFEFF/* { \" */" + text.replace("\n", " // }\r\n"))
+                            .print(false))
+                    .isEqualTo(printed);
+            assertThat(parse(serialized(parse(text))).print(false)).isEqualTo(printed);
+        }
+        assertRefused(
+                () -> parse(new String(ORDER.getBytes(StandardCharsets.UTF_16LE), StandardCharsets.UTF_8)), "UTF-16");
+    }
+
+    @Test
+    void normalizingSortsFieldsButKeepsMessageIndexesAndDefaultConstants() {
+        assertThat(parse(PROTO3 + "message M { int32 b = 2; int32 a = 1; }").print(true))
+                .containsSubsequence("a = 1", "b = 2");
+        assertThat(parse(LEGACY).print(true)).containsSubsequence("B = 2", "A = 1");
+        assertThat(first(parse(parse(ORDER).print(true))).getNestedTypes())
+                .map(Descriptor::getName)
+                .containsExactly("Before", "ByNameEntry", "After", "StatesEntry");
+    }
+
+    @Test
+    void aSpelledOutMapEntryIsAMap() {
+        assertThat(stored(
+                                PROTO3
+                                        + "message M { repeated .M.AEntry a = 1; message AEntry { option map_entry = true; string key = 1; M value = 2; } }")
+                        .print(false))
+                .isEqualTo(parse(PROTO3 + "message M { map<string, M> a = 1; }").print(false));
+    }
+
+    @Test
+    void onlyPublicImportsArePassedOn() {
+        Map<String, String> files = new LinkedHashMap<>(Map.of("a", "message A {}"));
+        files.put("open", "import public 'a';");
+        files.put("closed", "import 'a';");
+        assertThat(parse("import 'open'; message M { optional A a = 1; }", files)
+                        .decode(ByteString.fromHex("000a00")))
+                .isEqualTo("{\"a\":{}}");
+        assertRefused(() -> parse("import 'closed'; message M { optional A a = 1; }", files), "\"A\" is not defined");
+    }
+
+    @Test
+    void aStoredSchemaMayLackImportsTypesAndLabels() {
+        assertThat(stored("import 'gone'; option optimize_for = 'x'; message M { a.Gone g = 1; int32 n = 2; }")
+                        .decode(ByteString.fromHex("000a0208011005")))
+                .isEqualTo("{\"g\":{},\"n\":5}");
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            edition = "2023";                                         | editions are not supported
+            message M { optional group G = 1 {} }                     | groups are not supported
+            message M {                                               | line 1, column 12: expected "}"
+            message M { int32 a = 1; }                                | add a label
+            message M { optional int32 a = 0; }                       | not between 1 and 536870911
+            message M { optional bool a = 1; optional bool b = 1; }   | M.b: Field number 1 has already been used
+            message M { map<float, M> a = 1; }                        | an integer, a bool or a string
+            import "google/type/../api/http.proto";                   | add a reference
+            import "varve/v1/schema.proto";                           | add a reference
+            nonsense                                                  | neither a .proto file nor
+            """)
+    void aRefusalNamesItsCause(String text, String cause) {
+        assertRefused(() -> parse(text), cause);
+    }
+
+    @Test
+    void depthAndSizeAreBounded() {
+        assertThat(parse("message M {".repeat(64) + "}".repeat(64)).print(false))
+                .contains("message M {}");
+        assertRefused(() -> stored("message M {".repeat(40_000)), "more than 64 levels");
+        assertRefused(() -> stored("option (a) = " + "{a ".repeat(40_000)), "more than 64 levels");
+        assertRefused(() -> stored("message " + "M".repeat(100_000) + "{}"), "the limit is 512");
+        assertRefused(() -> stored(";".repeat(300_000)), "more than 200000 tokens");
+    }
+}
