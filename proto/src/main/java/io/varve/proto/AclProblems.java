@@ -59,6 +59,8 @@ public final class AclProblems {
                     OPERATION_ALTER_CONFIGS),
             Resource.RESOURCE_TRANSACTIONAL_ID,
             List.of(OPERATION_WRITE, OPERATION_DESCRIBE),
+            Resource.RESOURCE_SUBJECT,
+            List.of(OPERATION_READ, OPERATION_WRITE, OPERATION_DELETE, OPERATION_DESCRIBE, OPERATION_ALTER_CONFIGS),
             Resource.RESOURCE_MQTT_TOPIC,
             List.of(OPERATION_READ, OPERATION_WRITE),
             Resource.RESOURCE_CLUSTER,

@@ -321,6 +321,7 @@ public final class Controller {
     private CompletableFuture<CommandResult> execute(MetadataCommand command) {
         // During an upgrade, the active controller may be of a release that cannot decode the command to refuse it.
         if (FeatureLevels.needsMqtt(command.body())
+                || FeatureLevels.needsSchemas(command.body())
                 || command.body() instanceof MirrorCommand
                 || command.body() instanceof CommandBody.OfTiering) {
             var refusal = FeatureLevels.refusal(image.get(), command.body())

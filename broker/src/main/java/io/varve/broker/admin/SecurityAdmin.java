@@ -165,6 +165,7 @@ public final class SecurityAdmin {
         return ListRulesResponse.newBuilder()
                 .addAllRules(acls(caller).stream()
                         .filter(acl -> request.getIncludeMqtt() || !acl.isForMqtt())
+                        .filter(acl -> request.getIncludeSubjects() || !acl.isForSubject())
                         .map(SecurityProtos::rule)
                         .toList())
                 .setMode(SecurityProtos.mode(image().mode()))
@@ -229,10 +230,10 @@ public final class SecurityAdmin {
                 .build();
         return context.nodes()
                 .ofLiveNodes(context.image().get(), ReadRefusalsRequest.getDefaultInstance(), own)
-                .thenApply(byNode -> merge(byNode, request.getIncludeMqtt()));
+                .thenApply(byNode -> merge(byNode, request));
     }
 
-    private static ListRefusalsResponse merge(Map<Integer, ReadRefusalsResponse> byNode, boolean includeMqtt) {
+    private static ListRefusalsResponse merge(Map<Integer, ReadRefusalsResponse> byNode, ListRefusalsRequest request) {
         Map<Refusal, Refusal> merged = new LinkedHashMap<>();
         for (ReadRefusalsResponse response : byNode.values()) {
             for (Refusal one : response.getRefusalsList()) {
@@ -248,7 +249,8 @@ public final class SecurityAdmin {
             }
         }
         var latestFirst = merged.values().stream()
-                .filter(one -> includeMqtt || one.getResource() != Resource.RESOURCE_MQTT_TOPIC)
+                .filter(one -> request.getIncludeSubjects() || one.getResource() != Resource.RESOURCE_SUBJECT)
+                .filter(one -> request.getIncludeMqtt() || one.getResource() != Resource.RESOURCE_MQTT_TOPIC)
                 .sorted(Comparator.comparingLong(Refusal::getLastMs).reversed());
         return ListRefusalsResponse.newBuilder()
                 .addAllRefusals(latestFirst.toList())

@@ -10,6 +10,7 @@ import io.varve.proto.v1.AccessRule;
 import io.varve.proto.v1.ChangeRulesRequest;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -76,6 +77,13 @@ abstract class AclChange extends ClientCommand {
                     "Shorthand for write transactional-id:ID, the permission that a transactional producer needs. May be repeated.")
     private List<String> transactionalIds = new ArrayList<>();
 
+    @Option(
+            names = "--schemas",
+            description =
+                    "Extend --produce and --consume to the subjects TOPIC-key and TOPIC-value in the schema registry:"
+                            + " read for consumers, and write for producers, which allow also grants read.")
+    private boolean withSchemas;
+
     @Option(names = "--literal", description = "Treat a final * as part of the resource name instead of as a wildcard.")
     private boolean isLiteral;
 
@@ -92,6 +100,7 @@ abstract class AclChange extends ClientCommand {
             footer = {
                 "  varve acl allow billing --produce orders",
                 "  varve acl allow billing --consume orders --group billing",
+                "  varve acl allow billing --produce orders --schemas",
                 "  varve acl allow mailer --consume mails --queue mailers",
                 "  varve acl allow billing --produce invoices --transactional-id 'billing-*'",
                 "  varve acl allow Role:analysts read 'topic:sales-*'",
@@ -136,6 +145,10 @@ abstract class AclChange extends ClientCommand {
                     "no operation is given for " + who,
                     "for example: varve acl allow " + who + " --consume TOPIC --group GROUP");
         }
+        if (withSchemas && produced.isEmpty() && consumed.isEmpty()) {
+            throw CommandFailure.usage(
+                    "--schemas needs --produce or --consume", "add one of them, or name a subject: read subject:NAME");
+        }
         acls(new AclInput(List.of()), AclWords.ANY); // Only the principal needs the cluster to be checked.
         AdminCalls calls = connect();
         AclInput input = AclInput.of(calls);
@@ -156,7 +169,7 @@ abstract class AclChange extends ClientCommand {
         return ExitStatus.OK.code();
     }
 
-    private List<AccessRule> acls(AclInput input, String principal) {
+    List<AccessRule> acls(AclInput input, String principal) {
         List<AccessRule> acls = new ArrayList<>();
         if (operation != null && thing != null) {
             acls.add(input.acl(allows, principal, operation, thing, host, isLiteral));
@@ -167,6 +180,22 @@ abstract class AclChange extends ClientCommand {
         queues.forEach(queue -> acls.add(input.acl(allows, principal, "read", "group:" + queue, host, isLiteral)));
         transactionalIds.forEach(
                 id -> acls.add(input.acl(allows, principal, "write", "transactional-id:" + id, host, isLiteral)));
+        if (withSchemas) {
+            subjects(produced)
+                    .forEach(subject -> acls.add(input.acl(allows, principal, "write", subject, host, isLiteral)));
+            // Serializers look schemas up, but a principal that is denied producing may still consume.
+            Stream.concat(subjects(allows ? produced : List.of()), subjects(consumed))
+                    .distinct()
+                    .forEach(subject -> acls.add(input.acl(allows, principal, "read", subject, host, isLiteral)));
+        }
         return acls;
+    }
+
+    /** A prefix of topics is also the prefix of their subjects. */
+    private static Stream<String> subjects(List<String> topics) {
+        return topics.stream()
+                .map(topic -> "subject:" + topic.strip())
+                .flatMap(name ->
+                        name.endsWith(AclWords.ANY) ? Stream.of(name) : Stream.of(name + "-key", name + "-value"));
     }
 }

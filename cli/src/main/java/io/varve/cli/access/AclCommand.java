@@ -23,7 +23,7 @@ import picocli.CommandLine.Command;
                     + " the members of a role, or '*' for all principals. Write a"
                     + " subject as CN=billing,O=Acme, or as openssl x509 -subject prints it.",
             "OPERATION is " + AclCommand.OPERATIONS + ".",
-            "RESOURCE is topic:NAME, group:NAME, transactional-id:NAME, mqtt:FILTER or cluster. A final * in NAME"
+            "RESOURCE is topic:NAME, group:NAME, transactional-id:NAME, subject:NAME, mqtt:FILTER or cluster. A final * in NAME"
                     + " matches a prefix; NAME has no other wildcards.",
             "FILTER is an MQTT topic filter, in which the level %%u stands for the user name and %%c for the client id."
                     + " Publishing needs write, and subscribing needs read.",
@@ -34,6 +34,6 @@ public final class AclCommand extends ParentCommand {
     static final String OPERATIONS = "read, write, create, delete, alter, describe, describe-configs, alter-configs,"
             + " cluster-action, idempotent-write or all";
     static final String RESOURCE_HELP =
-            "The resource: topic:NAME, group:NAME, transactional-id:NAME, mqtt:FILTER or cluster."
+            "The resource: topic:NAME, group:NAME, transactional-id:NAME, subject:NAME, mqtt:FILTER or cluster."
                     + " A final * in NAME matches a prefix, as in 'topic:orders-*'.";
 }

@@ -91,7 +91,7 @@ public final class AclSyntax {
                 .findFirst()
                 .orElseThrow(() -> CommandFailure.usage(
                         "\"" + text + "\" is not a resource type",
-                        "write topic:NAME, group:NAME, transactional-id:NAME, mqtt:FILTER or cluster"));
+                        "write topic:NAME, group:NAME, transactional-id:NAME, subject:NAME, mqtt:FILTER or cluster"));
     }
 
     /** As the commands take it. */

@@ -42,7 +42,8 @@ final class AclTest extends ReportCommand {
     @Parameters(
             index = "2",
             paramLabel = "RESOURCE",
-            description = "The resource: topic:NAME, group:NAME, transactional-id:NAME, mqtt:FILTER or cluster.")
+            description =
+                    "The resource: topic:NAME, group:NAME, transactional-id:NAME, subject:NAME, mqtt:FILTER or cluster.")
     private String thing = "";
 
     @Option(

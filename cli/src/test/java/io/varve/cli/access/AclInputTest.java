@@ -13,10 +13,31 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import picocli.CommandLine;
 
 class AclInputTest {
     private final AclInput input =
             new AclInput(List.of(user("billing", false), user("cn=ldap", false), user("admin", true)));
+
+    @Test
+    void shouldExtendProducingAndConsumingToTheirSubjects() {
+        String[] words = "billing --produce a --consume b* --schemas".split(" ");
+
+        assertThat(CommandLine.populateCommand(new AclChange.Allow(), words).acls(input, "billing"))
+                .map(acl -> AclSyntax.of(acl).replace("allow billing ", ""))
+                .containsExactly(
+                        "write topic:a",
+                        "read topic:b*",
+                        "write subject:a-key",
+                        "write subject:a-value",
+                        "read subject:a-key",
+                        "read subject:a-value",
+                        "read subject:b*");
+        assertThat(CommandLine.populateCommand(new AclChange.Deny(), words).acls(input, "billing"))
+                .map(AclSyntax::of)
+                .contains("deny billing write subject:a-key")
+                .doesNotContain("deny billing read subject:a-key");
+    }
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """

@@ -35,20 +35,21 @@ class AclRequestsTest {
     }
 
     @Test
-    void shouldNeitherListNorDeleteTheAclsOfMqttTopics() throws Exception {
+    void shouldNeitherListNorDeleteTheAclsOfMqttTopicsOrSubjects() throws Exception {
         try (TestListener listener = new TestListener();
                 Admin admin = listener.admin()) {
             listener.node
                     .security
                     .allow("ann", Operation.OPERATION_READ, Resource.RESOURCE_TOPIC, "orders")
-                    .deny("ann", Operation.OPERATION_READ, Resource.RESOURCE_MQTT_TOPIC, "dev/#");
+                    .deny("ann", Operation.OPERATION_READ, Resource.RESOURCE_MQTT_TOPIC, "dev/#")
+                    .allow("ann", Operation.OPERATION_READ, Resource.RESOURCE_SUBJECT, "orders-value");
 
             assertThat(admin.describeAcls(AclBindingFilter.ANY).values().get()).hasSize(1);
             assertThat(admin.deleteAcls(List.of(AclBindingFilter.ANY)).all().get())
                     .hasSize(1);
             assertThat(listener.node.image.get().security().rules())
                     .extracting(AclEntry::name)
-                    .containsExactly("dev/#");
+                    .containsExactly("dev/#", "orders-value");
         }
     }
 }

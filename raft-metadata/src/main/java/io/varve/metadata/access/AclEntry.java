@@ -39,6 +39,10 @@ public record AclEntry(
         return resource == Resource.RESOURCE_MQTT_TOPIC;
     }
 
+    public boolean isForSubject() {
+        return resource == Resource.RESOURCE_SUBJECT;
+    }
+
     @Override
     public int compareTo(AclEntry other) {
         return ORDER.compare(this, other);

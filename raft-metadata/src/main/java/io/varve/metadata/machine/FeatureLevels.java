@@ -28,6 +28,7 @@ import io.varve.proto.v1.ErrorReason;
 import java.util.Collection;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
@@ -54,6 +55,9 @@ public final class FeatureLevels {
         }
         if (body instanceof AlterReassignments moves && MoveCommands.needsPins(moves)) {
             return below(image, FeatureRange.HEALING);
+        }
+        if (needsSchemas(body)) {
+            return schemaRefusal(image);
         }
         if (needsMqtt(body)) {
             return mqttRefusal(image);
@@ -84,11 +88,21 @@ public final class FeatureLevels {
 
     /** Whether a command changes MQTT routes or the ACLs of MQTT topics. */
     public static boolean needsMqtt(CommandBody body) {
-        return body instanceof OfMqtt || (body instanceof ChangeRules acls && namesMqttTopics(acls));
+        return body instanceof OfMqtt || (body instanceof ChangeRules acls && names(acls, AclEntry::isForMqtt));
     }
 
-    private static boolean namesMqttTopics(ChangeRules acls) {
-        return Stream.concat(acls.added().stream(), acls.removed().stream()).anyMatch(AclEntry::isForMqtt);
+    /** Whether a command changes the ACLs of subjects. */
+    public static boolean needsSchemas(CommandBody body) {
+        return body instanceof ChangeRules acls && names(acls, AclEntry::isForSubject);
+    }
+
+    /** Why the cluster cannot have a schema registry yet; empty if it can. */
+    public static Optional<MetadataError> schemaRefusal(MetadataImage image) {
+        return below(image, FeatureRange.SCHEMAS);
+    }
+
+    private static boolean names(ChangeRules acls, Predicate<AclEntry> kind) {
+        return Stream.concat(acls.added().stream(), acls.removed().stream()).anyMatch(kind);
     }
 
     /** Why the cluster cannot have mirror links or read-only topics yet; empty if it can. */

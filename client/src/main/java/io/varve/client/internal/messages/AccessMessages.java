@@ -97,7 +97,10 @@ public final class AccessMessages {
     public CompletableFuture<ListRulesResponse> rules() {
         return calls.question(
                 SecurityServiceGrpc.getListRulesMethod(),
-                ListRulesRequest.newBuilder().setIncludeMqtt(true).build());
+                ListRulesRequest.newBuilder()
+                        .setIncludeMqtt(true)
+                        .setIncludeSubjects(true)
+                        .build());
     }
 
     public CompletableFuture<ChangeRulesResponse> changeRules(ChangeRulesRequest request) {
@@ -117,7 +120,10 @@ public final class AccessMessages {
     public CompletableFuture<ListRefusalsResponse> refusals() {
         return calls.question(
                 SecurityServiceGrpc.getListRefusalsMethod(),
-                ListRefusalsRequest.newBuilder().setIncludeMqtt(true).build());
+                ListRefusalsRequest.newBuilder()
+                        .setIncludeMqtt(true)
+                        .setIncludeSubjects(true)
+                        .build());
     }
 
     public CompletableFuture<ListQuotasResponse> quotas() {

@@ -53,10 +53,10 @@ public record AclRequests(Broker broker) {
                 .serve(ApiKeys.DELETE_ACLS, 1, 3, this::delete);
     }
 
-    /** Kafka has no resource type for MQTT topics, so no filter lists or deletes their ACLs. */
+    /** Kafka has no resource type for MQTT topics or subjects, so no filter lists or deletes their ACLs. */
     private static List<AclEntry> matching(Collection<AclEntry> acls, AclBindingFilter filter) {
         return acls.stream()
-                .filter(rule -> !rule.isForMqtt() && filter.matches(binding(rule)))
+                .filter(rule -> !rule.isForMqtt() && !rule.isForSubject() && filter.matches(binding(rule)))
                 .toList();
     }
 
