@@ -47,6 +47,8 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /** Creates, deletes, extends and describes topics. {@link AdminOperations} states the contract. */
@@ -89,20 +91,35 @@ public final class TopicAdmin {
             List<NewTopicSpec> specs = topics.stream()
                     .map(topic -> TopicDefaults.apply(image, context.node().topicDefaults(), topic))
                     .toList();
-            List<NewTopicSpec> valid = specs.stream()
-                    .filter(spec -> problem(image, spec).isEmpty())
+            return submitUnrefused(
+                            specs,
+                            spec -> problem(image, spec)
+                                    .or(() -> SchemaTopicAccess.creationRefusal(caller, spec.name(), spec.configs()))
+                                    .map(error -> notCreated(spec.name(), error)),
+                            valid -> context.controllerFor(caller).createTopics(valid, validateOnly),
+                            result -> created(result, validateOnly))
+                    .thenCompose(results -> context.whenApplied().thenApply(applied -> results));
+        });
+    }
+
+    /** Submits the items that this node does not refuse, and returns one result for every item, in order. */
+    private static <Q, A> CompletableFuture<List<A>> submitUnrefused(
+            List<Q> items,
+            Function<Q, Optional<A>> refusal,
+            Function<List<Q>, CompletableFuture<List<TopicResult>>> submit,
+            Function<TopicResult, A> answer) {
+        List<Optional<A>> refusals = items.stream().map(refusal).toList();
+        List<Q> valid = IntStream.range(0, items.size())
+                .filter(i -> refusals.get(i).isEmpty())
+                .mapToObj(items::get)
+                .toList();
+        var submitted =
+                valid.isEmpty() ? CompletableFuture.completedFuture(List.<TopicResult>of()) : submit.apply(valid);
+        return submitted.thenApply(results -> {
+            Iterator<TopicResult> next = results.iterator();
+            return refusals.stream()
+                    .map(refused -> refused.orElseGet(() -> answer.apply(next.next())))
                     .toList();
-            var submitted = valid.isEmpty()
-                    ? CompletableFuture.completedFuture(List.<TopicResult>of())
-                    : context.controllerFor(caller).createTopics(valid, validateOnly);
-            return submitted.thenCompose(results -> context.whenApplied().thenApply(applied -> {
-                Iterator<TopicResult> next = results.iterator();
-                return specs.stream()
-                        .map(spec -> problem(image, spec)
-                                .map(error -> notCreated(spec.name(), error))
-                                .orElseGet(() -> created(next.next(), validateOnly)))
-                        .toList();
-            }));
         });
     }
 
@@ -144,14 +161,11 @@ public final class TopicAdmin {
     }
 
     public ItemBatch<String, DeleteTopicResult> deleteEach(Caller caller) {
-        return new ItemBatch<>(
-                caller,
-                Operation.OPERATION_DELETE,
-                deletion(caller),
-                (name, error) -> DeleteTopicResult.newBuilder()
-                        .setName(name)
-                        .setError(error)
-                        .build());
+        return new ItemBatch<>(caller, Operation.OPERATION_DELETE, deletion(caller), TopicAdmin::topicNotDeleted);
+    }
+
+    private static DeleteTopicResult topicNotDeleted(String name, Error error) {
+        return DeleteTopicResult.newBuilder().setName(name).setError(error).build();
     }
 
     private Authorized<List<String>, List<DeleteTopicResult>> deletion(Caller caller) {
@@ -161,10 +175,13 @@ public final class TopicAdmin {
     private Authorized<List<String>, List<DeleteTopicResult>> unlimitedDeletion(Caller caller) {
         return context.onCallThread(
                 caller,
-                names -> context.controllerFor(caller)
-                        .deleteTopics(names)
-                        .thenApply(results ->
-                                results.stream().map(TopicAdmin::deleted).toList()));
+                names -> submitUnrefused(
+                        names,
+                        name -> SchemaTopicAccess.deletionRefusal(
+                                        caller, context.image().get(), name)
+                                .map(error -> topicNotDeleted(name, error)),
+                        context.controllerFor(caller)::deleteTopics,
+                        TopicAdmin::deleted));
     }
 
     private static DeleteTopicResult deleted(TopicResult result) {

@@ -44,6 +44,10 @@ final class TopicConfigChanges {
         SortedMap<String, Optional<String>> changes = new TreeMap<>(); // An empty value restores the default.
         set.forEach((config, value) -> changes.put(config, Optional.of(value)));
         change.getUnsetList().forEach(config -> changes.put(config, Optional.empty()));
+        Optional<Error> denial = SchemaTopicAccess.screen(caller, before.get(), changes);
+        if (denial.isPresent()) {
+            return CompletableFuture.completedFuture(failed(change, denial.get()));
+        }
         Optional<Error> limit = BatchLimit.problem(context.node().maxBatchBytes(), name, set);
         return context.controllerFor(caller)
                 .alterConfigs(name, changes, validateOnly || limit.isPresent())

@@ -85,6 +85,11 @@ public final class Caller {
         return new Caller(this, call, clientId, timeout);
     }
 
+    /** Whether this is {@link #cluster}, and not a client. */
+    public boolean isCluster() {
+        return control == null;
+    }
+
     public String principal() {
         return who.principal();
     }

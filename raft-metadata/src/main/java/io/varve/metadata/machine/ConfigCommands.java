@@ -38,7 +38,8 @@ final class ConfigCommands {
         if (!problems.isEmpty()) {
             return refused(topic, String.join("; ", problems));
         }
-        var refusal = TieringCommands.changeRefusal(draft, topic, configs);
+        var refusal = TieringCommands.changeRefusal(draft, topic, configs)
+                .or(() -> SchemaGuard.changeRefusal(draft.image(), topic, configs));
         if (refusal.isPresent()) {
             return new Rejected(refusal.get());
         }

@@ -151,6 +151,7 @@ final class ElectionCommands {
         draft.emit(new UncleanElectionRecord(one.topicId(), one.partition(), node, epoch, choice.reports()));
         var loss = LossEstimate.of(p, node, choice.reports().isEmpty() ? choice.observed() : choice.reports());
         DataLossCommands.note(draft, one.topicId(), new DataLoss(one.partition(), nowMillis, node, epoch, 1, loss));
+        SchemaGuard.returnToFollow(draft, one.topicId());
         return Optional.empty();
     }
 

@@ -191,6 +191,11 @@ public final class LinkCommands {
             }
         }
         List<String> problems = TopicConfigCatalog.problems(image.featureLevel(), spec.configs());
+        if (problems.isEmpty() && spec.configs().containsKey(TopicConfigCatalog.SCHEMA_REGISTRY)) { // R1
+            return Optional.of(invalid(
+                    link + " cannot set schema.registry, because only one topic can have it",
+                    "run varve schema follow TOPIC when the mirror exists"));
+        }
         return problems.isEmpty()
                 ? Optional.empty()
                 : Optional.of(MetadataError.of(

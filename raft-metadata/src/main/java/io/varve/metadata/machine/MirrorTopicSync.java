@@ -78,7 +78,8 @@ final class MirrorTopicSync {
                             "promote the mirror with --force, or delete it to start a new copy");
         }
         if (source.adopt() && topic.mode().kind() == TopicMode.Kind.READ_ONLY) {
-            return adopt(topic, source).or(() -> follow(topic, source.topic()));
+            return adopt(topic, source)
+                    .or(() -> follow(draft.image().topic(name).orElseThrow(), source.topic()));
         }
         return Optional.of(conflict(topic));
     }
@@ -118,6 +119,7 @@ final class MirrorTopicSync {
         if (refusal.isEmpty()) {
             linkPartitions += partitions;
             TopicModeCommands.changeKind(draft, topic, topic.mode().adoptedBy(link.name(), source.sourceTopicId()));
+            SchemaGuard.returnToFollow(draft, topic.id());
         }
         return refusal;
     }

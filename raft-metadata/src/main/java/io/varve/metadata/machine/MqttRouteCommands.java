@@ -141,7 +141,7 @@ final class MqttRouteCommands {
                             + " partitions of topic " + route.topicName(),
                     "give at most one offset for each partition, and none below 0");
         }
-        return Optional.empty();
+        return SchemaGuard.routeRefusal(topic.get(), route);
     }
 
     private static Optional<MetadataError> listRefusal(List<MqttRoute> routes, MqttRoute route) {

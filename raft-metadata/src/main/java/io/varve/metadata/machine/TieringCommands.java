@@ -187,6 +187,7 @@ final class TieringCommands {
         }
         boolean isNew = draft.image().topic(t.topicId()).isEmpty();
         var configs = new TreeMap<>(t.configs());
+        configs.remove(TopicConfigCatalog.SCHEMA_REGISTRY); // R1: a backup may lack the latest ids.
         configs.put(TieringConfigs.ENABLE, "true");
         configs.put(TieringConfigs.RETENTION_HOLD, "true"); // O18
         TopicResult result = TopicCommands.create(

@@ -35,7 +35,11 @@ final class TopicCommands {
         var results = new ArrayList<TopicResult>();
         var caps = new PartitionCaps();
         for (var topic : c.topics()) {
-            results.add(create(draft, topic, caps));
+            results.add(SchemaGuard.validationRefusal(draft.image(), topic.name(), topic.configs())
+                    .filter(refusal ->
+                            draft.image().topic(topic.name()).isEmpty()) // Clients rely on TOPIC_ALREADY_EXISTS.
+                    .map(refusal -> TopicResult.failed(topic.name(), topic.topicId(), refusal))
+                    .orElseGet(() -> create(draft, topic, caps)));
         }
         return new Topics(results);
     }
@@ -51,9 +55,10 @@ final class TopicCommands {
             return TopicResult.of(sameId.get());
         }
         int replicationFactor = replicationFactor(draft.image(), t);
+        var wanted = TopicImage.of(t.topicId(), t.name(), t.configs(), durability(t));
         var refusal = refusal(draft.image(), t, replicationFactor)
-                .or(() -> TieringCommands.creationRefusal(
-                        draft, TopicImage.of(t.topicId(), t.name(), t.configs(), durability(t))))
+                .or(() -> TieringCommands.creationRefusal(draft, wanted))
+                .or(() -> SchemaGuard.registryRefusal(draft.image(), wanted, t.partitions()))
                 .or(() -> caps.refusal(draft.image(), t.name(), t.partitions()));
         if (refusal.isPresent()) {
             return TopicResult.failed(t.name(), t.topicId(), refusal.get());
@@ -204,9 +209,10 @@ final class TopicCommands {
                     "ask for " + (now + 1) + " to " + TopicLimits.MAX_PARTITIONS
                             + "; the number of partitions can only be increased"));
         }
-        var overCap = new PartitionCaps().refusal(draft.image(), topic.name(), c.totalPartitions() - now);
-        if (overCap.isPresent()) {
-            return new Rejected(overCap.get());
+        var refusal = SchemaGuard.registryRefusal(draft.image(), topic, c.totalPartitions())
+                .or(() -> new PartitionCaps().refusal(draft.image(), topic.name(), c.totalPartitions() - now));
+        if (refusal.isPresent()) {
+            return new Rejected(refusal.get());
         }
         var assignments = NewPartitions.assignments(
                 draft.image(), c.placement(), now, c.totalPartitions() - now, topic.replicationFactor());

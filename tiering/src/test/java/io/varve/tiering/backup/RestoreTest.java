@@ -320,6 +320,20 @@ class RestoreTest {
     }
 
     @Test
+    void shouldRestoreTheRegistrysTopicAsAnOrdinaryOneAndKeepValidationConfigs() { // R1
+        orders("cleanup.policy", "compact", "schema.registry", "own");
+        old.create("prices", 1, "confluent.value.schema.validation", "true");
+        old.pass(INTERVAL);
+        BackupWorld next = old.successor();
+
+        next.restore(all());
+
+        assertThat(next.topic("orders").mode().isWritable()).isTrue();
+        assertThat(next.topic("orders").configs()).doesNotContainKey("schema.registry");
+        assertThat(next.topic("prices").configs()).containsKey("confluent.value.schema.validation");
+    }
+
+    @Test
     void shouldNeverTakeALostManifestForAnEmptyPartition() {
         String key = Keys.manifest(Bucket.directory(orders(), 0));
         BackupWorld next = old.successor();

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 final class ConfigChangeDecoder {
     private ConfigChangeDecoder() {}
 
-    /** Every config that the request omits returns to its default. */
+    /** Every config that the request omits returns to its default, except that an omission never turns the schema registry off. */
     static TopicConfigChange replace(
             ConfigDialect dialect, TopicImage topic, List<AlterConfigsRequestData.AlterableConfig> configs) {
         Map<String, String> set = new TreeMap<>();
@@ -31,6 +31,7 @@ final class ConfigChangeDecoder {
         List<String> unset = TopicConfigCatalog.accepted().values().stream()
                 .filter(key -> !key.fixedAtCreation())
                 .map(TopicConfigKey::name)
+                .filter(name -> !name.equals(TopicConfigCatalog.SCHEMA_REGISTRY))
                 .filter(name -> topic.configs().containsKey(name) && !set.containsKey(name))
                 .toList();
         return change(topic, set, unset);

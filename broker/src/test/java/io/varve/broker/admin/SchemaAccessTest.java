@@ -1,0 +1,135 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.broker.admin;
+
+import static io.varve.proto.v1.Operation.OPERATION_READ;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.varve.broker.fixture.TestBroker;
+import io.varve.broker.security.Caller;
+import io.varve.metadata.image.FeatureRange;
+import io.varve.metadata.image.MetadataRecord.FeatureRecord;
+import io.varve.metadata.image.SchemaTopic;
+import io.varve.proto.AclWords;
+import io.varve.proto.v1.AlterTopicConfigsRequest;
+import io.varve.proto.v1.ChangeRulesRequest;
+import io.varve.proto.v1.CreateTopicsRequest;
+import io.varve.proto.v1.DeleteTopicsRequest;
+import io.varve.proto.v1.Error;
+import io.varve.proto.v1.ErrorReason;
+import io.varve.proto.v1.ListRefusalsRequest;
+import io.varve.proto.v1.ListRulesRequest;
+import io.varve.proto.v1.Operation;
+import io.varve.proto.v1.Resource;
+import java.util.List;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+
+/** Permissions on the registry's topic (R1) and on subjects. */
+class SchemaAccessTest {
+    private static final ErrorReason DENIED = ErrorReason.ERROR_REASON_CLUSTER_AUTHORIZATION_FAILED;
+
+    @AutoClose
+    private final TestBroker node = new TestBroker();
+
+    private final AdminOperations admin = node.broker.admin();
+    private final Caller ann = node.security.user("ann");
+
+    @Test
+    void shouldNeedAlterOnTheClusterToChooseOrDeleteTheTopic() {
+        node.topics("other").security.enforce().allow("ann", Operation.OPERATION_ALL, Resource.RESOURCE_TOPIC, "*");
+        assertThat(create(ann, "follow").getReason()).isEqualTo(DENIED);
+        create(Caller.cluster(), "own");
+        assertThat(set(ann, "none").getReason()).isEqualTo(DENIED);
+        assertThat(set(ann, "own").getMessage()).as("a repeated value").isEmpty();
+        assertThat(delete("s", "other")).containsExactly(DENIED, ErrorReason.ERROR_REASON_UNSPECIFIED);
+
+        node.security.allow("ann", Operation.OPERATION_ALTER, Resource.RESOURCE_CLUSTER, AclWords.CLUSTER);
+        assertThat(set(ann, "follow").getMessage()).isEmpty();
+        assertThat(delete("s")).containsExactly(ErrorReason.ERROR_REASON_UNSPECIFIED);
+    }
+
+    @Test
+    void shouldLetOnlyTheClusterSetOwn() {
+        assertThat(create(ann, "own").getHint()).contains("varve schema adopt s");
+        create(ann, "follow");
+        assertThat(set(ann, " OWN").getHint()).contains("varve schema adopt s");
+
+        set(Caller.cluster(), "own");
+        assertThat(SchemaTopic.find(node.image.get())).matches(SchemaTopic::isOwned);
+    }
+
+    @Test
+    void shouldMatchSubjectsByPrefixAndListThemOnlyOnRequest() {
+        allowReading("a/b é:");
+        node.security.enforce();
+        assertThat(ann.may(OPERATION_READ, Resource.RESOURCE_SUBJECT, "a/b é:c.proto"))
+                .isTrue();
+        assertThat(ann.may(OPERATION_READ, Resource.RESOURCE_SUBJECT, "a/c")).isFalse();
+
+        for (boolean include : List.of(false, true)) {
+            var acls = ListRulesRequest.newBuilder().setIncludeSubjects(include).build();
+            var denials =
+                    ListRefusalsRequest.newBuilder().setIncludeSubjects(include).build();
+            assertThat(admin.security().listRules(Caller.cluster(), acls).getRulesList())
+                    .hasSize(include ? 1 : 0);
+            assertThat(admin.security()
+                            .listRefusals(Caller.cluster(), denials)
+                            .join()
+                            .getRefusalsList())
+                    .hasSize(include ? 1 : 0);
+        }
+    }
+
+    @Test
+    void shouldSendNothingToTheControllerBelowTheFeatureLevel() {
+        node.image.plus(new FeatureRecord(FeatureRange.SCHEMAS - 1));
+
+        assertThatThrownBy(() -> allowReading("a")).hasMessageContaining("needs level 12");
+        assertThat(create(ann, "follow").getMessage()).contains("needs feature level 12");
+        assertThat(node.commands).isEmpty();
+    }
+
+    private void allowReading(String prefix) {
+        var request = ChangeRulesRequest.newBuilder();
+        request.addAddedBuilder()
+                .setPrincipal("User:ann")
+                .setAllows(true)
+                .setOperation(OPERATION_READ)
+                .setResource(Resource.RESOURCE_SUBJECT)
+                .setName(prefix)
+                .setIsPrefix(true);
+        admin.security().changeRules(Caller.cluster(), request.build()).join();
+    }
+
+    private Error create(Caller caller, String role) {
+        var request = CreateTopicsRequest.newBuilder();
+        request.addTopicsBuilder()
+                .setName("s")
+                .setPartitions(1)
+                .putConfigs("cleanup.policy", "compact")
+                .putConfigs("schema.registry", role);
+        return admin.topics()
+                .createTopics(caller, request.build())
+                .join()
+                .getResults(0)
+                .getError();
+    }
+
+    private Error set(Caller caller, String role) {
+        var request = AlterTopicConfigsRequest.newBuilder();
+        request.addChangesBuilder().setTopic("s").putSet("schema.registry", role);
+        return admin.configs()
+                .alterTopicConfigs(caller, request.build())
+                .join()
+                .getResults(0)
+                .getError();
+    }
+
+    private List<ErrorReason> delete(String... names) {
+        var request = DeleteTopicsRequest.newBuilder().addAllNames(List.of(names));
+        return admin.topics().deleteTopics(ann, request.build()).join().getResultsList().stream()
+                .map(result -> result.getError().getReason())
+                .toList();
+    }
+}
