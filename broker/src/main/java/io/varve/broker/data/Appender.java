@@ -25,7 +25,6 @@ import io.varve.storage.LogId;
 import io.varve.transport.ProduceBatch;
 import java.nio.ByteBuffer;
 import java.util.UUID;
-import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -55,10 +54,15 @@ public final class Appender implements AutoCloseable {
 
     /**
      * @param path null if another node counts the refusals
-     * @param codecs runs recompressions
+     * @param source belongs to this appender alone
      */
-    Appender(DataPlane plane, Caller caller, RefusedBatches.@Nullable Path path, Runnable onRoom, Executor codecs) {
-        this.source = plane.writer().source(PartitionWriter.Origin.CLIENT, codecs);
+    Appender(
+            DataPlane plane,
+            Caller caller,
+            RefusedBatches.@Nullable Path path,
+            Runnable onRoom,
+            PartitionWriter.Source source) {
+        this.source = source;
         this.plane = plane;
         this.topics = new TopicResolver(plane.lookup, Operation.OPERATION_WRITE, caller);
         this.path = path;
@@ -154,6 +158,7 @@ public final class Appender implements AutoCloseable {
                 topics.caller().produced(bytes.readableBytes());
             }
             TopicImage image = topic.image();
+            requireWritable(topic, batch.terms().expectedEndOffset() != null);
             charge(bytes.readableBytes(), reservedBytes > 0);
             pending.sizeBytes = bytes.readableBytes();
             pending.partition = partition(image, batch.partition());
@@ -180,7 +185,14 @@ public final class Appender implements AutoCloseable {
                 options.resumesSequence(),
                 coordinatorCheck,
                 pending.expectedEndOffset);
-        source.append(append, topic.codec());
+        source.append(append, topic.codec(), topic.schemaIdCheck());
+    }
+
+    /** R2: of the cluster's own appends, only the registry's are conditional. Dead letters and redrives are not. */
+    void requireWritable(TopicAccess topic, boolean isConditional) {
+        if (topic.isOwnedByRegistry() && !(isConditional && topics.caller().isCluster())) {
+            PartitionWriter.requireNotOwned(topic.image());
+        }
     }
 
     /** Clients send batches that were granted before the budget ran out. Past a margin, those are refused. */

@@ -61,12 +61,18 @@ public final class DataPlane {
      * @param onRoom runs on any thread, some time after {@link Appender#roomBytes} returned 0; it must only enqueue
      */
     public Appender appender(Caller caller, RefusedBatches.Path path, Runnable onRoom) {
-        return new Appender(this, caller, path, onRoom, resources.codecs());
+        return new Appender(
+                this, caller, path, onRoom, writer.source(PartitionWriter.Origin.CLIENT, resources.codecs()));
     }
 
-    /** Opens an appender for the node's own batches, whose refusals are not counted as those of a client. */
+    /** Opens an appender for dead letters, whose refusals are not counted as those of a client. */
     public Appender internalAppender() {
-        return new Appender(this, Caller.cluster(), null, () -> {}, resources.codecs());
+        return new Appender(
+                this,
+                Caller.cluster(),
+                null,
+                () -> {},
+                writer.source(PartitionWriter.Origin.DEAD_LETTER, resources.codecs()));
     }
 
     /** Opens the read session of one connection, stream or unary call. */

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.broker.data;
 
-import com.google.common.util.concurrent.MoreExecutors;
 import io.netty.buffer.ByteBufAllocator;
+import io.varve.broker.data.SchemaIdCheck.Failure;
 import io.varve.broker.error.BrokerException;
 import io.varve.broker.schema.SchemaIds;
+import io.varve.metadata.image.SchemaTopic;
 import io.varve.metadata.image.TopicImage;
 import io.varve.metadata.topic.TopicConfigCatalog;
 import io.varve.proto.v1.Error;
@@ -27,6 +28,7 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -35,15 +37,17 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The one way into a partition. It applies the topic's policy to a batch (disk space, size limit, validity, codec and byte counter),
+ * The one way into a partition. It applies the topic's policy to a batch (disk space, size limit, validity, schema ids, codec and byte counter),
  * whatever protocol brought it. Admitting a client is the job of {@link Appender} or of the MQTT listener, so this class never waits for a
  * budget. <i>Thread-safe</i>; no method blocks.
  */
 public final class PartitionWriter {
     /** Decides what happens to a valid batch that cannot be converted to the topic's codec. */
     public enum Origin {
-        /** The batch is refused. Dead letters count as a client's batches. */
+        /** The batch is refused. */
         CLIENT,
+        /** The batch is refused too. Its schema ids are not validated, because a record may be dead for lack of one. */
+        DEAD_LETTER,
         /** The batch is stored as it is. A shard has filled it up to the size limit, and its publishers cannot send a smaller one. */
         MQTT
     }
@@ -62,8 +66,8 @@ public final class PartitionWriter {
         /** Receives the partition's answer. */
         protected abstract void onAnswer(AppendResult result);
 
-        /** The batch could not be converted, and did not reach the partition. */
-        protected abstract void onNotConverted(Error error);
+        /** The batch failed its validation or conversion, and did not reach the partition. */
+        protected abstract void onNotSubmitted(Error error);
 
         /** Reports that the conversion needs this many more bytes. It may refuse them with a {@link BrokerException}. */
         protected void onGrowth(int bytes) {}
@@ -127,6 +131,20 @@ public final class PartitionWriter {
         return type.equals("uncompressed")
                 ? BatchCodec.NONE
                 : BatchCodec.byName(type).orElse(null);
+    }
+
+    /**
+     * R2: refuses to change the records of a topic that the schema registry owns.
+     *
+     * @throws BrokerException if it owns this topic
+     */
+    public static void requireNotOwned(TopicImage topic) {
+        if (SchemaTopic.isOwned(topic)) {
+            throw new BrokerException(
+                    ErrorReason.ERROR_REASON_POLICY_VIOLATION,
+                    "topic " + topic.name() + " belongs to the schema registry, which alone can change its records",
+                    "use varve schema or the registry's REST API");
+        }
     }
 
     /** Returns the size of the largest batch that this node accepts for a topic with this limit of its own. */
@@ -213,7 +231,12 @@ public final class PartitionWriter {
 
     /** @param codecs runs the conversions */
     public Source source(Origin origin, Executor codecs) {
-        return new Source(origin, codecs);
+        return new Source(origin, codecs, codecs);
+    }
+
+    /** Returns a source that works on the calling thread, and uses {@code codecs} only after it has waited for the schema registry. */
+    Source unarySource(Executor codecs) {
+        return new Source(Origin.CLIENT, Runnable::run, codecs);
     }
 
     /** Batches of one source reach their partitions in the order of the calls. <i>Confined to one thread.</i> */
@@ -221,9 +244,15 @@ public final class PartitionWriter {
         private final Origin origin;
         private final Executor codecs;
         private final AtomicInteger queuedForCodecs = new AtomicInteger();
-        private @Nullable Executor codecsInOrder;
+        private final Executor afterBarrier;
+        private CompletableFuture<?> lastQueued = CompletableFuture.completedFuture(null);
 
-        private Source(Origin origin, Executor codecs) {
+        // Only the batch at the head of the queue uses these two.
+        private @Nullable CompletableFuture<Void> barrier;
+        private long barrierNanos;
+
+        private Source(Origin origin, Executor codecs, Executor afterBarrier) {
+            this.afterBarrier = afterBarrier;
             this.origin = origin;
             this.codecs = codecs;
         }
@@ -235,6 +264,12 @@ public final class PartitionWriter {
          * @param codec the result of {@link #codec}
          */
         public void append(Append append, @Nullable BatchCodec codec) {
+            append(append, codec, null);
+        }
+
+        /** @param topicCheck null unless the topic validates schema ids */
+        void append(Append append, @Nullable BatchCodec codec, @Nullable SchemaIdCheck topicCheck) {
+            SchemaIdCheck check = origin == Origin.DEAD_LETTER ? null : topicCheck;
             Write write = (Write) append.completion();
             Partition partition = Objects.requireNonNull(write.partition);
             write.writer = PartitionWriter.this;
@@ -242,21 +277,44 @@ public final class PartitionWriter {
             write.sizeBytes = append.chunk().sizeBytes();
             boolean matches =
                     codec == null || codec == BatchHeader.codec(append.chunk().nioBuffer(), 0);
-            if (matches && queuedForCodecs.get() == 0) {
+            if (matches && queuedForCodecs.get() == 0 && (check == null || passesAtOnce(check, partition, append))) {
                 partition.append(append);
             } else { // A batch that needs no conversion waits too, so that it does not overtake an earlier one.
-                appendAfterCodecs(partition, append, matches ? null : codec, write);
+                appendAfterCodecs(partition, append, matches ? null : codec, check, write);
             }
         }
 
-        private void appendAfterCodecs(Partition partition, Append append, @Nullable BatchCodec codec, Write write) {
-            if (codecsInOrder == null) {
-                codecsInOrder = MoreExecutors.newSequentialExecutor(codecs);
-            }
+        /** An uncompressed batch is scanned on the calling thread, which has just read it for its checksum. */
+        private boolean passesAtOnce(SchemaIdCheck check, Partition partition, Append append) {
+            return BatchHeader.codec(append.chunk().nioBuffer(), 0) == BatchCodec.NONE
+                    && scan(check, partition, append) == null;
+        }
+
+        private @Nullable Failure scan(SchemaIdCheck check, Partition partition, Append append) {
+            SchemaIds ids = schemaIds;
+            return ids == null
+                    ? check.unavailable(
+                            new BrokerException(ErrorReason.ERROR_REASON_NOT_ENOUGH_REPLICAS, "the node is starting"))
+                    : check.scan(append.chunk().nioBuffer(), maxBatchBytes(partition.maxBatchBytes()), ids);
+        }
+
+        private void appendAfterCodecs(
+                Partition partition,
+                Append append,
+                @Nullable BatchCodec codec,
+                @Nullable SchemaIdCheck check,
+                Write write) {
             long timeoutNanos = append.deadlineNanos() - nanoTime.getAsLong(); // It restarts after the conversion.
             queuedForCodecs.incrementAndGet();
-            codecsInOrder.execute(() -> {
+            // The steps are linked before the first can run, so that none of them runs on this thread by chance.
+            CompletableFuture<@Nullable Failure> validated = new CompletableFuture<>();
+            CompletableFuture<?> previous = lastQueued;
+            lastQueued = validated.thenAccept(failure -> {
                 try {
+                    if (failure != null) {
+                        append.chunk().release();
+                        throw new BrokerException(failure.error());
+                    }
                     Chunk chunk = codec == null ? append.chunk() : convert(partition, append.chunk(), codec, write);
                     partition.append(new Append(
                             chunk,
@@ -268,11 +326,46 @@ public final class PartitionWriter {
                             append.coordinatorCheck(),
                             append.expectedEndOffset()));
                 } catch (RuntimeException | OutOfMemoryError e) {
-                    write.onNotConverted(BrokerException.errorOf(e));
+                    write.onNotSubmitted(BrokerException.errorOf(e));
                 } finally {
                     queuedForCodecs.decrementAndGet();
                 }
             });
+            var unused = previous.whenCompleteAsync(
+                    (done, ignored) -> validate(check, write, append, true, validated), codecs);
+        }
+
+        /** An unknown id suspends the source's queue, but not the thread, for one barrier (R4). No decompressed records are kept meanwhile. */
+        private void validate(
+                @Nullable SchemaIdCheck check,
+                Write write,
+                Append append,
+                boolean mayWait,
+                CompletableFuture<@Nullable Failure> result) {
+            try {
+                Failure failure = check == null ? null : scan(check, Objects.requireNonNull(write.partition), append);
+                if (check == null || failure == null || !failure.isUnknownId() || !mayWait) {
+                    result.complete(failure);
+                    return;
+                }
+                // A barrier serves every batch that arrived before it began, so a queue waits for a failing one only
+                // once.
+                if (barrier == null || write.startNanos - barrierNanos >= 0) {
+                    barrierNanos = nanoTime.getAsLong();
+                    barrier = Objects.requireNonNull(schemaIds).catchUp();
+                }
+                var unused = barrier.whenCompleteAsync(
+                        (done, cause) -> {
+                            if (cause == null) {
+                                validate(check, write, append, false, result);
+                            } else {
+                                result.complete(check.unavailable(cause));
+                            }
+                        },
+                        afterBarrier);
+            } catch (RuntimeException | OutOfMemoryError e) {
+                result.complete(new Failure(BrokerException.errorOf(e), false));
+            }
         }
 
         /** Takes over the original chunk. */
@@ -302,7 +395,7 @@ public final class PartitionWriter {
         }
 
         private Chunk keepOrRefuse(Chunk original, BrokerException refusal) {
-            if (origin == Origin.CLIENT) {
+            if (origin != Origin.MQTT) {
                 throw refusal;
             }
             return original.retain();

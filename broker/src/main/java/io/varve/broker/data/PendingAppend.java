@@ -54,7 +54,7 @@ public abstract class PendingAppend extends PartitionWriter.Write {
     }
 
     @Override
-    protected final void onNotConverted(Error error) {
+    protected final void onNotSubmitted(Error error) {
         fail(error);
     }
 

@@ -41,7 +41,7 @@ import org.jspecify.annotations.Nullable;
 /** Encodes the records of a unary call as one batch and appends it, here or through the leader. <i>Thread-safe</i>; no method blocks. */
 public final class RecordAppends {
     /** In an error's metadata: the index in the request of the record that caused it. */
-    private static final String RECORD = "recordIndex";
+    static final String RECORD = "recordIndex";
 
     private final DataPlane plane;
     private final AtomicInteger roundRobin = new AtomicInteger();
@@ -90,9 +90,16 @@ public final class RecordAppends {
             @Nullable AppendIfRequest conditional,
             RefusedBatches.@Nullable Path path) {
         // This is a call thread, so it recompresses by itself. A later call then cannot overtake one without acks.
-        Appender appender = new Appender(plane, caller, path, () -> {}, Runnable::run);
+        Appender appender = new Appender(
+                plane,
+                caller,
+                path,
+                () -> {},
+                plane.writer().unarySource(plane.resources().codecs()));
         try {
             TopicAccess topic = appender.topic(request.getTopic());
+            // R2: the leader cannot check this for a forwarded request, which runs as the cluster.
+            appender.requireWritable(topic, conditional != null);
             int partition = check(caller, topic.image(), request);
             if (conditional != null) {
                 TransactionAccess.requireLevel(plane.lookup.image(), "conditional appends");

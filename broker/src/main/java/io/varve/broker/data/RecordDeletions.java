@@ -70,6 +70,7 @@ public final class RecordDeletions {
                     ErrorReason.ERROR_REASON_INVALID_TOPIC_EXCEPTION,
                     "partition " + partition.name() + " belongs to an internal topic, whose records cannot be deleted");
         }
+        PartitionWriter.requireNotOwned(plane.lookup.topic(item.getTopic()));
         if (item.getBeforeOffset() < Partition.HIGH_WATERMARK) {
             throw new BrokerException(
                     ErrorReason.ERROR_REASON_INVALID_REQUEST,

@@ -2,6 +2,7 @@
 package io.varve.broker.data;
 
 import io.varve.broker.error.BrokerException;
+import io.varve.metadata.image.SchemaTopic;
 import io.varve.metadata.image.TopicImage;
 import io.varve.proto.v1.Error;
 import io.varve.proto.v1.ErrorReason;
@@ -19,6 +20,8 @@ public final class TopicAccess {
     private final @Nullable TopicImage image;
     private final @Nullable Error error;
     private final @Nullable BatchCodec codec;
+    private final @Nullable SchemaIdCheck schemaIdCheck;
+    private final boolean isOwnedByRegistry;
 
     /** Exactly one of {@code image} and {@code error} is null. */
     TopicAccess(String name, @Nullable TopicImage image, @Nullable Error error) {
@@ -26,6 +29,8 @@ public final class TopicAccess {
         this.image = image;
         this.error = error;
         this.codec = image == null ? null : PartitionWriter.codec(image);
+        this.schemaIdCheck = image == null ? null : SchemaIdCheck.of(image);
+        this.isOwnedByRegistry = image != null && SchemaTopic.isOwned(image);
     }
 
     /** Empty for an unknown id. */
@@ -59,5 +64,15 @@ public final class TopicAccess {
     @Nullable
     BatchCodec codec() {
         return codec;
+    }
+
+    /** Null unless the topic validates schema ids. */
+    @Nullable
+    SchemaIdCheck schemaIdCheck() {
+        return schemaIdCheck;
+    }
+
+    boolean isOwnedByRegistry() {
+        return isOwnedByRegistry;
     }
 }

@@ -9,6 +9,9 @@ import io.varve.broker.data.TopicBytes;
 import io.varve.broker.data.VisibleBatches;
 import io.varve.broker.error.BrokerException;
 import io.varve.metadata.image.MetadataImage;
+import io.varve.metadata.image.SchemaTopic;
+import io.varve.metadata.image.TopicImage;
+import io.varve.metadata.topic.SchemaConfigs;
 import io.varve.metadata.topic.TopicConfigCatalog;
 import io.varve.mqttcoordinator.dispatch.DataLogs;
 import io.varve.mqttcoordinator.dispatch.Page;
@@ -109,6 +112,13 @@ public final class PartitionLogs implements DataLogs {
             appending.onFailed("this node has no replica of the partition");
             return;
         }
+        TopicImage topic = image.get().topic(id.topicId()).orElse(null);
+        // The metadata refuses such routes, but a batch can outlive its route, and a promoted mirror can have one.
+        if (topic != null && (SchemaTopic.isOwned(topic) || SchemaConfigs.validates(topic.configs()))) {
+            appending.onRefused("topic " + topic.name() + " cannot receive MQTT messages, because it "
+                    + (SchemaTopic.isOwned(topic) ? "belongs to the schema registry" : "validates schema ids"));
+            return;
+        }
         PartitionWriter.Write write = new PartitionWriter.Write() {
             @Override
             protected void onAnswer(AppendResult result) {
@@ -116,7 +126,7 @@ public final class PartitionLogs implements DataLogs {
             }
 
             @Override
-            protected void onNotConverted(Error error) {
+            protected void onNotSubmitted(Error error) {
                 appending.onFailed(error.getMessage());
             }
         };
@@ -128,9 +138,8 @@ public final class PartitionLogs implements DataLogs {
             appending.onFailed(refusal.error().getMessage());
             return;
         }
-        BatchCodec codec = batch.remaining() > CONVERTED_BYTES_MAX
-                ? null
-                : image.get().topic(id.topicId()).map(PartitionWriter::codec).orElse(null);
+        BatchCodec codec =
+                topic == null || batch.remaining() > CONVERTED_BYTES_MAX ? null : PartitionWriter.codec(topic);
         long deadlineNanos = writer.deadlineNanos(APPEND_TIMEOUT_MILLIS);
         // M5: a lane has one append in flight, so each batch can be a source of its own, and waits for no other topic.
         writer.source(PartitionWriter.Origin.MQTT, codecs)

@@ -3,6 +3,7 @@ package io.varve.broker.transaction;
 
 import io.varve.broker.coordinator.InternalTopic;
 import io.varve.broker.coordinator.InternalTopicCreator;
+import io.varve.broker.data.PartitionWriter;
 import io.varve.broker.error.BrokerException;
 import io.varve.broker.error.Futures;
 import io.varve.broker.security.Caller;
@@ -208,6 +209,7 @@ public final class TransactionOperations {
                     ErrorReason.ERROR_REASON_TOPIC_AUTHORIZATION_FAILED,
                     "topic " + topic + " is internal, so clients cannot write to it");
         }
+        node.image.get().topic(topic).ifPresent(PartitionWriter::requireNotOwned); // It would get a marker.
         return node.partitions.id(topic, partition);
     }
 

@@ -62,7 +62,7 @@ class AppenderTest {
         return node.plane.appender(node.security.user("writer"), RefusedBatches.Path.KAFKA, wakeUps::incrementAndGet);
     }
 
-    private static CompletableFuture<Long> append(TestDataPlane node, Appender appender, byte[] batch) {
+    static CompletableFuture<Long> append(TestDataPlane node, Appender appender, byte[] batch) {
         Result result = new Result();
         var message = new ProduceBatch(0, TestDataPlane.TOPIC, 0, 0, Acks.ACKS_ALL, 0, node.buffer(batch));
         appender.append(appender.topic("", TestDataPlane.TOPIC), message, AppendOptions.DEFAULT, result);

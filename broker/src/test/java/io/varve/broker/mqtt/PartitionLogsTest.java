@@ -4,6 +4,7 @@ package io.varve.broker.mqtt;
 import static io.varve.broker.fixture.Polling.soon;
 import static io.varve.broker.fixture.TestDataPlane.EPOCH;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.varve.broker.fixture.TestBatch;
@@ -54,6 +55,14 @@ class PartitionLogsTest {
         for (int end = 1; end <= 20; end++) {
             assertThat(append(EPOCH, 10)).isEqualTo(new DataLogs.Positions(0, end, end, end));
         }
+    }
+
+    @Test
+    void shouldRefuseMessagesForTheRegistrysTopicAndForOneThatValidates() {
+        node.configure("schema.registry", "own");
+        assertThatThrownBy(() -> append(EPOCH, 10)).hasMessageContaining("belongs to the schema registry");
+        node.configure("confluent.key.schema.validation", "true");
+        assertThatThrownBy(() -> append(EPOCH, 10)).hasMessageContaining("validates schema ids");
     }
 
     @Test

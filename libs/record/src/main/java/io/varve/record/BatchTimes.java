@@ -12,7 +12,7 @@ public final class BatchTimes {
     public static final long NO_TIMESTAMP = -1;
 
     /** Bounds the memory and the time that one batch can take. Clients limit a batch to about 1 MiB before compression by default. */
-    static final int DECOMPRESSED_BYTES_MAX = 16 << 20;
+    public static final int DECOMPRESSED_BYTES_MAX = 16 << 20;
 
     private BatchTimes() {}
 

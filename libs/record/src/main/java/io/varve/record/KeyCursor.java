@@ -132,6 +132,23 @@ public final class KeyCursor {
         return keyLength;
     }
 
+    public int valueAt() {
+        return valueAt;
+    }
+
+    /**
+     * Returns the length of the value, or -1 if it is null.
+     *
+     * @throws InvalidBatchException if the value does not fit into its record
+     */
+    public int valueLength() {
+        if (valueLength < -1 || valueLength > nextAt - valueAt) {
+            throw bad("a value declares " + valueLength + " bytes, but only " + (nextAt - valueAt)
+                    + " remain in the record");
+        }
+        return valueLength;
+    }
+
     /** Whether the record has no value: it says that its key is deleted. */
     public boolean isTombstone() {
         return valueLength == -1;

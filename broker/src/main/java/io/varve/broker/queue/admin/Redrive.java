@@ -3,6 +3,7 @@ package io.varve.broker.queue.admin;
 
 import io.varve.broker.admin.AdminErrors;
 import io.varve.broker.data.DataPlane;
+import io.varve.broker.data.PartitionWriter;
 import io.varve.broker.data.ReadSession;
 import io.varve.broker.error.BrokerException;
 import io.varve.broker.error.Futures;
@@ -92,6 +93,9 @@ final class Redrive {
                         "deliver records again with varve queue reset"));
         this.deadLetters = topic(Operation.OPERATION_READ, name);
         this.target = request.getToTopic().isEmpty() ? null : topic(Operation.OPERATION_WRITE, request.getToTopic());
+        if (target != null) {
+            PartitionWriter.requireNotOwned(target);
+        }
         response.setDeadLetterTopic(name);
     }
 

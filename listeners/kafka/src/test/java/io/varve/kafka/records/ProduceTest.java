@@ -13,11 +13,15 @@ import static org.awaitility.Awaitility.await;
 
 import io.varve.broker.fixture.TestBatch;
 import io.varve.broker.fixture.TestDataPlane;
+import io.varve.broker.fixture.TestSchemaIds;
 import io.varve.kafka.fixture.DataListenerFixture;
 import io.varve.kafka.fixture.TestConnection;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeoutException;
 import java.util.stream.Stream;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.message.ApiVersionsRequestData;
@@ -73,6 +77,30 @@ class ProduceTest extends DataListenerFixture {
                 .as("0 would be a valid offset")
                 .isEqualTo(-1);
         assertThat(node.refused).singleElement().asString().startsWith("KAFKA ");
+    }
+
+    @Test
+    void shouldKeepAnIdempotentProducersSequenceWhenASchemaIdIsRefused() throws IOException {
+        start();
+        TestSchemaIds ids = new TestSchemaIds();
+        node.plane.writer().validateWith(ids);
+        node.configure("confluent.value.schema.validation", "true");
+
+        assertThat(List.of(writeId(1, 0), writeId(2, 1), writeId(1, 2), writeId(1, 1)))
+                .containsExactly(Errors.NONE, Errors.INVALID_RECORD, Errors.OUT_OF_ORDER_SEQUENCE_NUMBER, Errors.NONE);
+        ids.barrier = CompletableFuture.failedFuture(new TimeoutException());
+        assertThat(writeId(2, 2)).isEqualTo(Errors.NOT_ENOUGH_REPLICAS);
+        ids.known.add("orders-value 2");
+        assertThat(writeId(2, 2)).isEqualTo(Errors.NONE);
+    }
+
+    private Errors writeId(int id, int sequence) throws IOException {
+        var record = new SimpleRecord(1, TestSchemaIds.value(id));
+        ByteBuffer batch = MemoryRecords.withIdempotentRecords(
+                        Compression.lz4().build(), 7, (short) 0, sequence, record)
+                .buffer();
+        return Errors.forCode(
+                produced(client.ask(VERSION, produce(NAME, batch))).errorCode());
     }
 
     @Test

@@ -13,6 +13,7 @@ import static io.varve.kafka.fixture.RecordRequests.produced;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.varve.broker.fixture.TestDataPlane;
+import io.varve.broker.fixture.TestSchemaIds;
 import io.varve.broker.security.Caller;
 import io.varve.kafka.fixture.TestConnection;
 import io.varve.kafka.fixture.TestDataListener;
@@ -129,6 +130,29 @@ class TransactionRequestsTest {
         assertThat(write(11, 0)).isEqualTo(Errors.NONE);
         assertThat(end(3, true).errorCode()).isZero();
         assertThat(add(3, NAME)).as("the epoch stays").containsOnly(Errors.NONE);
+    }
+
+    @Test
+    void shouldAbortAndContinueAfterASchemaIdIsRefused() throws IOException {
+        TestSchemaIds ids = new TestSchemaIds();
+        listener.node.plane.writer().validateWith(ids);
+        assertThat(write(12, 0)).isEqualTo(Errors.NONE);
+        listener.node.configure("confluent.value.schema.validation", "true");
+        assertThat(write(12, 1)).isEqualTo(Errors.INVALID_RECORD);
+        epoch = end(5, false).producerEpoch();
+
+        ids.known.add("orders-value 0");
+        assertThat(write(12, 0)).isEqualTo(Errors.NONE);
+        assertThat(end(5, true).errorCode()).isZero();
+        awaitLastStableOffset(4);
+    }
+
+    @Test
+    void shouldKeepTransactionsOutOfTheRegistrysTopic() throws IOException { // R2
+        listener.node.configure("schema.registry", "own");
+
+        assertThat(add(3, NAME)).containsOnly(Errors.POLICY_VIOLATION);
+        assertThat(write(12, 0)).isEqualTo(Errors.POLICY_VIOLATION);
     }
 
     @Test
