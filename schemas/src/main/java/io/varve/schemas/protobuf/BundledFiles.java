@@ -31,10 +31,16 @@ final class BundledFiles {
     private BundledFiles() {}
 
     static @Nullable String text(String name) {
-        if (name.equals("confluent/meta.proto")) return META;
+        if (name.equals("confluent/meta.proto")) {
+            return META;
+        }
         // Confluent's JavaScript client has compiled the file under the second name.
-        if (name.equals("confluent/type/decimal.proto") || name.equals("confluent/types/decimal.proto")) return DECIMAL;
-        if (!GOOGLE.matcher(name).matches()) return null;
+        if (name.equals("confluent/type/decimal.proto") || name.equals("confluent/types/decimal.proto")) {
+            return DECIMAL;
+        }
+        if (!GOOGLE.matcher(name).matches()) {
+            return null;
+        }
         try (InputStream in = BundledFiles.class.getResourceAsStream("/" + name)) {
             return in == null ? null : new String(in.readAllBytes(), StandardCharsets.UTF_8);
         } catch (IOException e) {

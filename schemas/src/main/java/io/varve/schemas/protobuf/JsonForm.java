@@ -16,7 +16,9 @@ enum JsonForm {
     FIELD_MASK;
 
     static JsonForm of(Descriptor type) {
-        if (!type.getFile().getPackage().equals("google.protobuf")) return OBJECT;
+        if (!type.getFile().getPackage().equals("google.protobuf")) {
+            return OBJECT;
+        }
         return switch (type.getFile().getName()) {
             case "google/protobuf/wrappers.proto" -> WRAPPER;
             case "google/protobuf/struct.proto" -> type.getName().equals("Value") ? VALUE : WRAPPER;

@@ -42,6 +42,9 @@ final class Linker {
 
     private static final FileDescriptor DESCRIPTOR_PROTO = DescriptorProtos.getDescriptor();
     private static final Pattern BASE64 = Pattern.compile("[A-Za-z0-9+/\\r\\n]++={0,2}");
+    /** Every lookup of a name tries each part of the package. */
+    private static final int PACKAGE_PARTS = 32;
+
     private static final long DYNAMIC_BYTES = 16 << 20;
 
     private final TokenBudget budget = new TokenBudget();
@@ -55,7 +58,9 @@ final class Linker {
     Linker(SchemaSource source) {
         source.dependencies().forEach((name, text) -> {
             // Some clients register their copies of the well-known types, but the JSON mapping relies on the originals.
-            if (!name.startsWith("google/protobuf/") || importFile(name, false).isEmpty()) loadImport(name, text);
+            if (!name.startsWith("google/protobuf/") || importFile(name, false).isEmpty()) {
+                loadImport(name, text);
+            }
         });
         root = load("", source.text(), source.isNew());
     }
@@ -102,11 +107,14 @@ final class Linker {
         for (int i = 0; i < proto.getDependencyCount(); i++) {
             Set<String> imported = importFile(proto.getDependency(i), strict);
             visible.addAll(imported);
-            if (publicImports.contains(i)) exported.addAll(imported);
+            if (publicImports.contains(i)) {
+                exported.addAll(imported);
+            }
         }
         spendOnPackage(proto.getPackage());
-        for (String prefix = proto.getPackage(); !prefix.isEmpty(); prefix = Symbols.parent(prefix))
+        for (String prefix = proto.getPackage(); !prefix.isEmpty(); prefix = Symbols.parent(prefix)) {
             symbols.add(prefix, Kind.PACKAGE, name);
+        }
         declare(
                 name,
                 proto.getPackage(),
@@ -140,26 +148,35 @@ final class Linker {
         // A missing file costs a search of the class path.
         budget.spend(files.containsKey(name) ? 1 : 100);
         String bundled = files.containsKey(name) ? null : BundledFiles.text(name);
-        if (bundled != null) loadImport(name, bundled);
+        if (bundled != null) {
+            loadImport(name, bundled);
+        }
         File file = files.get(name);
-        if (file == null && strict)
+        if (file == null && strict) {
             throw new FormatException("the import " + Tokens.excerpt(name)
                     + " is unknown; register that file, and add a reference with this name");
+        }
         return file == null ? Set.of() : file.exported();
     }
 
     private FileDescriptorProto read(String text, boolean strict) {
         String stripped = text.replace("\uFEFF", "").strip();
-        if (strict && stripped.isEmpty()) throw new FormatException("the schema is empty");
-        if (stripped.startsWith("//") || !BASE64.matcher(stripped).matches())
+        if (strict && stripped.isEmpty()) {
+            throw new FormatException("the schema is empty");
+        }
+        if (stripped.startsWith("//") || !BASE64.matcher(stripped).matches()) {
             return new ProtoParser(new Tokens(text, budget), strict).file();
+        }
         try {
             byte[] bytes = Base64.getMimeDecoder().decode(stripped);
             budget.spend(bytes.length / 4);
             var file = FileDescriptorProto.parseFrom(bytes);
-            if (file.hasEdition() || !Set.of("", "proto2", "proto3").contains(file.getSyntax()))
+            if (file.hasEdition() || !Set.of("", "proto2", "proto3").contains(file.getSyntax())) {
                 throw new FormatException(ProtoParser.NO_EDITIONS);
-            if (file.getAllFields().isEmpty()) throw new InvalidProtocolBufferException("no known field");
+            }
+            if (file.getAllFields().isEmpty()) {
+                throw new InvalidProtocolBufferException("no known field");
+            }
             return file.toBuilder().clearSourceCodeInfo().build();
         } catch (InvalidProtocolBufferException | IllegalArgumentException e) {
             throw new FormatException("the text is neither a .proto file nor a FileDescriptorProto in Base64");
@@ -168,6 +185,10 @@ final class Linker {
 
     /** A descriptor keeps every prefix of its own package and of those that it uses. */
     private void spendOnPackage(String name) {
+        if (name.chars().filter(c -> c == '.').count() >= PACKAGE_PARTS) {
+            throw new FormatException(
+                    "the package " + Tokens.excerpt(name) + " has more than " + PACKAGE_PARTS + " parts");
+        }
         for (String prefix = name; !prefix.isEmpty(); prefix = Symbols.parent(prefix)) {
             budget.spend(2);
             budget.spendOn(prefix);
@@ -200,7 +221,9 @@ final class Linker {
             if (field.getType() == FieldDescriptor.Type.MESSAGE) {
                 budget.spend(field.getMessageType().toProto().getOneofDeclCount() / 16);
                 extensions.add(field, DynamicMessage.getDefaultInstance(field.getMessageType()));
-            } else extensions.add(field);
+            } else {
+                extensions.add(field);
+            }
         }
         for (Descriptor type : types) {
             if (type.getOptions().getMapEntry() && !isValidEntry(type)) {
@@ -258,12 +281,18 @@ final class Linker {
                 method.setInputType("." + type(method.getInputType(), name).name());
                 method.setOutputType("." + type(method.getOutputType(), name).name());
             } else if (declaration instanceof FieldDescriptorProto.Builder field) {
-                if (field.getType() == FieldDescriptorProto.Type.TYPE_GROUP)
+                if (field.getType() == FieldDescriptorProto.Type.TYPE_GROUP) {
                     throw new FormatException(name + ": " + ProtoParser.NO_GROUPS);
-                if (field.getJsonName().isEmpty()) field.setJsonName(ProtoParser.jsonName(field.getName()));
-                if (field.hasExtendee())
+                }
+                if (field.getJsonName().isEmpty()) {
+                    field.setJsonName(ProtoParser.jsonName(field.getName()));
+                }
+                if (field.hasExtendee()) {
                     field.setExtendee("." + type(field.getExtendee(), name).name());
-                if (field.hasType() && !field.hasTypeName()) return;
+                }
+                if (field.hasType() && !field.hasTypeName()) {
+                    return;
+                }
                 Symbol type = type(field.getTypeName(), name);
                 field.setTypeName("." + type.name())
                         .setType(
@@ -276,12 +305,15 @@ final class Linker {
         private Symbol type(String name, String user) {
             budget.spendOn(name);
             Symbol type = symbols.find(name, Symbols.parent(user), visible, false);
-            if (type == null && strict)
+            if (type == null && strict) {
                 throw new FormatException(
                         user + ": type " + Tokens.excerpt(name) + " is not defined; declare it, or import its file");
+            }
             // Another registry may have stored a schema that lacks an import. A type that is in no file is taken as a
             // message without fields.
-            if (type == null) type = symbols.find(name, Symbols.parent(user), files.keySet(), false);
+            if (type == null) {
+                type = symbols.find(name, Symbols.parent(user), files.keySet(), false);
+            }
             if (type == null) {
                 spendOnPackage(name);
                 budget.spend(16);
@@ -289,8 +321,9 @@ final class Linker {
             }
             budget.spendOn(type.name());
             File file = files.get(type.file());
-            if (file != null && used.add(file.descriptor()))
+            if (file != null && used.add(file.descriptor())) {
                 spendOnPackage(file.proto().getPackage());
+            }
             return type;
         }
     }

@@ -17,9 +17,13 @@ final class MessageIndexes {
     static Descriptor read(CodedInputStream in, FileDescriptor file) {
         try {
             int count = in.readSInt32();
-            if (count < 0) throw missing();
+            if (count < 0) {
+                throw missing();
+            }
             Descriptor type = select(file.getMessageTypes(), count == 0 ? 0 : in.readSInt32());
-            for (int i = 1; i < count; i++) type = select(type.getNestedTypes(), in.readSInt32());
+            for (int i = 1; i < count; i++) {
+                type = select(type.getNestedTypes(), in.readSInt32());
+            }
             return type;
         } catch (IOException e) {
             throw missing();
@@ -27,8 +31,12 @@ final class MessageIndexes {
     }
 
     private static Descriptor select(List<Descriptor> types, int index) {
-        if (index < 0 || index >= types.size()) throw missing();
-        if (!types.get(index).getOptions().getMapEntry()) return types.get(index);
+        if (index < 0 || index >= types.size()) {
+            throw missing();
+        }
+        if (!types.get(index).getOptions().getMapEntry()) {
+            return types.get(index);
+        }
         // No record is a map entry, so this writer has not counted them, as protoc does.
         return select(
                 types.stream().filter(type -> !type.getOptions().getMapEntry()).toList(), index);
@@ -41,10 +49,15 @@ final class MessageIndexes {
 
     static void write(Descriptor type, CodedOutputStream out) throws IOException {
         List<Integer> indexes = new ArrayList<>();
-        for (Descriptor level = type; level != null; level = level.getContainingType())
+        for (Descriptor level = type; level != null; level = level.getContainingType()) {
             indexes.add(0, level.getIndex());
+        }
         // A single zero stands for the first message.
-        if (!indexes.equals(List.of(0))) out.writeSInt32NoTag(indexes.size());
-        for (int index : indexes) out.writeSInt32NoTag(index);
+        if (!indexes.equals(List.of(0))) {
+            out.writeSInt32NoTag(indexes.size());
+        }
+        for (int index : indexes) {
+            out.writeSInt32NoTag(index);
+        }
     }
 }

@@ -39,12 +39,15 @@ final class Options {
     /** Returns the options of the declaration {@code owner} with the custom ones as extensions, and passes those that stay text to {@code rest}. */
     static Message interpret(Message options, String owner, Linker linker, Consumer<UninterpretedOption> rest) {
         int size = options.getSerializedSize();
-        if (size == 0) return options;
+        if (size == 0) {
+            return options;
+        }
         // Two bytes can be a message.
         long limit = 2 * linker.dynamicMessageLimit();
-        if (size > limit)
+        if (size > limit) {
             throw new FormatException(
                     "the options of " + Tokens.excerpt(owner) + " have " + size + " bytes, but the limit is " + limit);
+        }
         Descriptor type = options.getDescriptorForType();
         ByteString bytes =
                 options.toBuilder().clearField(uninterpreted(type)).build().toByteString();
@@ -87,7 +90,9 @@ final class Options {
         FileDescriptorProto file = linker.root().proto();
         return (FileDescriptorProto) Linker.rewrite(file, file.getPackage(), (declaration, name) -> {
             FieldDescriptor field = declaration.getDescriptorForType().findFieldByName("options");
-            if (!declaration.hasField(field)) return;
+            if (!declaration.hasField(field)) {
+                return;
+            }
             var options = (Message) declaration.getField(field);
             try {
                 declaration.setField(

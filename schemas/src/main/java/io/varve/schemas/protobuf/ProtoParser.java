@@ -55,60 +55,88 @@ final class ProtoParser {
     FileDescriptorProto file() {
         var file = FileDescriptorProto.newBuilder();
         while (!in.peek().isEmpty()) {
-            if (in.peek().equals("edition")) throw in.error(NO_EDITIONS);
-            if (in.accept("message")) file.addMessageType(message());
-            else if (in.accept("enum")) file.addEnumType(enumeration());
-            else if (in.accept("service")) file.addService(service());
-            else if (in.accept("extend")) extend(file::addExtension);
-            else if (!optionStatement(file::getOptionsBuilder)) header(file);
+            if (in.peek().equals("edition")) {
+                throw in.error(NO_EDITIONS);
+            }
+            if (in.accept("message")) {
+                file.addMessageType(message());
+            } else if (in.accept("enum")) {
+                file.addEnumType(enumeration());
+            } else if (in.accept("service")) {
+                file.addService(service());
+            } else if (in.accept("extend")) {
+                extend(file::addExtension);
+            } else if (!optionStatement(file::getOptionsBuilder)) {
+                header(file);
+            }
         }
         return file.build();
     }
 
     private void header(FileDescriptorProto.Builder file) {
         if (in.accept("syntax")) {
-            if (proto3 || file.getMessageTypeCount() + file.getExtensionCount() > 0)
+            if (proto3 || file.getMessageTypeCount() + file.getExtensionCount() > 0) {
                 throw in.error("the syntax must be the first statement");
+            }
             in.expect("=");
             String syntax = in.string().toStringUtf8();
             proto3 = syntax.equals("proto3");
-            if (proto3) file.setSyntax(syntax);
-            else if (!syntax.equals("proto2"))
+            if (proto3) {
+                file.setSyntax(syntax);
+            } else if (!syntax.equals("proto2")) {
                 throw in.error("the syntax is " + Tokens.excerpt(syntax) + ", but must be \"proto2\" or \"proto3\"");
+            }
         } else if (!file.hasPackage() && in.accept("package")) {
-            if (in.peek().startsWith(".")) throw in.expected("a name");
+            if (in.peek().startsWith(".")) {
+                throw in.expected("a name");
+            }
             file.setPackage(in.name());
         } else if (in.accept("import")) {
-            if (!in.accept("weak") && in.accept("public")) file.addPublicDependency(file.getDependencyCount());
+            if (!in.accept("weak") && in.accept("public")) {
+                file.addPublicDependency(file.getDependencyCount());
+            }
             file.addDependency(in.string().toStringUtf8());
-        } else if (!in.peek().equals(";")) throw in.expected("a declaration such as \"message\"");
+        } else if (!in.peek().equals(";")) {
+            throw in.expected("a declaration such as \"message\"");
+        }
         in.expect(";");
     }
 
     private void block(Runnable statement) {
         in.expect("{");
         while (!in.accept("}")) {
-            if (in.peek().isEmpty()) throw in.expected("\"}\"");
-            if (!in.accept(";")) statement.run();
+            if (in.peek().isEmpty()) {
+                throw in.expected("\"}\"");
+            }
+            if (!in.accept(";")) {
+                statement.run();
+            }
         }
     }
 
     private DescriptorProto message() {
         var message = DescriptorProto.newBuilder().setName(in.word());
         block(() -> {
-            if (in.accept("message")) message.addNestedType(message());
-            else if (in.accept("enum")) message.addEnumType(enumeration());
-            else if (in.accept("extend")) extend(message::addExtension);
-            else if (in.accept("oneof")) oneof(message);
-            else if (in.accept("extensions")) extensionRanges(message);
-            else if (in.accept("reserved"))
+            if (in.accept("message")) {
+                message.addNestedType(message());
+            } else if (in.accept("enum")) {
+                message.addEnumType(enumeration());
+            } else if (in.accept("extend")) {
+                extend(message::addExtension);
+            } else if (in.accept("oneof")) {
+                oneof(message);
+            } else if (in.accept("extensions")) {
+                extensionRanges(message);
+            } else if (in.accept("reserved")) {
                 reserved(
                         1,
                         MAX_FIELD,
                         message::addReservedName,
                         (from, to) ->
                                 message.addReservedRangeBuilder().setStart(from).setEnd(to + 1));
-            else if (!optionStatement(message::getOptionsBuilder)) message.addField(field(message, false));
+            } else if (!optionStatement(message::getOptionsBuilder)) {
+                message.addField(field(message, false));
+            }
         });
         // Each optional field of proto3 has a oneof of its own, after the declared ones.
         Set<String> names = new HashSet<>();
@@ -116,9 +144,13 @@ final class ProtoParser {
         message.getOneofDeclList().forEach(oneof -> names.add(oneof.getName()));
         for (int i = 0; i < message.getFieldCount(); i++) {
             FieldDescriptorProto field = message.getField(i);
-            if (!field.getProto3Optional()) continue;
+            if (!field.getProto3Optional()) {
+                continue;
+            }
             String name = field.getName().startsWith("_") ? field.getName() : "_" + field.getName();
-            while (!names.add(name)) name = "X" + name;
+            while (!names.add(name)) {
+                name = "X" + name;
+            }
             message.setField(i, field.toBuilder().setOneofIndex(message.getOneofDeclCount()));
             message.addOneofDecl(OneofDescriptorProto.newBuilder().setName(name));
         }
@@ -129,10 +161,13 @@ final class ProtoParser {
         var oneof = OneofDescriptorProto.newBuilder().setName(in.word());
         int fieldsBefore = message.getFieldCount();
         block(() -> {
-            if (!optionStatement(oneof::getOptionsBuilder))
+            if (!optionStatement(oneof::getOptionsBuilder)) {
                 message.addField(field(null, true).setOneofIndex(message.getOneofDeclCount()));
+            }
         });
-        if (message.getFieldCount() > fieldsBefore) message.addOneofDecl(oneof);
+        if (message.getFieldCount() > fieldsBefore) {
+            message.addOneofDecl(oneof);
+        }
     }
 
     private void extend(Consumer<FieldDescriptorProto> extensions) {
@@ -145,26 +180,38 @@ final class ProtoParser {
         Label label = in.accept("optional")
                 ? Label.LABEL_OPTIONAL
                 : in.accept("repeated") ? Label.LABEL_REPEATED : in.accept("required") ? Label.LABEL_REQUIRED : null;
-        if (inOneof && label != null) throw in.error("a field of a oneof cannot have a label");
-        if (strict && proto3 && label == Label.LABEL_REQUIRED) throw in.error("proto3 has no required fields");
+        if (inOneof && label != null) {
+            throw in.error("a field of a oneof cannot have a label");
+        }
+        if (strict && proto3 && label == Label.LABEL_REQUIRED) {
+            throw in.error("proto3 has no required fields");
+        }
         String type = in.name();
         FieldDescriptorProto.Builder field;
         if (type.equals("map") && in.accept("<")) {
-            if (mapOwner == null || label != null)
+            if (mapOwner == null || label != null) {
                 throw in.error("a map cannot have a label, be in a oneof, or be an extension");
+            }
             field = map(mapOwner);
         } else {
-            if (strict && !proto3 && !inOneof && label == null)
+            if (strict && !proto3 && !inOneof && label == null) {
                 throw in.error(
                         "a proto2 field must be optional, required or repeated; add a label, or begin with syntax = \"proto3\";");
+            }
             field = ofType(type).setName(in.word());
-            if (label != null) field.setLabel(label);
-            if (proto3 && label == Label.LABEL_OPTIONAL) field.setProto3Optional(true);
+            if (label != null) {
+                field.setLabel(label);
+            }
+            if (proto3 && label == Label.LABEL_OPTIONAL) {
+                field.setProto3Optional(true);
+            }
         }
         in.expect("=");
         field.setNumber(in.integer(1, MAX_FIELD));
         bracketed(() -> fieldOption(field));
-        if (type.equals("group") && in.peek().equals("{")) throw in.error(NO_GROUPS);
+        if (type.equals("group") && in.peek().equals("{")) {
+            throw in.error(NO_GROUPS);
+        }
         in.expect(";");
         return field;
     }
@@ -202,17 +249,19 @@ final class ProtoParser {
                             in.atString() ? in.string().toStringUtf8() : in.literal();
                         default -> in.integer().toString();
                     });
-        } else option(field.getOptionsBuilder());
+        } else {
+            option(field.getOptionsBuilder());
+        }
     }
 
     private void extensionRanges(DescriptorProto.Builder message) {
-        do
+        do {
             range(
                     1,
                     MAX_FIELD,
                     (from, to) ->
                             message.addExtensionRangeBuilder().setStart(from).setEnd(to + 1));
-        while (in.accept(","));
+        } while (in.accept(","));
         // These options only guide the compiler, which leaves them out of generated code too.
         bracketed(() -> option(ExtensionRangeOptions.newBuilder()));
         in.expect(";");
@@ -220,8 +269,11 @@ final class ProtoParser {
 
     private void reserved(int min, int max, Consumer<String> names, BiConsumer<Integer, Integer> ranges) {
         do {
-            if (in.atString()) names.accept(in.string().toStringUtf8());
-            else range(min, max, ranges);
+            if (in.atString()) {
+                names.accept(in.string().toStringUtf8());
+            } else {
+                range(min, max, ranges);
+            }
         } while (in.accept(","));
         in.expect(";");
     }
@@ -256,15 +308,21 @@ final class ProtoParser {
     private ServiceDescriptorProto service() {
         var service = ServiceDescriptorProto.newBuilder().setName(in.word());
         block(() -> {
-            if (optionStatement(service::getOptionsBuilder)) return;
+            if (optionStatement(service::getOptionsBuilder)) {
+                return;
+            }
             in.expect("rpc");
             var method = service.addMethodBuilder().setName(in.word());
             method.setInputType(parameter(method::setClientStreaming));
             in.expect("returns");
             method.setOutputType(parameter(method::setServerStreaming));
-            if (in.accept(";")) return;
+            if (in.accept(";")) {
+                return;
+            }
             block(() -> {
-                if (!optionStatement(method::getOptionsBuilder)) throw in.expected("an option");
+                if (!optionStatement(method::getOptionsBuilder)) {
+                    throw in.expected("an option");
+                }
             });
         });
         return service.build();
@@ -272,22 +330,30 @@ final class ProtoParser {
 
     private String parameter(Consumer<Boolean> streaming) {
         in.expect("(");
-        if (in.accept("stream")) streaming.accept(true);
+        if (in.accept("stream")) {
+            streaming.accept(true);
+        }
         String type = in.name();
         in.expect(")");
         return type;
     }
 
     private void bracketed(Runnable item) {
-        if (!in.accept("[")) return;
+        if (!in.accept("[")) {
+            return;
+        }
         while (!in.accept("]")) {
             item.run();
-            if (!in.peek().equals("]")) in.expect(",");
+            if (!in.peek().equals("]")) {
+                in.expect(",");
+            }
         }
     }
 
     private boolean optionStatement(Supplier<Message.Builder> options) {
-        if (!in.accept("option")) return false;
+        if (!in.accept("option")) {
+            return false;
+        }
         option(options.get());
         in.expect(";");
         return true;
@@ -299,25 +365,33 @@ final class ProtoParser {
         do {
             boolean custom = in.accept("(");
             for (String part : custom ? new String[] {in.name()} : in.literal().split("\\.")) {
-                if (!part.isEmpty()) option.addNameBuilder().setNamePart(part).setIsExtension(custom);
+                if (!part.isEmpty()) {
+                    option.addNameBuilder().setNamePart(part).setIsExtension(custom);
+                }
             }
-            if (custom) in.expect(")");
-            if (option.getNameCount() == 0 || option.getNameCount() > Options.NAME_PARTS)
+            if (custom) {
+                in.expect(")");
+            }
+            if (option.getNameCount() == 0 || option.getNameCount() > Options.NAME_PARTS) {
                 throw in.error("an option's name must have 1 to " + Options.NAME_PARTS + " parts");
+            }
         } while (in.peek().equals("(") || in.peek().startsWith("."));
         in.expect("=");
         option.setAggregateValue(value());
         if (option.getName(0).getNamePart().equals("features")
-                && !option.getName(0).getIsExtension()) throw in.error(NO_EDITIONS);
+                && !option.getName(0).getIsExtension()) {
+            throw in.error(NO_EDITIONS);
+        }
         FieldDescriptor standard = options.getDescriptorForType().findFieldByName(Options.name(option.build()));
         if (standard != null && standard.getType() != FieldDescriptor.Type.MESSAGE) {
             try {
                 TextFormat.merge(standard.getName() + ": " + option.getAggregateValue(), options);
                 return;
             } catch (TextFormat.ParseException e) {
-                if (strict)
+                if (strict) {
                     throw in.error(Tokens.excerpt(option.getAggregateValue()) + " is not a valid value of the option "
                             + standard.getName());
+                }
             }
         }
         options.addRepeatedField(Options.uninterpreted(options.getDescriptorForType()), option.build());
@@ -325,21 +399,29 @@ final class ProtoParser {
 
     /** Reads a value in Protobuf's text format, and returns it on one line. */
     private String value() {
-        if (in.atString()) return Tokens.quote(in.string());
+        if (in.atString()) {
+            return Tokens.quote(in.string());
+        }
         List<String> items = new ArrayList<>();
         if (in.peek().equals("[")) {
             bracketed(() -> items.add(value()));
             return "[" + String.join(", ", items) + "]";
         }
         String close = in.accept("{") ? "}" : in.accept("<") ? ">" : null;
-        if (close == null) return in.literal();
+        if (close == null) {
+            return in.literal();
+        }
         while (!in.accept(close)) {
             boolean extension = in.accept("[");
             String key = extension ? "[" + in.name() + (in.accept("/") ? "/" + in.name() : "") + "]" : in.word();
-            if (extension) in.expect("]");
+            if (extension) {
+                in.expect("]");
+            }
             in.accept(":");
             items.add(key + ": " + value());
-            if (!in.accept(",")) in.accept(";");
+            if (!in.accept(",")) {
+                in.accept(";");
+            }
         }
         return "{" + String.join(", ", items) + "}";
     }
@@ -358,11 +440,15 @@ final class ProtoParser {
     }
 
     static String jsonName(String field) {
-        if (field.indexOf('_') < 0) return field;
+        if (field.indexOf('_') < 0) {
+            return field;
+        }
         var name = new StringBuilder();
         for (int i = 0; i < field.length(); i++) {
             char c = field.charAt(i);
-            if (c != '_') name.append(i > 0 && field.charAt(i - 1) == '_' ? Character.toUpperCase(c) : c);
+            if (c != '_') {
+                name.append(i > 0 && field.charAt(i - 1) == '_' ? Character.toUpperCase(c) : c);
+            }
         }
         return name.toString();
     }

@@ -61,7 +61,9 @@ final class ProtoPrinter {
     String print() {
         FileDescriptorProto proto = linker.root().proto();
         write("syntax = \"" + (proto3 ? "proto3" : "proto2") + "\";\n");
-        if (!file.getPackage().isEmpty()) write("package " + file.getPackage() + ";\n");
+        if (!file.getPackage().isEmpty()) {
+            write("package " + file.getPackage() + ";\n");
+        }
         Set<Integer> exported = new HashSet<>(proto.getPublicDependencyList());
         List<String> imports = IntStream.range(0, proto.getDependencyCount())
                 .boxed()
@@ -79,7 +81,9 @@ final class ProtoPrinter {
     }
 
     private void types(Collection<Descriptor> messages, List<EnumDescriptor> enums) {
-        if (!messages.isEmpty() || !enums.isEmpty()) write("\n");
+        if (!messages.isEmpty() || !enums.isEmpty()) {
+            write("\n");
+        }
         messages.forEach(this::message);
         sorted(enums, EnumDescriptor::getName).forEach(this::enumeration);
     }
@@ -99,14 +103,18 @@ final class ProtoPrinter {
                 .toList();
         Set<Descriptor> entries = new HashSet<>();
         for (FieldDescriptor field : fields) {
-            if (declaresEntry(field) && entries.add(field.getMessageType())) maps.add(field);
+            if (declaresEntry(field) && entries.add(field.getMessageType())) {
+                maps.add(field);
+            }
         }
         Deque<Descriptor> nested = new ArrayDeque<>(type.getNestedTypes());
         section(sorted(fields, FieldDescriptor::getNumber), field -> {
             // A map declares a nested message. Those that were declared before it must stay there, or their indexes
             // would change.
             if (maps.contains(field)) {
-                for (Descriptor next = nested.remove(); !entries.contains(next); next = nested.remove()) message(next);
+                for (Descriptor next = nested.remove(); !entries.contains(next); next = nested.remove()) {
+                    message(next);
+                }
             }
             field(field);
         });
@@ -142,18 +150,21 @@ final class ProtoPrinter {
 
     private void field(FieldDescriptor field) {
         FieldDescriptorProto proto = field.toProto();
-        if (maps.contains(field))
+        if (maps.contains(field)) {
             write("map<" + type(field.getMessageType().findFieldByNumber(1)) + ", "
                     + type(field.getMessageType().findFieldByNumber(2)) + ">");
-        else {
+        } else {
             boolean optional = proto3 ? proto.getProto3Optional() : !proto.hasOneofIndex();
             write((field.isRepeated() ? "repeated " : field.isRequired() ? "required " : optional ? "optional " : "")
                     + type(field));
         }
         List<Runnable> options = options(proto.getOptions(), field.getFullName());
-        if (field.hasDefaultValue()) options.add(() -> assignment("default = ", field, field.getDefaultValue()));
-        if (!field.isExtension() && !field.getJsonName().equals(ProtoParser.jsonName(field.getName())))
+        if (field.hasDefaultValue()) {
+            options.add(() -> assignment("default = ", field, field.getDefaultValue()));
+        }
+        if (!field.isExtension() && !field.getJsonName().equals(ProtoParser.jsonName(field.getName()))) {
             options.add(() -> write("json_name = " + Tokens.quote(proto.getJsonNameBytes())));
+        }
         numbered(" " + field.getName(), field.getNumber(), options);
     }
 
@@ -163,7 +174,9 @@ final class ProtoPrinter {
             write(" [");
             options.get(0).run();
             write("]");
-        } else if (!options.isEmpty()) list(" [", options, Runnable::run, "]");
+        } else if (!options.isEmpty()) {
+            list(" [", options, Runnable::run, "]");
+        }
         write(";\n");
     }
 
@@ -180,8 +193,9 @@ final class ProtoPrinter {
         for (String outer = scope;
                 !outer.isEmpty() && outer.length() >= file.getPackage().length();
                 outer = Symbols.parent(outer)) {
-            if (full.startsWith(outer + ".") && means(full.substring(outer.length() + 1), scope, full))
+            if (full.startsWith(outer + ".") && means(full.substring(outer.length() + 1), scope, full)) {
                 return full.substring(outer.length() + 1);
+            }
         }
         return means(full, scope, full) ? full : absolute;
     }
@@ -269,8 +283,9 @@ final class ProtoPrinter {
                                             .equals(full)
                                     ? "("
                                     : "(.") + full + ")";
-            for (Object element : field.isRepeated() ? (List<?>) value : List.of(value))
+            for (Object element : field.isRepeated() ? (List<?>) value : List.of(value)) {
                 named.add(Map.entry(name, () -> assignment(name + " = ", field, element)));
+            }
         });
         return named.stream()
                 .sorted(Map.Entry.comparingByKey())
@@ -288,10 +303,11 @@ final class ProtoPrinter {
         write(prefix);
         if (value instanceof List<?> values) {
             List<Object> elements = new ArrayList<>(values);
-            if (field.isMapField())
+            if (field.isMapField()) {
                 elements.sort(Comparator.comparing(entry -> ((Message) entry)
                         .getField(field.getMessageType().findFieldByNumber(1))
                         .toString()));
+            }
             list("[", elements, element -> assignment("", field, element), "]");
         } else if (value instanceof Message message) {
             list(
@@ -302,12 +318,15 @@ final class ProtoPrinter {
                             key,
                             message.getField(key)),
                     "}");
-        } else write(scalar(field, value));
+        } else {
+            write(scalar(field, value));
+        }
     }
 
     private static String scalar(FieldDescriptor field, Object value) {
-        if (value instanceof EnumValueDescriptor constant)
+        if (value instanceof EnumValueDescriptor constant) {
             return constant.getIndex() < 0 ? Integer.toString(constant.getNumber()) : constant.getName();
+        }
         return switch (field.getType()) {
             case STRING -> Tokens.quote(ByteString.copyFromUtf8((String) value));
             case BYTES -> Tokens.quote((ByteString) value);
@@ -327,7 +346,9 @@ final class ProtoPrinter {
     }
 
     private <T> void section(Collection<T> items, Consumer<T> printer) {
-        if (!items.isEmpty()) write("\n");
+        if (!items.isEmpty()) {
+            write("\n");
+        }
         items.forEach(printer);
     }
 
@@ -339,7 +360,9 @@ final class ProtoPrinter {
             printer.accept(item);
             separator = ",\n";
         }
-        if (!items.isEmpty()) write("\n");
+        if (!items.isEmpty()) {
+            write("\n");
+        }
         close(end);
     }
 
@@ -354,7 +377,9 @@ final class ProtoPrinter {
     }
 
     private void write(String text) {
-        if (depth > 0 && !text.equals("\n") && out.charAt(out.length() - 1) == '\n') out.append("  ".repeat(depth));
+        if (depth > 0 && !text.equals("\n") && out.charAt(out.length() - 1) == '\n') {
+            out.append("  ".repeat(depth));
+        }
         if (out.append(text).length() > SchemaLimits.REQUEST_BYTES) {
             throw new FormatException(
                     "the formatted schema has more than " + SchemaLimits.REQUEST_BYTES + " bytes; split it into files");

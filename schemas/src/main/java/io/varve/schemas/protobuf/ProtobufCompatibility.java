@@ -38,9 +38,11 @@ final class ProtobufCompatibility {
     }
 
     List<String> problems(FileDescriptor reader, FileDescriptor writer) {
-        if (reader.getPackage().equals(writer.getPackage()))
+        if (reader.getPackage().equals(writer.getPackage())) {
             declared(writer.getMessageTypes(), reader::findMessageTypeByName);
-        else differs("the package", Tokens.excerpt(reader.getPackage()), Tokens.excerpt(writer.getPackage()));
+        } else {
+            differs("the package", Tokens.excerpt(reader.getPackage()), Tokens.excerpt(writer.getPackage()));
+        }
         while (!pending.isEmpty() && problems.size() < SchemaLimits.PROBLEMS) {
             Pair pair = pending.remove();
             message(pair.reader(), pair.writer());
@@ -50,10 +52,13 @@ final class ProtobufCompatibility {
 
     private void declared(List<Descriptor> written, Function<String, @Nullable Descriptor> readers) {
         for (Descriptor writer : written) {
-            if (writer.getOptions().getMapEntry()) continue;
+            if (writer.getOptions().getMapEntry()) {
+                continue;
+            }
             Descriptor reader = readers.apply(writer.getName());
-            if (reader == null) differs("message " + writer.getFullName(), "missing", "declared");
-            else {
+            if (reader == null) {
+                differs("message " + writer.getFullName(), "missing", "declared");
+            } else {
                 compareLater(reader, writer);
                 declared(writer.getNestedTypes(), reader::findNestedTypeByName);
             }
@@ -62,26 +67,34 @@ final class ProtobufCompatibility {
 
     private void compareLater(Descriptor reader, Descriptor writer) {
         var pair = new Pair(reader, writer);
-        if (seen.add(pair)) pending.add(pair);
+        if (seen.add(pair)) {
+            pending.add(pair);
+        }
     }
 
     private void message(Descriptor reader, Descriptor writer) {
         spend(reader.getFields().size() + writer.getFields().size());
         for (FieldDescriptor read : reader.getFields()) {
             FieldDescriptor written = writer.findFieldByNumber(read.getNumber());
-            if (read.isRequired() && (written == null || !written.isRequired()))
+            if (read.isRequired() && (written == null || !written.isRequired())) {
                 differs(path(read), "required", written == null ? "missing" : "not required");
-            if (written != null) field(read, written);
+            }
+            if (written != null) {
+                field(read, written);
+            }
         }
         Set<String> oneofs =
                 reader.getRealOneofs().stream().map(OneofDescriptor::getName).collect(Collectors.toSet());
         for (FieldDescriptor written : writer.getFields()) {
             FieldDescriptor read = reader.findFieldByNumber(written.getNumber());
-            if (read == null && written.isRequired()) differs(path(written), "missing", "required");
+            if (read == null && written.isRequired()) {
+                differs(path(written), "missing", "required");
+            }
             // The reader would take the oneof for unset although the writer has set it.
             String oneof = oneof(written);
-            if (oneofs.contains(oneof) && (read == null || !oneof(read).equals(oneof)))
+            if (oneofs.contains(oneof) && (read == null || !oneof(read).equals(oneof))) {
                 differs(path(written), "missing from oneof " + oneof, "part of it");
+            }
         }
         for (OneofDescriptor oneof : reader.getRealOneofs()) {
             List<FieldDescriptor> members = oneof.getFields().stream()
@@ -101,16 +114,16 @@ final class ProtobufCompatibility {
     }
 
     private void field(FieldDescriptor read, FieldDescriptor written) {
-        if (!(read.isMapField() && written.isMapField()) && !encoding(read).equals(encoding(written)))
+        if (!(read.isMapField() && written.isMapField()) && !encoding(read).equals(encoding(written))) {
             differs(path(read), type(read), type(written));
-        else if (read.getType() == FieldDescriptor.Type.MESSAGE)
+        } else if (read.getType() == FieldDescriptor.Type.MESSAGE) {
             compareLater(read.getMessageType(), written.getMessageType());
-        else if (read.isPackable() != written.isPackable())
+        } else if (read.isPackable() != written.isPackable()) {
             differs(
                     path(read),
                     read.isRepeated() ? "repeated" : "singular",
                     written.isRepeated() ? "repeated" : "singular");
-        else if (read.isRequired()
+        } else if (read.isRequired()
                 && read.getType() == FieldDescriptor.Type.ENUM
                 && !knowsAllValues(read.getEnumType(), written)) {
             // proto2 skips an unknown constant, and then misses the field.
@@ -119,7 +132,9 @@ final class ProtobufCompatibility {
     }
 
     private boolean knowsAllValues(EnumDescriptor reader, FieldDescriptor written) {
-        if (written.getType() != FieldDescriptor.Type.ENUM) return false;
+        if (written.getType() != FieldDescriptor.Type.ENUM) {
+            return false;
+        }
         spend(written.getEnumType().getValues().size());
         return written.getEnumType().getValues().stream()
                 .allMatch(value -> reader.findValueByNumber(value.getNumber()) != null);
@@ -155,13 +170,15 @@ final class ProtobufCompatibility {
 
     private void spend(int count) {
         steps += count;
-        if (steps > SchemaLimits.COMPARISON_STEPS)
+        if (steps > SchemaLimits.COMPARISON_STEPS) {
             throw new FormatException("comparing " + readerName + " with " + writerName + " takes more than "
                     + SchemaLimits.COMPARISON_STEPS + " steps");
+        }
     }
 
     private void differs(String what, String inReader, String inWriter) {
-        if (problems.size() < SchemaLimits.PROBLEMS)
+        if (problems.size() < SchemaLimits.PROBLEMS) {
             problems.add(what + " is " + inReader + " in " + readerName + ", but " + inWriter + " in " + writerName);
+        }
     }
 }

@@ -80,18 +80,25 @@ final class ProtobufDecoder {
             while (!in.isAtEnd()) {
                 int offset = in.getTotalBytesRead();
                 int tag = in.readTag();
-                if (!in.skipField(tag)) throw invalid("a group ends that has not begun");
+                if (!in.skipField(tag)) {
+                    throw invalid("a group ends that has not begun");
+                }
                 FieldDescriptor field = find(WireFormat.getTagFieldNumber(tag));
                 if (field == null
                         || (WireFormat.getTagWireType(tag)
                                         != field.getLiteType().getWireType()
-                                && !isPacked(field, tag))) continue;
+                                && !isPacked(field, tag))) {
+                    continue;
+                }
                 FieldDescriptor rival = field.getRealContainingOneof() == null
                         ? null
                         : chosen.put(field.getRealContainingOneof(), field);
-                if (rival != null && !rival.equals(field)) take(rival);
-                if (!offsets.containsKey(field) && ++openFields > OPEN_FIELDS)
+                if (rival != null && !rival.equals(field)) {
+                    take(rival);
+                }
+                if (!offsets.containsKey(field) && ++openFields > OPEN_FIELDS) {
                     throw tooLarge(OPEN_FIELDS + " different fields in nested messages");
+                }
                 offsets.computeIfAbsent(field, unused -> IntStream.builder()).add(offset);
             }
         }
@@ -104,7 +111,9 @@ final class ProtobufDecoder {
 
         int[] take(FieldDescriptor field) {
             IntStream.Builder found = offsets.remove(field);
-            if (found == null) return ABSENT;
+            if (found == null) {
+                return ABSENT;
+            }
             openFields--;
             return found.build().toArray();
         }
@@ -117,13 +126,18 @@ final class ProtobufDecoder {
     }
 
     private void message(Fields fields, int depth) throws IOException {
-        if (depth > SchemaLimits.DEPTH) throw tooLarge(SchemaLimits.DEPTH + " levels of nesting");
+        if (depth > SchemaLimits.DEPTH) {
+            throw tooLarge(SchemaLimits.DEPTH + " levels of nesting");
+        }
         JsonForm form = JsonForm.of(fields.type);
         switch (form) {
             case OBJECT, ANY -> {
                 out.writeStartObject();
-                if (form == JsonForm.ANY) any(fields, depth);
-                else members(fields, depth);
+                if (form == JsonForm.ANY) {
+                    any(fields, depth);
+                } else {
+                    members(fields, depth);
+                }
                 out.writeEndObject();
             }
             case WRAPPER, VALUE ->
@@ -151,9 +165,10 @@ final class ProtobufDecoder {
             }
             case FIELD_MASK -> {
                 var paths = new StringBuilder();
-                for (int tag : fields.take(fields.type.findFieldByNumber(1)))
+                for (int tag : fields.take(fields.type.findFieldByNumber(1))) {
                     paths.append(paths.isEmpty() ? "" : ",")
                             .append(ProtoParser.jsonName(valueAt(tag).readString()));
+                }
                 out.writeString(paths.toString());
             }
         }
@@ -161,13 +176,16 @@ final class ProtobufDecoder {
 
     private void members(Fields fields, int depth) throws IOException {
         steps += fields.type.getFields().size();
-        if (steps > STEPS) throw tooLarge(STEPS + " fields, counting the absent ones");
+        if (steps > STEPS) {
+            throw tooLarge(STEPS + " fields, counting the absent ones");
+        }
         for (FieldDescriptor field : fields.type.getFields()) {
             if (fields.offsets.containsKey(field) || !field.hasPresence()) {
                 out.writeFieldName(field.getJsonName());
                 field(fields, field, depth);
-            } else if (field.isRequired())
+            } else if (field.isRequired()) {
                 throw new FormatException("the record lacks the required field " + field.getFullName());
+            }
         }
         for (FieldDescriptor extension : List.copyOf(fields.offsets.keySet())) {
             out.writeFieldName("[" + extension.getFullName() + "]");
@@ -177,7 +195,9 @@ final class ProtobufDecoder {
 
     /** Writes the content as Base64 if the schema does not know its type, so that the rest of the record stays readable. */
     private void any(Fields fields, int depth) throws IOException {
-        if (fields.offsets.isEmpty()) return;
+        if (fields.offsets.isEmpty()) {
+            return;
+        }
         var url = (String) fields.scalar(1);
         out.writeStringField("@type", url);
         Descriptor type = linker.messages().get(url.substring(url.lastIndexOf('/') + 1));
@@ -187,8 +207,9 @@ final class ProtobufDecoder {
         }
         int[] tags = fields.take(fields.type.findFieldByNumber(2));
         var content = tags.length == 0 ? new Fields(type) : new Fields(type, tags[tags.length - 1]);
-        if (JsonForm.of(type) == JsonForm.OBJECT) members(content, depth);
-        else {
+        if (JsonForm.of(type) == JsonForm.OBJECT) {
+            members(content, depth);
+        } else {
             out.writeFieldName("value");
             message(content, depth + 1);
         }
@@ -210,24 +231,36 @@ final class ProtobufDecoder {
                 CodedInputStream in = valueAt(tag);
                 if (isPacked(field, in.getLastTag())) {
                     in.pushLimit(in.readRawVarint32());
-                    while (!in.isAtEnd()) write(field, read(field, in));
-                } else single(field, depth, tag);
+                    while (!in.isAtEnd()) {
+                        write(field, read(field, in));
+                    }
+                } else {
+                    single(field, depth, tag);
+                }
             }
             out.writeEndArray();
-        } else single(field, depth, tags);
+        } else {
+            single(field, depth, tags);
+        }
     }
 
     private void single(FieldDescriptor field, int depth, int... tags) throws IOException {
-        if (field.getType() == FieldDescriptor.Type.MESSAGE)
+        if (field.getType() == FieldDescriptor.Type.MESSAGE) {
             message(new Fields(field.getMessageType(), tags), depth + 1);
-        else write(field, last(field, tags));
+        } else {
+            write(field, last(field, tags));
+        }
     }
 
     private void write(FieldDescriptor field, Object value) throws IOException {
-        if (JsonForm.isNull(field)) out.writeNull();
-        else if (value instanceof String || (value instanceof Number number && !Double.isFinite(number.doubleValue())))
+        if (JsonForm.isNull(field)) {
+            out.writeNull();
+        } else if (value instanceof String
+                || (value instanceof Number number && !Double.isFinite(number.doubleValue()))) {
             out.writeString(value.toString());
-        else out.writeRawValue(value.toString());
+        } else {
+            out.writeRawValue(value.toString());
+        }
     }
 
     private Object last(FieldDescriptor field, int[] tags) throws IOException {
@@ -255,7 +288,9 @@ final class ProtobufDecoder {
             case BOOL -> in.readBool();
             case STRING -> {
                 ByteString text = in.readBytes();
-                if (field.needsUtf8Check() && !text.isValidUtf8()) throw invalid("the string is not UTF-8");
+                if (field.needsUtf8Check() && !text.isValidUtf8()) {
+                    throw invalid("the string is not UTF-8");
+                }
                 yield text.toStringUtf8();
             }
             case ENUM -> {

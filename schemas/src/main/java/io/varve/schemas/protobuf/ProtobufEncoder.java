@@ -68,8 +68,9 @@ final class ProtobufEncoder {
     }
 
     private ByteString message(Descriptor type, JsonNode json, GenericDescriptor place) {
-        if (++depth > SchemaLimits.DEPTH)
+        if (++depth > SchemaLimits.DEPTH) {
             throw new FormatException("the value has more than " + SchemaLimits.DEPTH + " levels of nesting");
+        }
         JsonForm form = JsonForm.of(type);
         try {
             return switch (form) {
@@ -80,7 +81,9 @@ final class ProtobufEncoder {
                 case TIMESTAMP -> Timestamps.parse(text(json, place)).toByteString();
                 case DURATION -> Durations.parse(text(json, place)).toByteString();
                 case FIELD_MASK -> {
-                    if (text(json, place).length() > 65_536) throw mismatch(place, "at most 65536 characters", json);
+                    if (text(json, place).length() > 65_536) {
+                        throw mismatch(place, "at most 65536 characters", json);
+                    }
                     yield FieldMaskUtil.fromJsonString(json.asText()).toByteString();
                 }
             };
@@ -117,37 +120,48 @@ final class ProtobufEncoder {
                     ? linker.extensions().findImmutableExtensionByName(name.substring(1, name.length() - 1))
                     : null;
             FieldDescriptor field = extension == null ? layout.byName().get(name) : extension.descriptor;
-            if (field == null || !field.getContainingType().equals(type))
+            if (field == null || !field.getContainingType().equals(type)) {
                 throw new FormatException(type.getFullName() + " has no field " + Tokens.excerpt(name));
+            }
             boolean holdsNull = !field.isRepeated()
                     && (JsonForm.isNull(field) || field.toProto().getTypeName().equals(".google.protobuf.Value"));
-            if (member.getValue().isNull() && !holdsNull) continue;
+            if (member.getValue().isNull() && !holdsNull) {
+                continue;
+            }
             GenericDescriptor slot = field.getRealContainingOneof() == null ? field : field.getRealContainingOneof();
             String rival = taken.put(slot, name);
-            if (rival != null)
+            if (rival != null) {
                 throw new FormatException(slot.getFullName() + " is set by both " + Tokens.excerpt(rival) + " and "
                         + Tokens.excerpt(name) + "; remove one");
+            }
             values.put(field, member.getValue());
         }
         for (FieldDescriptor field : layout.required()) {
-            if (!values.containsKey(field))
+            if (!values.containsKey(field)) {
                 throw new FormatException("the value lacks the required field " + field.getFullName());
+            }
         }
-        for (Map.Entry<FieldDescriptor, JsonNode> value : values.entrySet())
+        for (Map.Entry<FieldDescriptor, JsonNode> value : values.entrySet()) {
             field(value.getKey(), value.getValue(), value.getKey(), out);
+        }
     }
 
     private void any(Descriptor any, ObjectNode json, GenericDescriptor place, CodedOutputStream out)
             throws IOException {
-        if (json.isEmpty()) return;
+        if (json.isEmpty()) {
+            return;
+        }
         String url = json.path("@type").asText();
         json.remove("@type");
         out.writeString(1, url);
         Descriptor type = linker.messages().get(url.substring(url.lastIndexOf('/') + 1));
-        if (type != null)
+        if (type != null) {
             out.writeBytes(2, message(type, JsonForm.of(type) == JsonForm.OBJECT ? json : json.path("value"), place));
-        else if (json.size() == 1 && json.has("value")) field(any.findFieldByNumber(2), json.path("value"), place, out);
-        else throw mismatch(place, "a \"@type\" that the schema declares or imports", new TextNode(url));
+        } else if (json.size() == 1 && json.has("value")) {
+            field(any.findFieldByNumber(2), json.path("value"), place, out);
+        } else {
+            throw mismatch(place, "a \"@type\" that the schema declares or imports", new TextNode(url));
+        }
     }
 
     private void field(FieldDescriptor field, JsonNode json, GenericDescriptor place, CodedOutputStream out)
@@ -162,16 +176,23 @@ final class ProtobufEncoder {
         } else if (!field.isRepeated()) {
             ByteString value = bytes(buffer -> value(field, json, place, buffer));
             // An implicit default is left out, as generated code does, so that equal keys have equal bytes.
-            if (!field.hasPresence() && IntStream.range(0, value.size()).allMatch(i -> value.byteAt(i) == 0)) return;
+            if (!field.hasPresence() && IntStream.range(0, value.size()).allMatch(i -> value.byteAt(i) == 0)) {
+                return;
+            }
             out.writeTag(field.getNumber(), field.getLiteType().getWireType());
             out.writeRawBytes(value);
-        } else if (!json.isArray()) throw mismatch(place, "an array", json);
-        else if (field.isPacked() && !json.isEmpty()) {
+        } else if (!json.isArray()) {
+            throw mismatch(place, "an array", json);
+        } else if (field.isPacked() && !json.isEmpty()) {
             out.writeBytes(field.getNumber(), bytes(packed -> {
-                for (JsonNode item : json) value(field, item, place, packed);
+                for (JsonNode item : json) {
+                    value(field, item, place, packed);
+                }
             }));
         } else {
-            for (JsonNode item : json) tagged(field, item, place, out);
+            for (JsonNode item : json) {
+                tagged(field, item, place, out);
+            }
         }
     }
 
@@ -207,8 +228,9 @@ final class ProtobufEncoder {
                 case FIXED64 ->
                     out.writeFixed64NoTag(Long.parseUnsignedLong(integer(json).toString()));
                 case BOOL -> {
-                    if (!json.asText().equals("true") && !json.asText().equals("false"))
+                    if (!json.asText().equals("true") && !json.asText().equals("false")) {
                         throw mismatch(place, "true or false", json);
+                    }
                     out.writeBoolNoTag(json.asBoolean());
                 }
                 case ENUM ->
@@ -232,12 +254,16 @@ final class ProtobufEncoder {
     private static int constant(EnumDescriptor type, JsonNode json) {
         EnumValueDescriptor named = type.findValueByName(json.asText());
         int number = named == null ? integer(json).intValueExact() : named.getNumber();
-        if (type.isClosed() && type.findValueByNumber(number) == null) throw new IllegalArgumentException();
+        if (type.isClosed() && type.findValueByNumber(number) == null) {
+            throw new IllegalArgumentException();
+        }
         return number;
     }
 
     private static BigInteger integer(JsonNode json) {
-        if (!NUMBER.matcher(json.asText()).matches()) throw new NumberFormatException();
+        if (!NUMBER.matcher(json.asText()).matches()) {
+            throw new NumberFormatException();
+        }
         return new BigDecimal(json.asText()).toBigIntegerExact();
     }
 
@@ -246,17 +272,23 @@ final class ProtobufEncoder {
         boolean valid = Double.isFinite(number.doubleValue())
                 ? NUMBER.matcher(json.asText()).matches()
                 : number.toString().equals(json.asText());
-        if (!valid) throw new NumberFormatException();
+        if (!valid) {
+            throw new NumberFormatException();
+        }
         return number;
     }
 
     private static String text(JsonNode json, GenericDescriptor place) {
-        if (json.isTextual()) return json.asText();
+        if (json.isTextual()) {
+            return json.asText();
+        }
         throw mismatch(place, "a string", json);
     }
 
     private static ObjectNode object(JsonNode json, GenericDescriptor place) {
-        if (json instanceof ObjectNode object) return object;
+        if (json instanceof ObjectNode object) {
+            return object;
+        }
         throw mismatch(place, "an object", json);
     }
 

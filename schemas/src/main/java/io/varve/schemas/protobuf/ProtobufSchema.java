@@ -27,7 +27,9 @@ public final class ProtobufSchema implements ParsedSchema {
 
     /** Parses a schema, or throws {@link FormatException}. */
     public static ParsedSchema parse(SchemaSource source) {
-        if (!source.isNew()) return new ProtobufSchema(source);
+        if (!source.isNew()) {
+            return new ProtobufSchema(source);
+        }
         checkSize("the schema", source.text().getBytes(StandardCharsets.UTF_8).length, SchemaLimits.SCHEMA_BYTES);
         // The printed text is what gets stored, so that is what must be valid. A descriptor gets the parser's checks in
         // this way too.
@@ -79,11 +81,15 @@ public final class ProtobufSchema implements ParsedSchema {
     /** Finds a message of this file, with or without its package. */
     private Descriptor message(String name) {
         List<Descriptor> declared = descriptor().getMessageTypes();
-        if (declared.isEmpty()) throw new FormatException("the schema declares no message");
+        if (declared.isEmpty()) {
+            throw new FormatException("the schema declares no message");
+        }
         Descriptor type = name.isEmpty()
                 ? declared.get(0)
                 : linker.messages().get(linker.fullName(name, descriptor().getPackage(), false));
-        if (type != null && isOwn(type)) return type;
+        if (type != null && isOwn(type)) {
+            return type;
+        }
         String names = linker.messages().values().stream()
                 .filter(this::isOwn)
                 .limit(10)
@@ -98,6 +104,8 @@ public final class ProtobufSchema implements ParsedSchema {
     }
 
     static void checkSize(String what, int bytes, int limit) {
-        if (bytes > limit) throw new FormatException(what + " has " + bytes + " bytes, but the limit is " + limit);
+        if (bytes > limit) {
+            throw new FormatException(what + " has " + bytes + " bytes, but the limit is " + limit);
+        }
     }
 }

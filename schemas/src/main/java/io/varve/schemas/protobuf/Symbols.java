@@ -32,19 +32,25 @@ final class Symbols {
     Symbol find(String name, String scope, Set<String> files, boolean extension) {
         Predicate<Kind> wanted = kind -> extension ? kind == Kind.EXTENSION : kind == Kind.MESSAGE || kind == Kind.ENUM;
         int dot = name.indexOf('.');
-        if (dot == 0) return get(name.substring(1), files, wanted);
+        if (dot == 0) {
+            return get(name.substring(1), files, wanted);
+        }
         for (String outer = scope; !outer.isEmpty(); outer = parent(outer)) {
             Symbol first = dot < 0
                     ? get(join(outer, name), files, wanted)
                     : get(join(outer, name.substring(0, dot)), files, kind -> kind != Kind.EXTENSION);
-            if (first != null) return get(join(outer, name), files, wanted);
+            if (first != null) {
+                return get(join(outer, name), files, wanted);
+            }
         }
         return get(name, files, wanted);
     }
 
     private @Nullable Symbol get(String name, Set<String> files, Predicate<Kind> wanted) {
         for (Symbol symbol : byName.getOrDefault(name, List.of())) {
-            if (wanted.test(symbol.kind()) && files.contains(symbol.file())) return symbol;
+            if (wanted.test(symbol.kind()) && files.contains(symbol.file())) {
+                return symbol;
+            }
         }
         return null;
     }

@@ -28,8 +28,9 @@ final class Tokens {
     private int depth;
 
     Tokens(String text, TokenBudget budget) {
-        if (text.lastIndexOf('\0', 3) >= 0)
+        if (text.lastIndexOf('\0', 3) >= 0) {
             throw new FormatException("the schema has zero bytes, as UTF-16 has; save it as UTF-8");
+        }
         this.text = text;
         this.budget = budget;
         blank = BLANK.matcher(text);
@@ -49,10 +50,15 @@ final class Tokens {
         while (true) {
             if (text.startsWith("/*", start)) {
                 int end = text.indexOf("*/", start + 2);
-                if (end < 0) throw error("the comment is not closed");
+                if (end < 0) {
+                    throw error("the comment is not closed");
+                }
                 start = end + 2;
-            } else if (blank.region(start, text.length()).lookingAt()) start = blank.end();
-            else break;
+            } else if (blank.region(start, text.length()).lookingAt()) {
+                start = blank.end();
+            } else {
+                break;
+            }
         }
         token = matcher.region(start, text.length()).lookingAt() ? matcher.group() : "";
         switch (token) {
@@ -62,44 +68,57 @@ final class Tokens {
 
             default -> {}
         }
-        if (depth > SchemaLimits.DEPTH)
+        if (depth > SchemaLimits.DEPTH) {
             throw error("the schema is nested more than " + SchemaLimits.DEPTH + " levels deep");
+        }
         budget.spend(1);
         return consumed;
     }
 
     private int endOfString() {
         for (int i = start + 1; i < text.length() && text.charAt(i) != '\n'; i += text.charAt(i) == '\\' ? 2 : 1) {
-            if (text.charAt(i) == text.charAt(start)) return i + 1;
+            if (text.charAt(i) == text.charAt(start)) {
+                return i + 1;
+            }
         }
         throw error("the string is not closed");
     }
 
     boolean accept(String wanted) {
-        if (!token.equals(wanted)) return false;
+        if (!token.equals(wanted)) {
+            return false;
+        }
         next();
         return true;
     }
 
     void expect(String wanted) {
-        if (!accept(wanted)) throw expected('"' + wanted + '"');
+        if (!accept(wanted)) {
+            throw expected('"' + wanted + '"');
+        }
     }
 
     String word() {
-        if (!WORD.matcher(token).matches()) throw expected("a name");
+        if (!WORD.matcher(token).matches()) {
+            throw expected("a name");
+        }
         return next();
     }
 
     /** Reads a name that may have dots. */
     String name() {
-        if (!atLiteral()) throw expected("a name");
+        if (!atLiteral()) {
+            throw expected("a name");
+        }
         String name = "";
         do {
             name += next();
             budget.spendOn(name);
         } while (name.endsWith(".") ? atLiteral() : token.startsWith("."));
         for (String part : name.substring(name.startsWith(".") ? 1 : 0).split("\\.", -1)) {
-            if (!WORD.matcher(part).matches()) throw error(excerpt(name) + " is not a valid name");
+            if (!WORD.matcher(part).matches()) {
+                throw error(excerpt(name) + " is not a valid name");
+            }
         }
         return name;
     }
@@ -112,7 +131,9 @@ final class Tokens {
     /** Reads a number or a constant, as it is written. */
     String literal() {
         String sign = sign();
-        if (!atLiteral()) throw expected("a value");
+        if (!atLiteral()) {
+            throw expected("a value");
+        }
         budget.spendOn(token);
         return sign + next();
     }
@@ -126,7 +147,9 @@ final class Tokens {
     }
 
     ByteString string() {
-        if (!atString()) throw expected("a string");
+        if (!atString()) {
+            throw expected("a string");
+        }
         ByteString value = ByteString.EMPTY;
         for (; atString(); next()) {
             try {
@@ -141,7 +164,9 @@ final class Tokens {
 
     BigInteger integer() {
         String sign = sign();
-        if (!INTEGER.matcher(token).matches()) throw expected("an integer");
+        if (!INTEGER.matcher(token).matches()) {
+            throw expected("an integer");
+        }
         String digits = next().toLowerCase(Locale.ROOT);
         return digits.startsWith("0x")
                 ? new BigInteger(sign + digits.substring(2), 16)
@@ -150,8 +175,9 @@ final class Tokens {
 
     int integer(int min, int max) {
         BigInteger value = integer();
-        if (value.bitLength() > 31 || value.intValue() < min || value.intValue() > max)
+        if (value.bitLength() > 31 || value.intValue() < min || value.intValue() > max) {
             throw error("the number " + value + " is not between " + min + " and " + max);
+        }
         return value.intValue();
     }
 
@@ -172,12 +198,16 @@ final class Tokens {
 
     /** Returns the string literal for these bytes. */
     static String quote(ByteString bytes) {
-        if (!bytes.isValidUtf8()) return '"' + TextFormat.escapeBytes(bytes) + '"';
+        if (!bytes.isValidUtf8()) {
+            return '"' + TextFormat.escapeBytes(bytes) + '"';
+        }
         var quoted = new StringBuilder("\"");
         bytes.toStringUtf8().chars().forEach(c -> {
-            if (c == '"' || c == '\\' || Character.isISOControl(c))
+            if (c == '"' || c == '\\' || Character.isISOControl(c)) {
                 quoted.append(TextFormat.escapeBytes(ByteString.copyFromUtf8(Character.toString(c))));
-            else quoted.append((char) c);
+            } else {
+                quoted.append((char) c);
+            }
         });
         return quoted.append('"').toString();
     }

@@ -36,8 +36,11 @@ class ProtobufCompatibilityTest {
     void aChangeIsRefusedOnlyIfItBreaksTheReader(String writer, String reader, @Nullable String problem) {
         List<String> problems =
                 parse("message M {" + reader + "}").problemsReading(parse("message M {" + writer + "}"), "v2", "v1");
-        if (problem == null) assertThat(problems).isEmpty();
-        else assertThat(problems).singleElement().asString().contains(problem);
+        if (problem == null) {
+            assertThat(problems).isEmpty();
+        } else {
+            assertThat(problems).singleElement().asString().contains(problem);
+        }
     }
 
     @Test

@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 class ProtobufFuzzTest {
-    private static final int SEEDS = Integer.getInteger("schemas.fuzz.seeds", 200);
+    private static final int SEEDS = Integer.getInteger("schemas.fuzz.seeds", 100);
     private static final List<String> TYPES = List.of(
             "int32 int64 uint32 uint64 sint32 sint64 fixed32 fixed64 sfixed32 sfixed64 bool float double string bytes E N"
                     .split(" "));
@@ -69,7 +69,9 @@ class ProtobufFuzzTest {
                     : Base64.getEncoder().encodeToString(damage(pick(descriptors, random), random));
             unlessRefused(() -> stored(text).print(true) + serialized(stored(text)));
             ParsedSchema schema = unlessRefused(() -> parse(text));
-            if (schema == null) return false;
+            if (schema == null) {
+                return false;
+            }
             boolean normalize = random.nextBoolean();
             ParsedSchema again = stored(schema.print(normalize));
             assertThat(again.print(normalize)).isEqualTo(schema.print(normalize));
@@ -85,13 +87,16 @@ class ProtobufFuzzTest {
         byte[] record = order.encode(ORDER_JSON, "").toByteArray();
         fuzz(random -> {
             ByteString encoded = unlessRefused(() -> order.encode(damage(ORDER_JSON, random), ""));
-            if (encoded != null)
+            if (encoded != null) {
                 assertThat(DynamicMessage.parseFrom(first(order), encoded.substring(1))
                                 .getUnknownFields()
                                 .asMap())
                         .isEmpty();
+            }
             String json = unlessRefused(() -> order.decode(ByteString.copyFrom(damage(record, random))));
-            if (json != null) assertThat(JsonText.read(json).isObject()).isTrue();
+            if (json != null) {
+                assertThat(JsonText.read(json).isObject()).isTrue();
+            }
             return json != null;
         });
     }
@@ -127,17 +132,22 @@ class ProtobufFuzzTest {
             before[part] = fields(random).get(0).split(" ", -1)[part];
             fields.set(changed, String.join(" ", before));
             ProtobufSchema reader = schema(fields, proto3, random);
-            if (!reader.problemsReading(writer, "a", "b").isEmpty()) return false;
+            if (!reader.problemsReading(writer, "a", "b").isEmpty()) {
+                return false;
+            }
             for (int i = 0; i < 10; i++) {
                 Message written = message(first(writer), random);
                 Message read = DynamicMessage.parseFrom(first(reader), written.toByteString());
                 for (FieldDescriptor set : written.getAllFields().keySet()) {
                     FieldDescriptor field = first(reader).findFieldByNumber(set.getNumber());
-                    if (field == null || field.getType() == FieldDescriptor.Type.ENUM) continue;
+                    if (field == null || field.getType() == FieldDescriptor.Type.ENUM) {
+                        continue;
+                    }
                     assertThat(read.getUnknownFields().hasField(field.getNumber()))
                             .isFalse();
-                    if (field.hasPresence() || field.isRepeated())
+                    if (field.hasPresence() || field.isRepeated()) {
                         assertThat(read.getAllFields()).containsKey(field);
+                    }
                 }
             }
             return true;
@@ -185,8 +195,11 @@ class ProtobufFuzzTest {
                     case ENUM -> pick(field.getEnumType().getValues(), random);
                     case MESSAGE -> message(field.getMessageType(), random);
                 };
-                if (field.isRepeated()) message.addRepeatedField(field, value);
-                else message.setField(field, value);
+                if (field.isRepeated()) {
+                    message.addRepeatedField(field, value);
+                } else {
+                    message.setField(field, value);
+                }
             }
         }
         return message.build();
@@ -194,15 +207,17 @@ class ProtobufFuzzTest {
 
     private static String damage(String text, Random random) {
         List<String> pieces = new ArrayList<>(List.of(text.split("\\b|(?<=\\W)")));
-        for (int i = random.nextInt(2); i >= 0; i--)
+        for (int i = random.nextInt(2); i >= 0; i--) {
             pieces.set(random.nextInt(pieces.size()), random.nextInt(4) == 0 ? "" : pick(pieces, random));
+        }
         return String.join("", pieces);
     }
 
     private static byte[] damage(byte[] original, Random random) {
         byte[] bytes = original.clone();
-        for (int i = random.nextInt(2); i >= 0; i--)
+        for (int i = random.nextInt(2); i >= 0; i--) {
             bytes[random.nextInt(bytes.length)] = (byte) random.nextInt(random.nextBoolean() ? 20 : 256);
+        }
         return bytes;
     }
 

@@ -86,9 +86,10 @@ class ProtobufRecordsTest {
     @Test
     void nestingAndAmplificationAreBounded() {
         ByteString nested = ByteString.EMPTY;
-        for (int i = 0; i < 1000; i++)
+        for (int i = 0; i < 1000; i++) {
             nested = com.google.protobuf.BytesValue.of(nested.concat(ByteString.fromHex("3002")))
                     .toByteString();
+        }
         ByteString deep = indexed(nested);
         assertRefused(() -> order.decode(deep), "more than 64 levels");
         assertRefused(

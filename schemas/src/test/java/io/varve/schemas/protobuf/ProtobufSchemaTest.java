@@ -60,8 +60,12 @@ class ProtobufSchemaTest {
     private static Message comparable(byte[] file) throws IOException {
         return Linker.rewrite(
                 FileDescriptorProto.parseFrom(file).toBuilder().clearName().build(), "", (declaration, name) -> {
-                    if (declaration instanceof FieldDescriptorProto.Builder field) field.clearJsonName();
-                    if (declaration instanceof MethodDescriptorProto.Builder method) method.getOptionsBuilder();
+                    if (declaration instanceof FieldDescriptorProto.Builder field) {
+                        field.clearJsonName();
+                    }
+                    if (declaration instanceof MethodDescriptorProto.Builder method) {
+                        method.getOptionsBuilder();
+                    }
                 });
     }
 
@@ -185,5 +189,6 @@ class ProtobufSchemaTest {
         assertRefused(() -> stored("option (a) = " + "{a ".repeat(40_000)), "more than 64 levels");
         assertRefused(() -> stored("message " + "M".repeat(100_000) + "{}"), "the limit is 512");
         assertRefused(() -> stored(";".repeat(300_000)), "more than 200000 tokens");
+        assertRefused(() -> stored("package a" + ".a".repeat(32) + ";"), "more than 32 parts");
     }
 }

@@ -63,10 +63,10 @@ final class Protos {
               repeated bool flags = 6 [packed = true];
               enum Kind { option allow_alias = true; B = 2; A = 1; ALSO = 1; }
               extensions 100 to max, 50;
-              extend google.protobuf.FieldOptions { repeated sint32 levels = 50001; }
+              extend google.protobuf.FieldOptions { repeated sint32 levels = 61001; }
             }
             extend Rule { optional float ratio = 100; }
-            extend google.protobuf.MessageOptions { optional Rule rule = 50000; }
+            extend google.protobuf.MessageOptions { optional Rule rule = 61000; }
             """;
 
     private Protos() {}
