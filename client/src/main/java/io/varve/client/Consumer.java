@@ -128,6 +128,8 @@ public interface Consumer<K, V> extends AutoCloseable {
      * @throws io.varve.client.errors.UnknownTopicOrPartitionException if an assigned partition does not exist
      * @throws io.varve.client.errors.CorruptRecordException if a batch is corrupt; the message names its offset
      * @throws io.varve.client.errors.SerializationException if a key or value cannot be deserialized
+     * @throws io.varve.client.errors.SchemaRegistryUnavailableException if a serde cannot fetch a schema; the next poll
+     *     tries the same record again
      * @throws io.varve.client.errors.NoOffsetForPartitionException if a partition has neither a position nor a
      *     committed offset, and {@link ConsumerBuilder#startFrom} is {@link Start#NONE}
      * @throws VarveException if the consumer cannot join its group; the next poll tries again

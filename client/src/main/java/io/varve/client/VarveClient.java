@@ -6,6 +6,7 @@ import io.varve.client.internal.ClientSettings;
 import io.varve.client.internal.Libraries;
 import io.varve.client.internal.NodeAddress;
 import io.varve.client.internal.admin.GrpcAdmin;
+import io.varve.client.internal.admin.GrpcSchemaRegistry;
 import io.varve.client.internal.send.StreamProducer;
 import java.time.Duration;
 import java.util.Arrays;
@@ -72,6 +73,11 @@ public final class VarveClient implements AutoCloseable {
     /** Returns the administrative client. Every call returns the same instance. */
     public Admin admin() {
         return admin;
+    }
+
+    /** Returns the cluster's schema registry, which uses this client's connections and credentials. */
+    public SchemaRegistry schemaRegistry() {
+        return new GrpcSchemaRegistry(context);
     }
 
     /**

@@ -12,6 +12,7 @@ import io.varve.client.errors.CorruptRecordException;
 import io.varve.client.errors.NetworkException;
 import io.varve.client.errors.NoOffsetForPartitionException;
 import io.varve.client.errors.OffsetOutOfRangeException;
+import io.varve.client.errors.SchemaRegistryUnavailableException;
 import io.varve.client.errors.SerializationException;
 import io.varve.client.errors.UnknownTopicOrPartitionException;
 import io.varve.client.errors.WakeupException;
@@ -331,6 +332,19 @@ class ConsumerTest extends NodeFixture {
                     .hasMessageContaining("offset 1");
             c.seek(T0, 2);
             assertThat(read(c, 1)).containsExactly("v2");
+        }
+    }
+
+    @Test
+    void shouldResumeAtTheSameRecordAfterARegistryOutage() {
+        fill(0, 3, 3);
+        try (Consumer<String, String> c = client.consumer(Serde.string(), NumberedValues.withRegistryOutage())
+                .startFrom(Start.EARLIEST)
+                .build()) {
+            c.assign(List.of(T0));
+            assertThat(read(c, 1)).containsExactly("v0");
+            assertThatThrownBy(() -> c.poll(LONG)).isInstanceOf(SchemaRegistryUnavailableException.class);
+            assertThat(read(c, 2)).containsExactly("v1", "v2");
         }
     }
 

@@ -188,6 +188,21 @@ class ListenTest extends GroupFixture {
     }
 
     @Test
+    void shouldSkipNothingDuringARegistryOutage() {
+        send(0, 0, 3);
+        try (Subscription s = client.consumer(Serde.string(), NumberedValues.withRegistryOutage())
+                .group("g")
+                .startFrom(Start.EARLIEST)
+                .listen(
+                        "t",
+                        r -> {},
+                        SOON.onError(Retry.exponential(5, Duration.ofMinutes(1)).thenSkip()))) {
+            awaitCommitted(T0, 3);
+            await().until(() -> s.stats().equals(new SubscriptionStats(3, 0, 0, 0, 0)));
+        }
+    }
+
+    @Test
     void shouldPauseDrainAndGoOn() {
         send(0, 0, 100);
         AtomicInteger seen = new AtomicInteger();

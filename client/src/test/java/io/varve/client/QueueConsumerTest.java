@@ -174,6 +174,19 @@ class QueueConsumerTest extends GroupFixture {
     }
 
     @Test
+    void shouldCountNoFailedDeliveryDuringARegistryOutage() {
+        send(0, "v1", "v2");
+        try (var consumer = client.queueConsumer(Serde.string(), NumberedValues.withRegistryOutage())
+                .group("q")
+                .topics("t")
+                .build()) {
+            assertThat(consumer.receive(10, LONG)).isNotEmpty();
+            until(() -> !acks(AckAction.ACK_ACTION_RETURN).isEmpty());
+        }
+        assertThat(count(entry -> entry.isDone || entry.failures > 0)).isZero();
+    }
+
+    @Test
     void shouldRejectTheRecordsOfADamagedBatchAndDeliverTheOthers() {
         send(0, "a", "b", "c");
         byte[] damaged = cluster.topic("t").log(0).batch(1);

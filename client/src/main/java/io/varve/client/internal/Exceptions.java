@@ -51,6 +51,7 @@ import io.varve.client.errors.OutOfOrderSequenceException;
 import io.varve.client.errors.ProducerFencedException;
 import io.varve.client.errors.QuorumUnavailableException;
 import io.varve.client.errors.RecordTooLargeException;
+import io.varve.client.errors.SchemaRegistryUnavailableException;
 import io.varve.client.errors.SerializationException;
 import io.varve.client.errors.StaleMemberEpochException;
 import io.varve.client.errors.StorageException;
@@ -147,6 +148,8 @@ public final class Exceptions {
             Map.entry("OFFSET_MISMATCH", OffsetMismatchException::new),
             Map.entry("INVALID_RECORD_STATE", InvalidRecordStateException::new),
             Map.entry("NO_OFFSET_FOR_PARTITION", NoOffsetForPartitionException::new),
+            Map.entry("SUBJECT_AUTHORIZATION_FAILED", AuthorizationException::new),
+            Map.entry("SCHEMA_REGISTRY_UNAVAILABLE", SchemaRegistryUnavailableException::new),
             Map.entry("SERIALIZATION", SerializationException::new));
 
     private Exceptions() {}

@@ -85,6 +85,12 @@ final class FetchedBatches {
         }
     }
 
+    /** Makes {@link #current} begin the open batch again. */
+    void reopen() {
+        nextAt = openAt;
+        reader = null;
+    }
+
     private boolean isAbortMarker(int at) {
         try {
             TransactionMarker marker = TransactionMarker.decode(bytes, at);

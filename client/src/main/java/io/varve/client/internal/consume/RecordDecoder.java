@@ -9,6 +9,7 @@ import io.varve.client.Header;
 import io.varve.client.Outcome;
 import io.varve.client.Serde;
 import io.varve.client.TopicPartition;
+import io.varve.client.errors.SchemaRegistryUnavailableException;
 import io.varve.record.BatchReader;
 import io.varve.record.InvalidBatchException;
 import io.varve.record.LogRecord;
@@ -52,6 +53,9 @@ public final class RecordDecoder<K, V> {
                 taken.put(cursor.partition, records);
                 left -= records.size();
             }
+            if (cursor.failure != null && !cursor.stuck) {
+                break; // Each further partition could wait for the registry as long.
+            }
         }
         counts.records.add(max - left);
         return new ConsumerRecords<>(taken);
@@ -85,6 +89,10 @@ public final class RecordDecoder<K, V> {
             } catch (InvalidBatchException e) {
                 cursor.fail(damaged(cursor, head.baseOffset(), e), true);
                 return;
+            } catch (SchemaRegistryUnavailableException e) {
+                head.reopen();
+                cursor.fail(e.details(), false);
+                return;
             } catch (NotDecoded e) {
                 // Thrown by poll as often as it is called: a record is not lost because its serde failed.
                 cursor.fail(e.details, true);
@@ -96,6 +104,8 @@ public final class RecordDecoder<K, V> {
     private ConsumerRecord<K, V> decode(TopicPartition partition, LogRecord record, int leaderEpoch) throws NotDecoded {
         try {
             return decode(partition.topic(), partition.partition(), record, leaderEpoch, keySerde, valueSerde);
+        } catch (SchemaRegistryUnavailableException e) {
+            throw e;
         } catch (RuntimeException e) {
             throw new NotDecoded(new ErrorDetails(
                     ErrorCode.INVALID_ARGUMENT,

@@ -7,6 +7,7 @@ import io.varve.client.RecordListener;
 import io.varve.client.Retry;
 import io.varve.client.Serde;
 import io.varve.client.SubscriptionStats;
+import io.varve.client.errors.SchemaRegistryUnavailableException;
 import io.varve.client.errors.SerializationException;
 import io.varve.client.internal.Backoff;
 import io.varve.client.internal.Errors;
@@ -20,6 +21,7 @@ public final class ListenerInvoker<K, V> {
     private static final Logger log = LoggerFactory.getLogger(ListenerInvoker.class);
     private static final long MAX_PAUSE_NANOS = 60_000_000_000L;
     private static final long DEAD_LETTER_PAUSE_NANOS = 1_000_000_000;
+    private static final long REGISTRY_PAUSE_NANOS = 500_000_000;
 
     private final Serde<K> keySerde;
     private final Serde<V> valueSerde;
@@ -100,7 +102,11 @@ public final class ListenerInvoker<K, V> {
 
         private long handle() {
             try {
-                listener.onRecord(decoded());
+                ConsumerRecord<K, V> decoded = decoded();
+                if (decoded == null) {
+                    return REGISTRY_PAUSE_NANOS;
+                }
+                listener.onRecord(decoded);
                 done.increment();
                 progress.done(record.offset());
                 return FINISHED;
@@ -157,7 +163,8 @@ public final class ListenerInvoker<K, V> {
             return record.topicPartition() + " offset " + record.offset();
         }
 
-        private ConsumerRecord<K, V> decoded() {
+        /** Returns null while the schema registry is unavailable, which does not count as an attempt. */
+        private @Nullable ConsumerRecord<K, V> decoded() {
             byte[] key = record.key();
             byte[] value = record.value();
             try {
@@ -170,6 +177,9 @@ public final class ListenerInvoker<K, V> {
                         key == null ? null : keySerde.deserialize(record.topic(), key),
                         value == null ? null : valueSerde.deserialize(record.topic(), value),
                         record.headers());
+            } catch (SchemaRegistryUnavailableException e) {
+                log.warn("the record at {} waits for the schema registry: {}", place(), e.getMessage());
+                return null;
             } catch (RuntimeException e) {
                 throw new SerializationException(Errors.local(
                         ErrorCode.INVALID_ARGUMENT,

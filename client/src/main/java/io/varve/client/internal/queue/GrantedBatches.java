@@ -3,6 +3,7 @@ package io.varve.client.internal.queue;
 
 import io.varve.client.ConsumerRecord;
 import io.varve.client.Serde;
+import io.varve.client.errors.SchemaRegistryUnavailableException;
 import io.varve.client.internal.Connections;
 import io.varve.client.internal.consume.RecordDecoder;
 import io.varve.client.internal.worker.Job;
@@ -39,12 +40,16 @@ final class GrantedBatches {
     static final class UnreadableException extends Exception {
         private static final long serialVersionUID = 1L;
 
-        /** How the record is settled. It is returned only if this process is at fault, and the worker must end. */
+        /** How the record is settled. It is returned if the schema registry or this process is at fault. */
         final AckAction action;
 
         UnreadableException(AckAction action, String message, @Nullable Throwable cause) {
             super(message, cause, false, false);
             this.action = action;
+        }
+
+        boolean isRegistryOutage() {
+            return getCause() instanceof SchemaRegistryUnavailableException;
         }
     }
 
@@ -71,6 +76,9 @@ final class GrantedBatches {
         try {
             return RecordDecoder.decode(
                     job.topic(), job.partition(), record, all.leaderEpochs[job.index()], keySerde, valueSerde);
+        } catch (SchemaRegistryUnavailableException e) {
+            throw new UnreadableException(
+                    AckAction.ACK_ACTION_RETURN, e.details().message(), e);
         } catch (RuntimeException e) {
             // The serde may be at fault, and then rejecting would discard every record.
             throw new UnreadableException(

@@ -11,6 +11,7 @@ import io.varve.client.internal.QueueConsumerSettings;
 import io.varve.client.internal.worker.Job;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
@@ -46,11 +47,17 @@ public final class QueueReceiver<K, V> implements QueueConsumer<K, V> {
         List<Delivery<K, V>> deliveries = new ArrayList<>();
         List<Job> jobs = take(max, deadline, true);
         while (!jobs.isEmpty()) {
-            for (Job job : jobs) {
+            for (Iterator<Job> rest = jobs.iterator(); rest.hasNext(); ) {
+                Job job = rest.next();
                 try {
                     deliveries.add(new QueueDelivery<>(worker, job, GrantedBatches.decode(job, keySerde, valueSerde)));
                 } catch (GrantedBatches.UnreadableException e) {
                     worker.event((core, now) -> worker.settleUnreadable(job, e, now));
+                    if (e.isRegistryOutage()) { // Waiting for the registry once for each record would outlast their
+                        // locks.
+                        worker.event(
+                                (core, now) -> rest.forEachRemaining(other -> worker.settleUnreadable(other, e, now)));
+                    }
                 }
             }
             jobs = deliveries.isEmpty() && worker.now() < deadline ? take(max, deadline, false) : List.of();

@@ -204,7 +204,9 @@ final class Worker implements Cluster.News {
     /** Settles a record that the application cannot be given. Needs the lock. */
     void settleUnreadable(Job job, GrantedBatches.UnreadableException failure, long now) {
         String reason = String.valueOf(failure.getMessage());
-        if (failure.action == AckAction.ACK_ACTION_RETURN) {
+        if (failure.isRegistryOutage()) {
+            warn(job + " is returned: " + reason);
+        } else if (failure.action == AckAction.ACK_ACTION_RETURN) {
             core.fail(new ErrorDetails(
                     ErrorCode.INTERNAL,
                     "UNKNOWN_SERVER_ERROR",

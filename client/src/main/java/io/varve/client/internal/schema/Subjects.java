@@ -1,0 +1,48 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.client.internal.schema;
+
+import io.varve.client.ErrorCode;
+import io.varve.client.ErrorDetails;
+import io.varve.client.Outcome;
+import io.varve.client.SchemaRegistry;
+import io.varve.client.errors.SchemaRegistryUnavailableException;
+import io.varve.client.internal.ClientContext;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.UnaryOperator;
+
+/** How the serdes use the registry. */
+public record Subjects(SchemaRegistry registry, UnaryOperator<String> subjectOfTopic, boolean autoRegister) {
+    private static final long FAILURE_PAUSE_NANOS = 250_000_000;
+
+    int id(String topic, SchemaRegistry.Definition schema) {
+        return version(subjectOfTopic.apply(topic), schema).id();
+    }
+
+    SchemaRegistry.Version version(String subject, SchemaRegistry.Definition schema) {
+        return autoRegister ? registry.register(subject, schema) : registry.lookup(subject, schema);
+    }
+
+    /** Only an id that the registry denies is the record's fault (R4). Any other failure would make a dead letter of every record. */
+    SchemaRegistry.Definition writerSchema(int id) {
+        try {
+            return registry.schema(id);
+        } catch (RuntimeException e) {
+            ErrorDetails failure = ClientContext.asVarveException(e).details();
+            if (failure.reason().equals("SCHEMA_NOT_FOUND")) {
+                throw WireFormat.invalid(
+                        "schema " + id + " does not exist, or this client may read none of its subjects", e);
+            }
+            // A poll loop or a queue's worker tries again at once, and some refusals take no time.
+            LockSupport.parkNanos(FAILURE_PAUSE_NANOS);
+            throw new SchemaRegistryUnavailableException(new ErrorDetails(
+                    ErrorCode.UNAVAILABLE,
+                    "SCHEMA_REGISTRY_UNAVAILABLE",
+                    "schema " + id + " could not be fetched: " + e.getMessage(),
+                    failure.hint(),
+                    true,
+                    Outcome.NOT_APPLIED,
+                    failure.metadata(),
+                    e));
+        }
+    }
+}
