@@ -82,9 +82,22 @@ public final class Authentication {
      *
      * @param isLocal whether the client runs on this machine
      * @param tls null for plaintext
+     * @param takesPlainPasswords whether the operator allows passwords and tokens without TLS from other machines
      */
     public record HttpConnection(
-            Origin origin, boolean isLocal, @Nullable SSLSession tls, boolean requiresLogin) {}
+            Origin origin,
+            boolean isLocal,
+            @Nullable SSLSession tls,
+            boolean requiresLogin,
+            boolean takesPlainPasswords) {
+        public HttpConnection(Origin origin, boolean isLocal, @Nullable SSLSession tls, boolean requiresLogin) {
+            this(origin, isLocal, tls, requiresLogin, false);
+        }
+
+        private boolean takesSecrets() {
+            return tls != null || isLocal || takesPlainPasswords;
+        }
+    }
 
     public Caller anonymous(Origin origin) {
         return new Caller(control, Credential.of(ClientPrincipal.ANONYMOUS), origin);
@@ -266,14 +279,11 @@ public final class Authentication {
                     "use the scheme Basic, or the scheme Varve with a token from LoginService");
         }
         return singleSignOn.byAccessToken(
-                token,
-                connection.origin(),
-                connection.tls() != null || connection.isLocal(),
-                ErrorReason.ERROR_REASON_LOGIN_EXPIRED);
+                token, connection.origin(), connection.takesSecrets(), ErrorReason.ERROR_REASON_LOGIN_EXPIRED);
     }
 
     private CompletableFuture<Caller> byBasic(String value, HttpConnection connection) {
-        if (connection.tls() == null && !connection.isLocal()) {
+        if (!connection.takesSecrets()) {
             throw refused(
                     "the password was sent over an unencrypted connection, and was not checked",
                     "use a listener with TLS, and change the password");

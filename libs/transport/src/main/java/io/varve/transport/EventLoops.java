@@ -59,6 +59,11 @@ public final class EventLoops implements AutoCloseable {
                 nativeTransport);
     }
 
+    /** Returns a view with one of the I/O threads, for a server whose connections share state. It must not be closed. */
+    public EventLoops oneWorker() {
+        return new EventLoops(boss, workers.next(), nativeTransport);
+    }
+
     EventLoopGroup boss() {
         return boss;
     }

@@ -34,6 +34,16 @@ public final class HttpCall {
         return Objects.requireNonNullElse(target.getPath(), "");
     }
 
+    /** Returns the path with its percent escapes. */
+    public String rawPath() {
+        return Objects.requireNonNullElse(target.getRawPath(), "");
+    }
+
+    /** Returns the query with its percent escapes; empty if there is none. */
+    public String rawQuery() {
+        return Objects.requireNonNullElse(target.getRawQuery(), "");
+    }
+
     public @Nullable String query() {
         return target.getQuery();
     }

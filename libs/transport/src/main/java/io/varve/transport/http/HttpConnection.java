@@ -165,7 +165,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
         try {
             call = new HttpCall(
                     head,
-                    (InetSocketAddress) channel.remoteAddress(),
+                    SocketServer.client(channel),
                     (InetSocketAddress) channel.localAddress(),
                     tls == null ? null : tls.engine().getSession());
         } catch (IllegalArgumentException e) {

@@ -13,4 +13,6 @@ import java.time.Duration;
  */
 record HttpLimits(int connections, int bufferedBytes, Duration transferTimeout, Duration idleTimeout) {
     static final HttpLimits DEFAULT = new HttpLimits(256, 16 << 20, Duration.ofSeconds(10), Duration.ofSeconds(30));
+    /** For a listener of applications, of which there are more than of browsers and probes. */
+    static final HttpLimits LISTENER = new HttpLimits(512, 8 << 20, Duration.ofSeconds(10), Duration.ofSeconds(60));
 }

@@ -11,20 +11,19 @@ import java.net.InetSocketAddress;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Serves HTTP/1.0 and HTTP/1.1 on an event loop of its own, so that it answers however busy the other listeners are. No thread waits for a
- * client, and no client's name is looked up. <i>Thread-safe.</i>
+ * Serves HTTP/1.0 and HTTP/1.1 on one event loop. No thread waits for a client, and no client's name is looked up. <i>Thread-safe.</i>
  */
 public final class HttpServer implements AutoCloseable {
-    private final EventLoops loops;
+    private final Runnable closeLoops;
     private final SocketServer socket;
 
-    private HttpServer(EventLoops loops, SocketServer socket) {
-        this.loops = loops;
+    private HttpServer(Runnable closeLoops, SocketServer socket) {
+        this.closeLoops = closeLoops;
         this.socket = socket;
     }
 
     /**
-     * Listens from now on.
+     * Listens from now on, on an event loop of its own, so that it answers however busy the other listeners are.
      *
      * @param certificate null for no TLS
      * @throws IOException if the address cannot be bound
@@ -38,18 +37,30 @@ public final class HttpServer implements AutoCloseable {
             InetSocketAddress bind, @Nullable ServerCertificate certificate, HttpHandler handler, HttpLimits limits)
             throws IOException {
         EventLoops loops = EventLoops.open("http", 1);
-        HttpConnections all = new HttpConnections(limits);
         try {
             return new HttpServer(
-                    loops,
-                    SocketServer.start(
-                            loops,
-                            new ListenerSocket(bind, certificate, ConnectionLimit.none()),
-                            channel -> new HttpConnection(channel, handler, all, limits).start()));
+                    loops::close,
+                    listen(new ListenerSocket(bind, certificate, ConnectionLimit.none()), loops, handler, limits));
         } catch (IOException | RuntimeException e) {
             loops.close();
             throw e;
         }
+    }
+
+    /** Listens from now on, on one of the given event loops, so that it needs no thread. */
+    public static HttpServer start(ListenerSocket socket, EventLoops shared, HttpHandler handler) throws IOException {
+        return new HttpServer(() -> {}, listen(socket, shared.oneWorker(), handler, HttpLimits.LISTENER));
+    }
+
+    private static SocketServer listen(ListenerSocket socket, EventLoops loop, HttpHandler handler, HttpLimits limits)
+            throws IOException {
+        HttpConnections all = new HttpConnections(limits);
+        return SocketServer.start(loop, socket, channel -> new HttpConnection(channel, handler, all, limits).start());
+    }
+
+    /** Accepts no more connections. */
+    public void drain() {
+        socket.drain();
     }
 
     public int port() {
@@ -59,6 +70,6 @@ public final class HttpServer implements AutoCloseable {
     @Override
     public void close() {
         socket.close();
-        loops.close();
+        closeLoops.run();
     }
 }
