@@ -1,0 +1,223 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.schemas.core;
+
+import io.varve.broker.error.BrokerException;
+import io.varve.proto.v1.CheckSchemaRequest;
+import io.varve.proto.v1.CheckSchemaResponse;
+import io.varve.proto.v1.Compatibility;
+import io.varve.proto.v1.DescribeSubjectRequest;
+import io.varve.proto.v1.DescribeSubjectResponse;
+import io.varve.proto.v1.DiffSchemaVersionsRequest;
+import io.varve.proto.v1.DiffSchemaVersionsResponse;
+import io.varve.proto.v1.ErrorReason;
+import io.varve.proto.v1.GetSchemaRequest;
+import io.varve.proto.v1.GetSchemaResponse;
+import io.varve.proto.v1.GetSchemaVersionRequest;
+import io.varve.proto.v1.GetSchemaVersionResponse;
+import io.varve.proto.v1.ListReferencingSchemasRequest;
+import io.varve.proto.v1.ListReferencingSchemasResponse;
+import io.varve.proto.v1.ListSchemasRequest;
+import io.varve.proto.v1.ListSchemasResponse;
+import io.varve.proto.v1.ListSubjectsRequest;
+import io.varve.proto.v1.ListSubjectsResponse;
+import io.varve.proto.v1.LookupSchemaRequest;
+import io.varve.proto.v1.LookupSchemaResponse;
+import io.varve.proto.v1.Schema;
+import io.varve.proto.v1.SchemaConfig;
+import io.varve.proto.v1.SchemaTextFormat;
+import io.varve.proto.v1.SubjectListing;
+import io.varve.schemas.format.FormatException;
+import io.varve.schemas.format.ParsedSchema;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+
+/**
+ * Answers the reads of {@code schema.proto} from one state. A method throws {@link FormatException} for a schema that cannot be parsed.
+ *
+ * @param isVisible filters the subjects in lists and in lookups by id
+ */
+public record Queries(RegistryState state, SchemaParser parser, Predicate<String> isVisible) {
+    private static final int LISTED_BYTES_MAX = 8 << 20;
+
+    public ListSubjectsResponse listSubjects(ListSubjectsRequest request) {
+        var response = ListSubjectsResponse.newBuilder();
+        subjects(request.getPrefix(), request.getAfter(), request.getIncludeDeleted())
+                .limit(limit(request.getLimit()))
+                .forEach(versions -> {
+                    Version latest = versions.get(versions.size() - 1);
+                    SchemaConfig config = state.effectiveConfig(latest.subject());
+                    response.addSubjects(SubjectListing.newBuilder()
+                            .setSubject(latest.subject())
+                            .setType(latest.schema().getType())
+                            .setLatestVersion(latest.number())
+                            .setLatestId(latest.id())
+                            .setVersions(versions.size())
+                            .setCompatibility(config.getCompatibility())
+                            .setMode(config.getMode())
+                            .setDeleted(versions.stream().allMatch(Version::isDeleted)));
+                });
+        return response.build();
+    }
+
+    public ListSchemasResponse listSchemas(ListSchemasRequest request) {
+        List<Version> found = subjects(request.getPrefix(), "", request.getIncludeDeleted())
+                .flatMap(versions ->
+                        request.getLatestOnly() ? Stream.of(versions.get(versions.size() - 1)) : versions.stream())
+                .skip(Math.max(0, request.getOffset()))
+                .limit(limit(request.getLimit()))
+                .toList();
+        long bytes = found.stream().mapToLong(Version::heapBytes).sum();
+        if (bytes > LISTED_BYTES_MAX) {
+            throw new BrokerException(
+                    ErrorReason.ERROR_REASON_INVALID_REQUEST,
+                    "the %d versions take %d bytes, and the limit of one response is %d"
+                            .formatted(found.size(), bytes, LISTED_BYTES_MAX),
+                    "request them in pages, with offset and limit");
+        }
+        var response = ListSchemasResponse.newBuilder();
+        found.forEach(version -> response.addVersions(version.describe().setSchema(version.schema())));
+        return response.build();
+    }
+
+    private Stream<List<Version>> subjects(String prefix, String after, boolean includeDeleted) {
+        return state.versions()
+                .subjects(after.compareTo(prefix) > 0 ? after : prefix)
+                .takeWhile(subject -> subject.startsWith(prefix))
+                .filter(subject -> !subject.equals(after) && isVisible.test(subject))
+                .map(subject -> state.versions().of(subject, includeDeleted))
+                .filter(versions -> !versions.isEmpty());
+    }
+
+    private static long limit(int requested) {
+        return requested > 0 ? requested : Integer.MAX_VALUE;
+    }
+
+    public DescribeSubjectResponse describeSubject(DescribeSubjectRequest request) {
+        var response = DescribeSubjectResponse.newBuilder();
+        for (Version version : state.versions().require(request.getSubject(), request.getIncludeDeleted())) {
+            response.addVersions(version.describe()
+                    .setSchema(Schema.newBuilder().setType(version.schema().getType())));
+        }
+        return response.build();
+    }
+
+    public GetSchemaVersionResponse getVersion(GetSchemaVersionRequest request) {
+        Version found =
+                state.versions().require(request.getSubject(), request.getVersion(), request.getIncludeDeleted());
+        return GetSchemaVersionResponse.newBuilder()
+                .setVersion(found.describe().setSchema(schema(found, request.getFormat())))
+                .build();
+    }
+
+    /** Returns a visible version with this id; that of the given subject if it has one. */
+    public Optional<Version> find(int id, String subject) {
+        boolean prefersSubject =
+                !subject.isEmpty() && state.versions().contains(subject, id) && isVisible.test(subject);
+        return state.versions()
+                .withId(id)
+                .filter(each -> prefersSubject ? each.subject().equals(subject) : isVisible.test(each.subject()))
+                .findFirst();
+    }
+
+    static BrokerException unknownId(int id) {
+        return SchemaError.SCHEMA_NOT_FOUND.exception(
+                "Schema " + id + " not found", "check that it is registered, and that you may read its subject");
+    }
+
+    public GetSchemaResponse getSchema(GetSchemaRequest request) {
+        Version found = find(request.getId(), request.getSubject()).orElseThrow(() -> unknownId(request.getId()));
+        var response = GetSchemaResponse.newBuilder()
+                .setSchema(schema(found, request.getFormat()))
+                .setMaxId(state.maxId());
+        if (request.getIncludeVersions()) {
+            state.versions()
+                    .withId(found.id())
+                    .filter(each -> isVisible.test(each.subject()))
+                    .forEach(each -> response.addVersions(each.describe()));
+        }
+        return response.build();
+    }
+
+    public ListReferencingSchemasResponse listReferencing(ListReferencingSchemasRequest request) {
+        Version target =
+                state.versions().require(request.getSubject(), request.getVersion(), request.getVersion() != 0);
+        return ListReferencingSchemasResponse.newBuilder()
+                .addAllIds(state.versions()
+                        .all()
+                        .filter(each -> !each.isDeleted() && each.refersTo(target) && isVisible.test(each.subject()))
+                        .map(Version::id)
+                        .distinct()
+                        .sorted()
+                        .toList())
+                .build();
+    }
+
+    public LookupSchemaResponse lookup(LookupSchemaRequest request) {
+        List<Version> versions = state.versions().require(request.getSubject(), request.getIncludeDeleted());
+        var candidate = new Candidate(state, parser, request.getSubject(), request.getSchema(), request.getNormalize());
+        Version found = candidate
+                .findIn(versions)
+                .orElseThrow(() -> SchemaError.SCHEMA_NOT_FOUND.exception(
+                        "Schema not found", "register it under " + RegistryState.scope(request.getSubject())));
+        return LookupSchemaResponse.newBuilder()
+                .setVersion(found.describe().setSchema(schema(found, request.getFormat())))
+                .build();
+    }
+
+    public CheckSchemaResponse check(CheckSchemaRequest request) {
+        String subject = request.getSubject();
+        List<Version> versions = state.versions().of(subject, false);
+        if (request.getVersion() != 0 || (request.hasVersion() && !versions.isEmpty())) {
+            versions = List.of(state.versions().require(subject, request.getVersion(), false));
+        }
+        var candidate = new Candidate(state, parser, subject, request.getSchema(), request.getNormalize());
+        Compatibility level = state.effectiveConfig(subject).getCompatibility();
+        var response = CheckSchemaResponse.newBuilder().setCompatibility(level);
+        if (candidate.findIn(versions).isEmpty()) { // Registering an existing version always succeeds.
+            candidate.requireValid();
+            response.addAllProblems(candidate.problems(level, versions));
+        }
+        return response.build();
+    }
+
+    public DiffSchemaVersionsResponse diff(DiffSchemaVersionsRequest request) {
+        String subject = request.getSubject();
+        Version to = state.versions().require(subject, request.getToVersion(), request.getToVersion() != 0);
+        Version from = request.getFromVersion() != 0
+                ? state.versions().require(subject, request.getFromVersion(), true)
+                : state.versions().of(subject, to.isDeleted()).stream()
+                        .filter(each -> each.number() < to.number())
+                        .reduce((older, newer) -> newer)
+                        .orElseThrow(() -> SchemaError.VERSION_NOT_FOUND.exception(
+                                to.label() + " has no earlier version to compare with", ""));
+        SchemaTextFormat indented = SchemaTextFormat.SCHEMA_TEXT_FORMAT_INDENTED;
+        return DiffSchemaVersionsResponse.newBuilder()
+                .setFromVersion(from.number())
+                .setToVersion(to.number())
+                .addAllLines(SchemaDiff.between(schema(from, indented), schema(to, indented)))
+                .build();
+    }
+
+    private Schema schema(Version version, SchemaTextFormat format) {
+        if (format == SchemaTextFormat.SCHEMA_TEXT_FORMAT_UNSPECIFIED) {
+            return version.schema();
+        }
+        try {
+            String text = parse(version).format(format);
+            return text == null
+                    ? version.schema()
+                    : version.schema().toBuilder().setText(text).build();
+        } catch (FormatException e) {
+            if (format != SchemaTextFormat.SCHEMA_TEXT_FORMAT_INDENTED) {
+                throw e;
+            }
+            return version.schema(); // An operator must be able to read a migrated schema that this node cannot parse.
+        }
+    }
+
+    ParsedSchema parse(Version version) {
+        return References.parse(state.versions(), version, parser);
+    }
+}

@@ -1,0 +1,122 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.schemas.core;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.Message;
+import io.varve.broker.error.BrokerException;
+import io.varve.broker.error.Refusals;
+import io.varve.proto.v1.DecodeValuesRequest;
+import io.varve.proto.v1.DecodeValuesResponse;
+import io.varve.proto.v1.DecodedValue;
+import io.varve.proto.v1.EncodeValuesRequest;
+import io.varve.proto.v1.EncodeValuesResponse;
+import io.varve.proto.v1.EncodedValue;
+import io.varve.proto.v1.Error;
+import io.varve.proto.v1.ErrorReason;
+import io.varve.schemas.format.FormatException;
+import io.varve.schemas.format.ParsedSchema;
+import io.varve.schemas.format.SchemaLimits;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.BooleanSupplier;
+import java.util.function.Function;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
+
+/** Converts the keys or values of one request between JSON and the wire format: a zero byte, the id in four bytes, and the payload. */
+public final class Values {
+    private static final int HEADER_BYTES = 5;
+    /** A result takes heap however short it is. */
+    private static final int RESULT_BYTES = 100;
+
+    private final Queries queries;
+    private final BooleanSupplier isLate;
+    private long responseBytes;
+    // Consecutive values mostly share their schema, which may be too large for the parser's cache.
+    private int lastId;
+    private @Nullable ParsedSchema last;
+
+    /** @param isLate whether the request has had its share of the thread, so that its list should end */
+    public Values(Queries queries, BooleanSupplier isLate) {
+        this.queries = queries;
+        this.isLate = isLate;
+    }
+
+    /** Returns the id that a value carries, or a negative number if it is not in the wire format. */
+    public static int id(ByteString value) {
+        return value.size() < HEADER_BYTES || value.byteAt(0) != 0
+                ? -1
+                : value.substring(1, HEADER_BYTES).asReadOnlyByteBuffer().getInt();
+    }
+
+    /** @param onMiss returns the error for a value with an unknown id, given the usual one */
+    public DecodeValuesResponse decode(DecodeValuesRequest request, UnaryOperator<BrokerException> onMiss) {
+        return DecodeValuesResponse.newBuilder()
+                .addAllValues(convert(request.getValuesList(), value -> decode(value, onMiss)))
+                .build();
+    }
+
+    private DecodedValue decode(ByteString value, UnaryOperator<BrokerException> onMiss) {
+        int id = id(value);
+        DecodedValue.Builder result = DecodedValue.newBuilder().setId(Math.max(0, id));
+        if (id < 0) {
+            return result.setError(invalid("the bytes do not begin with a zero byte and a schema id"))
+                    .build();
+        }
+        Version version = queries.find(id, "").orElse(null);
+        if (version == null) {
+            return result.setError(onMiss.apply(Queries.unknownId(id)).error()).build();
+        }
+        result.setType(version.schema().getType());
+        try {
+            if (last == null || lastId != id) {
+                last = queries.parse(version);
+                lastId = id;
+            }
+            return result.setJson(last.decode(value.substring(HEADER_BYTES))).build();
+        } catch (FormatException e) {
+            return result.setError(invalid("the bytes cannot be decoded with schema " + id + ": " + e.getMessage()))
+                    .build();
+        }
+    }
+
+    public EncodeValuesResponse encode(EncodeValuesRequest request) {
+        Version version = queries.state().versions().require(request.getSubject(), request.getVersion(), false);
+        ParsedSchema schema = queries.parse(version);
+        ByteString header =
+                ByteString.copyFrom(ByteBuffer.allocate(HEADER_BYTES).putInt(1, version.id()));
+        List<EncodedValue> values = convert(request.getValuesList(), json -> {
+            EncodedValue.Builder result = EncodedValue.newBuilder();
+            try {
+                return result.setValue(header.concat(schema.encode(json, request.getMessageType())))
+                        .build();
+            } catch (FormatException e) {
+                return result.setError(invalid("the JSON does not match " + version.label() + ": " + e.getMessage()))
+                        .build();
+            }
+        });
+        return EncodeValuesResponse.newBuilder()
+                .addAllValues(values)
+                .setId(version.id())
+                .setVersion(version.number())
+                .build();
+    }
+
+    private <I, R extends Message> List<R> convert(List<I> inputs, Function<I, R> conversion) {
+        List<R> results = new ArrayList<>();
+        for (I input : inputs) {
+            R result = conversion.apply(input);
+            responseBytes += RESULT_BYTES + result.getSerializedSize();
+            if (!results.isEmpty() && (responseBytes > SchemaLimits.VALUE_BYTES || isLate.getAsBoolean())) {
+                break;
+            }
+            results.add(result);
+        }
+        return results;
+    }
+
+    private static Error invalid(String message) {
+        return Refusals.of(ErrorReason.ERROR_REASON_INVALID_RECORD, message, "");
+    }
+}
