@@ -62,8 +62,9 @@ class ArchitectureTest {
             Map.entry("mqtt", LISTENER),
             Map.entry("mirror", LISTENER),
             Map.entry("tiering", LISTENER),
+            Map.entry("schemas", LISTENER),
             Map.entry("client", List.of("proto", "record", "transport")),
-            Map.entry("node", plus(LISTENER, "grpc", "kafka", "mqtt", "mirror", "tiering")),
+            Map.entry("node", plus(LISTENER, "grpc", "kafka", "mqtt", "mirror", "tiering", "schemas")),
             Map.entry("simulation", plus(CORES, "broker", "client", "mirror", "tiering", "node")),
             Map.entry("testkit", List.of("record", "client")),
             Map.entry("testcontainers", List.of()),
@@ -149,6 +150,7 @@ class ArchitectureTest {
                 "io.varve.queue.state..",
                 "io.varve.mqttcoordinator.*..",
                 "io.varve.mirror.fetch.core..",
+                "io.varve.schemas.core..",
                 PRODUCER_CORE,
                 MEMBER_CORE,
                 WORKER_CORE
@@ -240,7 +242,7 @@ class ArchitectureTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"node", "broker", "grpc", "kafka", "mqtt", "mirror", "tiering"})
+    @ValueSource(strings = {"node", "broker", "grpc", "kafka", "mqtt", "mirror", "tiering", "schemas"})
     void shouldHaveNoCyclesBetweenThePackagesOf(String module) {
         check(slices().matching("io.varve." + module + ".(*)..").should().beFreeOfCycles());
         check(noClasses()

@@ -25,7 +25,8 @@ public final class InternalTopicCreator {
     /** The replication factor in a cluster that has enough nodes. */
     public static final int REPLICAS = 3;
 
-    private static final int SEGMENT_BYTES = 16 << 20; // Small, because compaction skips the active segment.
+    /** Segments are small, because compaction skips the active one. */
+    public static final int SEGMENT_BYTES = 16 << 20;
 
     private final CoordinatorTopic topic;
     private final int featureLevel;
@@ -103,12 +104,13 @@ public final class InternalTopicCreator {
         creation = null;
     }
 
-    private int replicas(MetadataImage now) {
+    /** Returns the replication factor of a topic that the cluster creates for itself. */
+    public static int replicas(MetadataImage now, int voters) {
         return Math.min(REPLICAS, Math.max(voters, now.brokers().size()));
     }
 
     private @Nullable Error refusal(MetadataImage now) {
-        int wanted = replicas(now);
+        int wanted = replicas(now, voters);
         int registered = now.brokers().size();
         if (registered < wanted) {
             return notAvailable(
@@ -132,7 +134,7 @@ public final class InternalTopicCreator {
                 TopicConfigCatalog.SEGMENT_BYTES, Integer.toString(SEGMENT_BYTES),
                 TopicConfigCatalog.MAX_MESSAGE_BYTES, Integer.toString(maxBatchBytes));
         NewTopicSpec spec = new NewTopicSpec(
-                topic.name(), topic.shards(), replicas(image.get()), new TreeMap<>(configs), List.of(), true);
+                topic.name(), topic.shards(), replicas(image.get(), voters), new TreeMap<>(configs), List.of(), true);
         return controller.createTopics(List.of(spec), false).thenAccept(results -> {
             var error = results.get(0).error();
             if (error.isPresent() && error.get().reason() != ErrorReason.ERROR_REASON_TOPIC_ALREADY_EXISTS) {

@@ -4,6 +4,7 @@ package io.varve.broker.diagnostics;
 import io.varve.broker.admin.ClusterSnapshot;
 import io.varve.broker.data.MemoryBudget;
 import io.varve.broker.inspection.NodeSurvey;
+import io.varve.broker.schema.SchemaWarning;
 import io.varve.proto.v1.ClusterProblem;
 import java.util.List;
 import java.util.Optional;
@@ -46,7 +47,7 @@ public final class NodeProblems {
             case CHECKPOINT_STALE ->
                 "repair the offline partitions, coordinators or store errors that `varve cluster health` lists";
             case RESTORE_STALLED -> "correct what the message names, or cancel the restore with `varve topic delete`";
-            default -> "see the log of node " + nodeId;
+            default -> SchemaWarning.of(reason).map(SchemaWarning::nextStep).orElse("see the log of node " + nodeId);
         };
         return REPORTED_ELSEWHERE.contains(reason)
                 ? Optional.empty()
@@ -101,6 +102,9 @@ public final class NodeProblems {
                 || problem.getReason().equals(HEALING)
                 || problem.getReason().equals(CHECKPOINT_STALE)
                 || problem.getReason().equals(RESTORE_STALLED)
+                || SchemaWarning.of(problem.getReason())
+                        .filter(SchemaWarning::isNotice)
+                        .isPresent()
                 || isExhaustedBudget(problem);
     }
 

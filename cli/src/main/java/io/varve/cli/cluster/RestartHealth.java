@@ -16,6 +16,7 @@ public record RestartHealth(DescribeClusterResponse health) {
             "BROKER_SLOW",
             "STATE_MEMORY_EXHAUSTED",
             "DIRECT_MEMORY_EXHAUSTED",
+            "SCHEMAS_NOT_LOADED",
             "REMOTE_STORE_ERROR",
             "REMOTE_CONFLICT",
             "REMOTE_UPLOAD_BEHIND");

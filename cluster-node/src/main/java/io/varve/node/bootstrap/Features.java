@@ -15,6 +15,7 @@ final class Features {
     final QueuesFeature queues;
     final MqttFeature mqtt;
     final TieringFeature tiering;
+    final SchemasFeature schemas;
     final List<Feature> all;
     final List<Feature.WithTopic> withTopics;
 
@@ -25,6 +26,7 @@ final class Features {
         this.queues = new QueuesFeature(node);
         this.mqtt = new MqttFeature(node);
         this.tiering = new TieringFeature(node);
+        this.schemas = new SchemasFeature(node);
         this.all = Stream.<Feature>concat(
                         Stream.of(
                                 groups,
@@ -33,7 +35,8 @@ final class Features {
                                 mqtt,
                                 new MirrorFeature(node),
                                 tiering,
-                                new BackupFeature(node, tiering)),
+                                new BackupFeature(node, tiering),
+                                schemas),
                         further.stream().map(create -> create.apply(node)))
                 .toList();
         this.withTopics = all.stream()

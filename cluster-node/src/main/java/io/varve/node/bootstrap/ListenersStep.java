@@ -10,6 +10,7 @@ import io.varve.mqtt.MqttListener;
 import io.varve.node.config.HostPort;
 import io.varve.node.config.ListenerConfig;
 import io.varve.node.config.NodeConfig;
+import io.varve.schemas.rest.RestListener;
 import io.varve.transport.ConnectionLimit;
 import io.varve.transport.ListenerSocket;
 import io.varve.transport.ServerFactory;
@@ -96,6 +97,15 @@ final class ListenersStep implements NodeStep {
                                         listener.protocol() == ListenerConfig.Protocol.MQTT_WS,
                                         threads.network(),
                                         services.devices());
+                            case SCHEMA_REGISTRY ->
+                                RestListener.start(
+                                        listener.policy(),
+                                        socket,
+                                        threads.network(),
+                                        access.authentication(),
+                                        services.schemas(),
+                                        threads.calls(),
+                                        observer);
                         });
             } catch (IOException e) {
                 StartFailure failure = Addresses.failure(setting, listener.bind(), e);

@@ -12,6 +12,7 @@ import io.varve.broker.history.HistoryQueries;
 import io.varve.broker.history.NodeHistory;
 import io.varve.broker.inspection.LocalNodeState;
 import io.varve.broker.mqtt.device.Devices;
+import io.varve.broker.schema.SchemaOperations;
 import io.varve.broker.transaction.WriteAdmissions;
 import io.varve.grpc.PublicServices;
 import io.varve.metadata.image.MetadataImage;
@@ -118,7 +119,7 @@ final class ServicesStep implements NodeStep {
                 context.peers(),
                 access.control().audit());
         set = new PublicServices(
-                broker, history, owner, base.threads().network().workers(), calls);
+                broker, history, owner, schemas(), base.threads().network().workers(), calls);
         InspectionServices.of(local, access.control().denials(), calls).forEach(base::serve);
         base.serve(InspectionServices.ofOwners(access.authentication(), calls));
     }
@@ -148,6 +149,10 @@ final class ServicesStep implements NodeStep {
 
     PublicServices set() {
         return Objects.requireNonNull(set);
+    }
+
+    SchemaOperations schemas() {
+        return features.schemas.operations();
     }
 
     Broker broker() {

@@ -33,13 +33,14 @@ public record ListenerConfig(
         GRPC,
         KAFKA,
         MQTT,
-        MQTT_WS;
+        MQTT_WS,
+        SCHEMA_REGISTRY;
 
         public String word() {
             return name().toLowerCase(Locale.ROOT).replace('_', '-');
         }
 
-        /** Whether clients are sent from node to node by address. An MQTT client is served by any node that it reaches. */
+        /** Whether clients are sent from node to node by address. The others are served by any node that they reach. */
         public boolean isAdvertised() {
             return this == GRPC || this == KAFKA;
         }

@@ -245,7 +245,8 @@ final class ListenerSettings {
                 return protocol;
             }
         }
-        values.problem(setting, "must be grpc, kafka, mqtt or mqtt-ws, but is '" + setting.text() + "'");
+        values.problem(
+                setting, "must be grpc, kafka, mqtt, mqtt-ws or schema-registry, but is '" + setting.text() + "'");
         return Protocol.GRPC;
     }
 
@@ -269,11 +270,10 @@ final class ListenerSettings {
             values.problem(named.directory(), "requires TLS, but listener " + name + " does not use it; add tls: on");
         }
         if (named.admission().takesPlainPasswords() && named.protocol() == Protocol.GRPC) {
-            values.problem(
-                    setting, "has passwords.without.tls, which only MQTT and Kafka listeners support; use tls: on");
+            values.problem(setting, "has passwords.without.tls, which gRPC listeners do not support; use tls: on");
         }
         if (!named.admission().proxies().networks().isEmpty() && named.protocol() == Protocol.GRPC) {
-            values.problem(setting, "has trusted.proxies, which only MQTT and Kafka listeners support; remove it");
+            values.problem(setting, "has trusted.proxies, which gRPC listeners do not support; remove it");
         }
         HostPort bound = address(bind, DEFAULT_BIND);
         HostPort told = advertised == null ? bound : address(advertised, bound);

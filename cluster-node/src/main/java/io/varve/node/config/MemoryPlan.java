@@ -57,6 +57,11 @@ public record MemoryPlan(long heapBytes, long directBytes) {
         return Math.min(heapBytes / 16, 256 * MIB);
     }
 
+    /** The part of the heap for stored state at which the schema registry refuses new versions. */
+    public long schemaBytes() {
+        return heapBytes / 10;
+    }
+
     long stateBytes() {
         return Math.max(heapBytes / 4, heapBytes / 8 * 7 - 48 * MIB);
     }

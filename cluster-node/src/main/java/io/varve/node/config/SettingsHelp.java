@@ -171,8 +171,8 @@ public final class SettingsHelp {
                             "listeners[].protocol",
                             "grpc",
                             "",
-                            "grpc, kafka, mqtt, mqtt-ws",
-                            "The protocol that clients use on this listener. With mqtt-ws, it is MQTT over WebSocket at the path /mqtt.",
+                            "grpc, kafka, mqtt, mqtt-ws, schema-registry",
+                            "The protocol that clients use on this listener. With mqtt-ws, it is MQTT over WebSocket at the path /mqtt. With schema-registry, it is Confluent's REST API.",
                             ""),
                     new Entry(
                             "listeners[].bind",

@@ -163,6 +163,11 @@ public final class BrokerSession implements AutoCloseable {
         return now == null ? 0 : now.brokerEpoch();
     }
 
+    /** Returns whether the node's lease is valid now. After a pause, this knows sooner than {@link Owner#isolated} reports it. */
+    public CompletableFuture<Boolean> hasLease() {
+        return CompletableFuture.supplyAsync(() -> lifecycle.hasLease(loop.nowNanos()), loop::post);
+    }
+
     /** Completes when this node has applied an image in which it is unfenced. */
     public CompletableFuture<Void> unfenced() {
         return unfenced;

@@ -127,7 +127,7 @@ class ConfigReaderTest {
         assertThat(problems(MINIMAL + "listeners: [{protocol: amqp, bind: \"127.0.0.1:1\"}]\n"))
                 .singleElement()
                 .asString()
-                .contains("must be grpc, kafka, mqtt or mqtt-ws, but is 'amqp'");
+                .contains("must be grpc, kafka, mqtt, mqtt-ws or schema-registry, but is 'amqp'");
         assertThat(problems(MINIMAL + "listeners: [{protocol: kafka, bind: \"127.0.0.1:1\"}]\n"))
                 .singleElement()
                 .asString()

@@ -7,8 +7,10 @@ import io.netty.channel.EventLoopGroup;
 import io.varve.broker.Broker;
 import io.varve.broker.admin.OwnerDelegation;
 import io.varve.broker.history.HistoryQueries;
+import io.varve.broker.schema.SchemaOperations;
 import io.varve.grpc.call.ServiceBinder;
 import io.varve.grpc.control.ControlServices;
+import io.varve.grpc.control.SchemaServices;
 import io.varve.grpc.data.DataServices;
 import io.varve.grpc.data.QueueServices;
 import io.varve.grpc.security.LoginGrpcService;
@@ -32,7 +34,12 @@ public final class PublicServices {
      * @param calls runs unary calls, and encodes their responses
      */
     public PublicServices(
-            Broker broker, HistoryQueries history, OwnerDelegation owner, EventLoopGroup workers, Executor calls) {
+            Broker broker,
+            HistoryQueries history,
+            OwnerDelegation owner,
+            SchemaOperations schemas,
+            EventLoopGroup workers,
+            Executor calls) {
         this.broker = broker;
         control = new ControlServices(broker, workers, calls);
         data = new DataServices(broker.data());
@@ -46,7 +53,11 @@ public final class PublicServices {
         Stream<BindableService> others = Stream.concat(
                 control.services().stream(),
                 Stream.<BindableService>of(
-                        new LoginGrpcService(broker.authentication()), queues::definition, histories, owners));
+                        new LoginGrpcService(broker.authentication()),
+                        queues::definition,
+                        histories,
+                        owners,
+                        SchemaServices.of(schemas, calls)));
         definitions = Stream.concat(others.map(BindableService::bindService), data.definitions().stream())
                 .toList();
     }

@@ -1,0 +1,82 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.schemas;
+
+import com.google.common.cache.Cache;
+import com.google.common.cache.CacheBuilder;
+import com.google.common.collect.MapMaker;
+import com.google.common.primitives.Ints;
+import io.varve.proto.v1.SchemaType;
+import io.varve.schemas.avro.AvroSchema;
+import io.varve.schemas.core.SchemaParser;
+import io.varve.schemas.core.Version;
+import io.varve.schemas.format.FormatException;
+import io.varve.schemas.format.ParsedSchema;
+import io.varve.schemas.format.SchemaSource;
+import io.varve.schemas.json.JsonSchema;
+import io.varve.schemas.protobuf.ProtobufSchema;
+import java.util.Map;
+import java.util.function.IntSupplier;
+
+/** Parses the three languages, and keeps the most recently used schemas. <i>Thread-safe.</i> */
+final class ParserCache {
+    /** The most heap that a parsed schema takes for each character of its source. */
+    private static final int BYTES_PER_CHAR = 40;
+
+    private static final int ENTRY_BYTES = 1024;
+
+    private record Key(SchemaType type, SchemaSource source) {
+        int heapBytes() {
+            long chars = source.text().length()
+                    + source.dependencies().values().stream()
+                            .mapToLong(String::length)
+                            .sum();
+            return Ints.saturatedCast(ENTRY_BYTES + BYTES_PER_CHAR * chars);
+        }
+    }
+
+    private final Cache<Key, ParsedSchema> parsed;
+    // Without these, each registration would parse every version of its subject. An entry lasts as long as its version.
+    private final Map<Version, Integer> printedHashes =
+            new MapMaker().weakKeys().makeMap();
+    private final Map<Version, Integer> normalizedHashes =
+            new MapMaker().weakKeys().makeMap();
+
+    ParserCache(long limitBytes) {
+        parsed = CacheBuilder.newBuilder()
+                .concurrencyLevel(1)
+                .maximumWeight(limitBytes)
+                .<Key, ParsedSchema>weigher((key, schema) -> key.heapBytes())
+                .build();
+    }
+
+    /** Returns the parser of one request. It runs the check before each schema, which bounds a request that covers many versions. */
+    SchemaParser parser(Runnable checkDeadline) {
+        return new SchemaParser() {
+            @Override
+            public ParsedSchema parse(SchemaType type, SchemaSource source) {
+                checkDeadline.run();
+                return get(new Key(type, source));
+            }
+
+            @Override
+            public int printedHash(Version version, boolean normalize, IntSupplier compute) {
+                return (normalize ? normalizedHashes : printedHashes)
+                        .computeIfAbsent(version, absent -> compute.getAsInt());
+            }
+        };
+    }
+
+    private ParsedSchema get(Key key) {
+        ParsedSchema schema = parsed.getIfPresent(key);
+        if (schema == null) {
+            schema = switch (key.type()) {
+                case SCHEMA_TYPE_AVRO, SCHEMA_TYPE_UNSPECIFIED -> AvroSchema.parse(key.source());
+                case SCHEMA_TYPE_PROTOBUF -> ProtobufSchema.parse(key.source());
+                case SCHEMA_TYPE_JSON -> JsonSchema.parse(key.source());
+                case UNRECOGNIZED -> throw new FormatException("its type must be AVRO, PROTOBUF or JSON");
+            };
+            parsed.put(key, schema);
+        }
+        return schema;
+    }
+}

@@ -1,0 +1,356 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.schemas;
+
+import static io.varve.proto.v1.Operation.OPERATION_ALTER_CONFIGS;
+import static io.varve.proto.v1.Operation.OPERATION_DESCRIBE;
+import static io.varve.proto.v1.Operation.OPERATION_READ;
+import static io.varve.proto.v1.Resource.RESOURCE_SUBJECT;
+
+import com.google.protobuf.Message;
+import io.varve.broker.error.BrokerException;
+import io.varve.broker.schema.SchemaIds;
+import io.varve.broker.schema.SchemaOperations;
+import io.varve.broker.security.AuditLog;
+import io.varve.broker.security.Caller;
+import io.varve.proto.v1.AlterSchemaConfigRequest;
+import io.varve.proto.v1.AlterSchemaConfigResponse;
+import io.varve.proto.v1.CheckSchemaRequest;
+import io.varve.proto.v1.CheckSchemaResponse;
+import io.varve.proto.v1.DecodeValuesRequest;
+import io.varve.proto.v1.DecodeValuesResponse;
+import io.varve.proto.v1.DeleteSchemasRequest;
+import io.varve.proto.v1.DeleteSchemasResponse;
+import io.varve.proto.v1.DescribeSchemaConfigRequest;
+import io.varve.proto.v1.DescribeSchemaConfigResponse;
+import io.varve.proto.v1.DescribeSchemaRegistryRequest;
+import io.varve.proto.v1.DescribeSchemaRegistryResponse;
+import io.varve.proto.v1.DescribeSubjectRequest;
+import io.varve.proto.v1.DescribeSubjectResponse;
+import io.varve.proto.v1.DiffSchemaVersionsRequest;
+import io.varve.proto.v1.DiffSchemaVersionsResponse;
+import io.varve.proto.v1.EncodeValuesRequest;
+import io.varve.proto.v1.EncodeValuesResponse;
+import io.varve.proto.v1.GetSchemaRequest;
+import io.varve.proto.v1.GetSchemaResponse;
+import io.varve.proto.v1.GetSchemaVersionRequest;
+import io.varve.proto.v1.GetSchemaVersionResponse;
+import io.varve.proto.v1.ListReferencingSchemasRequest;
+import io.varve.proto.v1.ListReferencingSchemasResponse;
+import io.varve.proto.v1.ListSchemasRequest;
+import io.varve.proto.v1.ListSchemasResponse;
+import io.varve.proto.v1.ListSubjectsRequest;
+import io.varve.proto.v1.ListSubjectsResponse;
+import io.varve.proto.v1.LookupSchemaRequest;
+import io.varve.proto.v1.LookupSchemaResponse;
+import io.varve.proto.v1.Operation;
+import io.varve.proto.v1.RegisterSchemaRequest;
+import io.varve.proto.v1.RegisterSchemaResponse;
+import io.varve.proto.v1.Schema;
+import io.varve.proto.v1.SchemaMode;
+import io.varve.proto.v1.SchemaRegistryDescription;
+import io.varve.proto.v1.SetSchemaTopicRequest;
+import io.varve.proto.v1.SetSchemaTopicResponse;
+import io.varve.schemas.core.Queries;
+import io.varve.schemas.core.SchemaError;
+import io.varve.schemas.core.Values;
+import io.varve.schemas.core.Version;
+import io.varve.schemas.format.SchemaLimits;
+import io.varve.schemas.log.LogTail;
+import io.varve.schemas.log.LogTail.Copy;
+import io.varve.schemas.log.RegistryLog;
+import io.varve.schemas.log.RegistryMemory;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.function.BiFunction;
+import java.util.function.Function;
+
+/** The schema registry of one node. It authorizes each request, and starts no thread before the first. <i>Thread-safe.</i> */
+public final class SchemaRegistry implements SchemaOperations, SchemaIds, AutoCloseable {
+    /** A miss waits this long for a barrier, which covers a failover. */
+    private static final Duration READ_RETRY_TIME = Duration.ofSeconds(5);
+    /** A list of values ends after this time, so that other requests get the thread. */
+    private static final Duration CONVERSION_TIME = Duration.ofSeconds(1);
+
+    private final LogTail tail;
+    private final RegistryMemory memory;
+    private final TopicChoice topics;
+    private final Requests requests;
+    private final Changes changes;
+
+    /** @param calls replays the topic's records */
+    public SchemaRegistry(RegistryLog log, TopicChoice topics, RegistryMemory memory, AuditLog audit, Executor calls) {
+        this.tail = new LogTail(log, memory, calls, System::nanoTime);
+        this.memory = memory;
+        this.topics = topics;
+        this.requests = new Requests(tail, memory.limitBytes() / 4);
+        this.changes = new Changes(log, tail, memory, requests, topics, audit);
+    }
+
+    public LogTail tail() {
+        return tail;
+    }
+
+    public Changes changes() {
+        return changes;
+    }
+
+    @Override
+    public CompletableFuture<ListSubjectsResponse> listSubjects(Caller caller, ListSubjectsRequest request) {
+        return query(caller, OPERATION_DESCRIBE, request, Queries::listSubjects);
+    }
+
+    @Override
+    public CompletableFuture<ListSchemasResponse> listSchemas(Caller caller, ListSchemasRequest request) {
+        return query(caller, OPERATION_READ, request, Queries::listSchemas);
+    }
+
+    @Override
+    public CompletableFuture<DescribeSubjectResponse> describeSubject(Caller caller, DescribeSubjectRequest request) {
+        return ofSubject(caller, request, Queries::describeSubject);
+    }
+
+    @Override
+    public CompletableFuture<GetSchemaVersionResponse> getSchemaVersion(
+            Caller caller, GetSchemaVersionRequest request) {
+        return ofSubject(caller, request, Queries::getVersion);
+    }
+
+    @Override
+    public CompletableFuture<ListReferencingSchemasResponse> listReferencingSchemas(
+            Caller caller, ListReferencingSchemasRequest request) {
+        return ofSubject(caller, request, Queries::listReferencing);
+    }
+
+    @Override
+    public CompletableFuture<LookupSchemaResponse> lookupSchema(Caller caller, LookupSchemaRequest request) {
+        authorizeReferences(caller, request.getSchema());
+        return ofSubject(caller, request, Queries::lookup);
+    }
+
+    @Override
+    public CompletableFuture<CheckSchemaResponse> checkSchema(Caller caller, CheckSchemaRequest request) {
+        authorizeReferences(caller, request.getSchema());
+        return ofSubject(caller, request, Queries::check);
+    }
+
+    @Override
+    public CompletableFuture<DiffSchemaVersionsResponse> diffSchemaVersions(
+            Caller caller, DiffSchemaVersionsRequest request) {
+        return ofSubject(caller, request, Queries::diff);
+    }
+
+    @Override
+    public CompletableFuture<EncodeValuesResponse> encodeValues(Caller caller, EncodeValuesRequest request) {
+        return ofSubject(caller, request, (queries, same) -> values(queries).encode(request));
+    }
+
+    @Override
+    public CompletableFuture<DescribeSchemaConfigResponse> describeSchemaConfig(
+            Caller caller, DescribeSchemaConfigRequest request) {
+        authorizeScope(caller, OPERATION_DESCRIBE, request.getSubject());
+        return query(
+                caller,
+                OPERATION_DESCRIBE,
+                request,
+                (queries, same) -> DescribeSchemaConfigResponse.newBuilder()
+                        .setOwn(queries.state().ownConfig(request.getSubject()))
+                        .setEffective(queries.state().effectiveConfig(request.getSubject()))
+                        .build());
+    }
+
+    @Override
+    public CompletableFuture<GetSchemaResponse> getSchema(Caller caller, GetSchemaRequest request) {
+        Queries known = queries(caller, OPERATION_READ, tail.copy());
+        Version hit = request.getIncludeVersions()
+                ? null
+                : known.find(request.getId(), request.getSubject()).orElse(null);
+        if (hit != null) { // R4: the schema of an id never changes, so a hit needs no barrier.
+            caller.require(
+                    OPERATION_READ,
+                    RESOURCE_SUBJECT,
+                    hit.subject()); // ACLs that are only observed log their denial here.
+            return request.getFormatValue() == 0
+                    ? CompletableFuture.completedFuture(known.getSchema(request))
+                    : withoutBarrier(caller, request, known::getSchema);
+        }
+        return read(caller, request, (copy, doubt) -> {
+            try {
+                return queries(caller, OPERATION_READ, copy).getSchema(request);
+            } catch (BrokerException miss) {
+                throw unlessMirror(copy, miss);
+            }
+        });
+    }
+
+    @Override
+    public CompletableFuture<DecodeValuesResponse> decodeValues(Caller caller, DecodeValuesRequest request) {
+        Queries known = queries(caller, OPERATION_READ, tail.copy());
+        if (request.getValuesList().stream()
+                .mapToInt(Values::id)
+                .distinct()
+                .allMatch(id -> id < 0 || known.find(id, "").isPresent())) {
+            return withoutBarrier(caller, request, same -> values(known).decode(request, miss -> miss));
+        }
+        return read(
+                caller,
+                request,
+                (copy, doubt) -> values(queries(caller, OPERATION_READ, copy)).decode(request, miss -> {
+                    if (doubt != null) {
+                        throw doubt;
+                    }
+                    return unlessMirror(copy, miss);
+                }));
+    }
+
+    /** R4: a mirrored record can arrive before its schema. */
+    private static BrokerException unlessMirror(Copy copy, BrokerException miss) {
+        return copy.isMirror()
+                ? SchemaError.UNAVAILABLE.exception(
+                        miss.getMessage() + ", but the registry's topic is a mirror, which may still receive it",
+                        "retry, and check the lag with `varve mirror status`")
+                : miss;
+    }
+
+    @Override
+    public CompletableFuture<RegisterSchemaResponse> registerSchema(Caller caller, RegisterSchemaRequest request) {
+        caller.authorize(request);
+        authorizeReferences(caller, request.getSchema());
+        return changes.submit(caller, request, RegisterSchemaResponse.class);
+    }
+
+    @Override
+    public CompletableFuture<DeleteSchemasResponse> deleteSchemas(Caller caller, DeleteSchemasRequest request) {
+        caller.authorize(request);
+        // A hit by id passes no barrier, so this node would still serve what it has just deleted.
+        return changes.submit(caller, request, DeleteSchemasResponse.class)
+                .thenCompose(response -> tail.barrier().handle((copy, failure) -> response));
+    }
+
+    @Override
+    public CompletableFuture<AlterSchemaConfigResponse> alterSchemaConfig(
+            Caller caller, AlterSchemaConfigRequest request) {
+        authorizeScope(caller, OPERATION_ALTER_CONFIGS, request.getSubject());
+        if (request.getSet().getMode() == SchemaMode.SCHEMA_MODE_IMPORT
+                && !request.getSubject().isEmpty()) {
+            caller.requireOnCluster(OPERATION_ALTER_CONFIGS); // All subjects share the ids.
+        }
+        return changes.submit(caller, request, AlterSchemaConfigResponse.class);
+    }
+
+    @Override
+    public CompletableFuture<DescribeSchemaRegistryResponse> describeSchemaRegistry(
+            Caller caller, DescribeSchemaRegistryRequest request) {
+        caller.authorize(request);
+        return requests.admit(
+                request,
+                READ_RETRY_TIME,
+                () -> requests.afterBarrier(
+                        caller,
+                        (copy, doubt) -> DescribeSchemaRegistryResponse.newBuilder()
+                                .setRegistry(describe(copy))
+                                .build()));
+    }
+
+    @Override
+    public CompletableFuture<SetSchemaTopicResponse> setSchemaTopic(Caller caller, SetSchemaTopicRequest request) {
+        caller.authorize(request);
+        return changes.setTopic(caller, request)
+                .thenApplyAsync(
+                        copy -> SetSchemaTopicResponse.newBuilder()
+                                .setRegistry(describe(copy))
+                                .build(),
+                        requests.threads);
+    }
+
+    private SchemaRegistryDescription.Builder describe(Copy copy) {
+        var description =
+                copy.state().describe().setAppliedEndOffset(copy.endOffset()).setMemoryLimitBytes(memory.limitBytes());
+        return copy.topic() == null
+                ? description
+                : description
+                        .setTopic(copy.topic().name())
+                        .setOwned(copy.topic().isOwned());
+    }
+
+    @Override
+    public boolean contains(String subject, int id) {
+        return tail.copy().state().versions().contains(subject, id);
+    }
+
+    @Override
+    public CompletableFuture<Void> catchUp() {
+        return tail.barrier().thenAccept(copy -> {
+            if (copy.isMirror()) {
+                throw SchemaError.UNAVAILABLE.exception(
+                        "the registry's topic is a mirror, which may still receive the schema", "");
+            }
+        });
+    }
+
+    private static void authorizeScope(Caller caller, Operation operation, String subject) {
+        if (subject.isEmpty()) {
+            caller.requireOnCluster(operation);
+        } else {
+            caller.require(operation, RESOURCE_SUBJECT, subject);
+        }
+    }
+
+    private static void authorizeReferences(Caller caller, Schema schema) {
+        if (schema.getReferencesCount() > SchemaLimits.REFERENCES) {
+            throw SchemaError.INVALID_SCHEMA.exception(
+                    "the schema has " + schema.getReferencesCount() + " references, and the limit is "
+                            + SchemaLimits.REFERENCES,
+                    "merge some of them");
+        }
+        schema.getReferencesList()
+                .forEach(reference -> caller.require(OPERATION_READ, RESOURCE_SUBJECT, reference.getSubject()));
+    }
+
+    private <Q extends Message, R> CompletableFuture<R> ofSubject(
+            Caller caller, Q request, BiFunction<Queries, Q, R> query) {
+        caller.authorize(request);
+        return query(caller, OPERATION_DESCRIBE, request, query);
+    }
+
+    /** @param toSee the permission that a subject needs to appear in a list */
+    private <Q extends Message, R> CompletableFuture<R> query(
+            Caller caller, Operation toSee, Q request, BiFunction<Queries, Q, R> query) {
+        return read(caller, request, (copy, doubt) -> query.apply(queries(caller, toSee, copy), request));
+    }
+
+    private <R> CompletableFuture<R> read(Caller caller, Message request, Requests.Work<R> work) {
+        Runnable checkDeadline = Requests.deadline(Requests.WORK_TIMEOUT);
+        return requests.admit(
+                request,
+                READ_RETRY_TIME,
+                () -> requests.afterBarrier(caller, (copy, doubt) -> {
+                    checkDeadline.run();
+                    if (copy.topic() == null) {
+                        topics.requireNoOtherRegistry();
+                    }
+                    return work.run(copy, doubt);
+                }));
+    }
+
+    private <Q extends Message, R> CompletableFuture<R> withoutBarrier(Caller caller, Q request, Function<Q, R> work) {
+        return requests.admit(
+                request,
+                Duration.ZERO,
+                () -> CompletableFuture.completedFuture(request)
+                        .thenApplyAsync(caller.metered(work), requests.threads));
+    }
+
+    private Queries queries(Caller caller, Operation toSee, Copy copy) {
+        return new Queries(copy.state(), requests.parser(), subject -> caller.sees(toSee, RESOURCE_SUBJECT, subject));
+    }
+
+    private static Values values(Queries queries) {
+        return new Values(queries, Requests.after(CONVERSION_TIME));
+    }
+
+    @Override
+    public void close() {
+        requests.close();
+    }
+}

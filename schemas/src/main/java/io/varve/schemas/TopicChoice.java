@@ -1,0 +1,159 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.schemas;
+
+import io.varve.broker.coordinator.InternalTopicCreator;
+import io.varve.broker.error.BrokerException;
+import io.varve.metadata.Controller;
+import io.varve.metadata.NewTopicSpec;
+import io.varve.metadata.image.CommandResult;
+import io.varve.metadata.image.FeatureRange;
+import io.varve.metadata.image.MetadataImage;
+import io.varve.metadata.image.SchemaTopic;
+import io.varve.metadata.image.TopicImage;
+import io.varve.metadata.image.TopicMode;
+import io.varve.metadata.topic.TieringConfigs;
+import io.varve.metadata.topic.TopicConfigCatalog;
+import io.varve.proto.v1.ErrorReason;
+import io.varve.proto.v1.Outcome;
+import io.varve.proto.v1.SetSchemaTopicRequest;
+import io.varve.schemas.core.SchemaError;
+import io.varve.schemas.log.RegistryLog;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** Decides which topic holds the registry and who writes it (R1). Futures complete when this node's metadata has the change. <i>Thread-safe.</i> */
+public final class TopicChoice {
+    private static final String DEFAULT_NAME = "_schemas";
+
+    private final Supplier<MetadataImage> image;
+    private final Controller controller;
+    private final int voters;
+    private final int maxBatchBytes;
+
+    /** @param voters the number of nodes that the cluster will have at least */
+    public TopicChoice(Supplier<MetadataImage> image, Controller controller, int voters, int maxBatchBytes) {
+        this.image = image;
+        this.controller = controller;
+        this.voters = voters;
+        this.maxBatchBytes = maxBatchBytes;
+    }
+
+    /** Refuses to treat a cluster without a registry topic as an empty registry if its records may carry another registry's ids. */
+    void requireNoOtherRegistry() {
+        MetadataImage now = image.get();
+        if (SchemaTopic.find(now) != null) {
+            return; // It was chosen after the request's barrier.
+        }
+        if (now.topic(DEFAULT_NAME).isPresent()) {
+            throw SchemaError.TOPIC_NOT_CHOSEN.exception(
+                    "the schema registry does not use the existing topic " + DEFAULT_NAME
+                            + ", which may belong to another registry",
+                    "serve it read-only with `varve schema follow " + DEFAULT_NAME
+                            + "`, or take it over with `varve schema adopt " + DEFAULT_NAME + "`");
+        }
+        if (!now.links().isEmpty() || now.topics().all().stream().anyMatch(TieringConfigs::isHeld)) {
+            throw SchemaError.TOPIC_NOT_CHOSEN.exception(
+                    "the schema registry has no topic, and new ids could collide with those in mirrored or restored records",
+                    "copy the source's registry topic and run `varve schema adopt TOPIC`, or start an empty registry with `varve schema adopt "
+                            + DEFAULT_NAME + " --create`");
+        }
+    }
+
+    /** Refuses a change that the topic does not accept. */
+    static RegistryLog.Topic requireOwned(RegistryLog.@Nullable Topic topic) {
+        if (topic == null) {
+            throw SchemaError.UNAVAILABLE.exception("the schema registry has no topic yet", "retry");
+        }
+        requireWritable(topic.name(), topic.kind());
+        if (!topic.isOwned()) {
+            throw SchemaError.NOT_PERMITTED.exception(
+                    "the schema registry is read-only, because it only follows topic " + topic.name(),
+                    "stop any other registry that writes the topic, and run `varve schema adopt " + topic.name() + "`");
+        }
+        return topic;
+    }
+
+    private static void requireWritable(String name, TopicMode.Kind kind) {
+        if (kind != TopicMode.Kind.WRITABLE) {
+            throw SchemaError.NOT_PERMITTED.exception(
+                    "the schema registry cannot write topic " + name + ", which is "
+                            + (kind == TopicMode.Kind.MIRROR ? "a mirror" : "read-only"),
+                    "use the active cluster's registry, or promote the topic and run `varve schema adopt " + name
+                            + "`");
+        }
+    }
+
+    /** Creates the topic for the first change. */
+    CompletableFuture<Void> createDefault() {
+        return create(DEFAULT_NAME, ownedConfigs());
+    }
+
+    /** Makes the nodes read the topic. An adoption leaves a topic that they own as it is. */
+    CompletableFuture<Void> follow(SetSchemaTopicRequest request) {
+        Map<String, String> follow = Map.of(TopicConfigCatalog.SCHEMA_REGISTRY, "follow");
+        TopicImage topic = image.get().topic(request.getTopic()).orElse(null);
+        if (topic == null && request.getCreate()) {
+            return create(request.getTopic(), follow);
+        }
+        if (topic != null && request.getAdopt()) {
+            requireWritable(topic.name(), topic.mode().kind());
+            if (SchemaTopic.isOwned(topic)) {
+                return CompletableFuture.completedFuture(null);
+            }
+        }
+        return alter(request.getTopic(), follow);
+    }
+
+    CompletableFuture<Void> own(String name) {
+        return alter(name, ownedConfigs());
+    }
+
+    private Map<String, String> ownedConfigs() {
+        return Map.of(
+                TopicConfigCatalog.SCHEMA_REGISTRY, "own",
+                TopicConfigCatalog.UNCLEAN_RECOVERY, "manual",
+                TopicConfigCatalog.MAX_MESSAGE_BYTES, Integer.toString(maxBatchBytes));
+    }
+
+    private CompletableFuture<Void> create(String name, Map<String, String> role) {
+        requireLevel();
+        Map<String, String> configs = new TreeMap<>(role);
+        configs.put(TopicConfigCatalog.CLEANUP_POLICY, "compact");
+        configs.put(TopicConfigCatalog.SEGMENT_BYTES, Integer.toString(InternalTopicCreator.SEGMENT_BYTES));
+        NewTopicSpec spec = NewTopicSpec.of(name, 1, InternalTopicCreator.replicas(image.get(), voters), configs);
+        return controller.createTopics(List.of(spec), false).thenAccept(results -> check(results.get(0)));
+    }
+
+    private CompletableFuture<Void> alter(String name, Map<String, String> configs) {
+        requireLevel();
+        SortedMap<String, Optional<String>> changes = new TreeMap<>();
+        configs.forEach((key, value) -> changes.put(key, Optional.of(value)));
+        return controller.alterConfigs(name, changes, false).thenAccept(TopicChoice::check);
+    }
+
+    private void requireLevel() {
+        int level = image.get().featureLevel();
+        if (level < FeatureRange.SCHEMAS) {
+            throw new BrokerException(
+                    ErrorReason.ERROR_REASON_UNSUPPORTED_VERSION,
+                    "the schema registry needs feature level " + FeatureRange.SCHEMAS + ", but the cluster is at level "
+                            + level,
+                    "upgrade all nodes, and run `varve cluster upgrade`");
+        }
+    }
+
+    /** Several requests may create the topic at once. */
+    private static void check(CommandResult.TopicResult result) {
+        result.error()
+                .filter(error -> error.reason() != ErrorReason.ERROR_REASON_TOPIC_ALREADY_EXISTS)
+                .ifPresent(error -> {
+                    throw new BrokerException(BrokerException.errorOf(error, Outcome.OUTCOME_NOT_APPLIED));
+                });
+    }
+}

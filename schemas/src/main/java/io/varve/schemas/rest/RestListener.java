@@ -1,0 +1,162 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.schemas.rest;
+
+import io.varve.broker.error.BrokerException;
+import io.varve.broker.listener.CallObserver;
+import io.varve.broker.listener.ClientListener;
+import io.varve.broker.listener.ListenerPolicy;
+import io.varve.broker.quota.QuotaType;
+import io.varve.broker.schema.SchemaOperations;
+import io.varve.broker.security.Authentication;
+import io.varve.broker.security.Caller;
+import io.varve.broker.security.Origin;
+import io.varve.proto.ErrorReasons;
+import io.varve.proto.v1.Error;
+import io.varve.schemas.format.SchemaLimits;
+import io.varve.transport.EventLoops;
+import io.varve.transport.ListenerSocket;
+import io.varve.transport.http.HttpCall;
+import io.varve.transport.http.HttpHandler;
+import io.varve.transport.http.HttpReply;
+import io.varve.transport.http.HttpServer;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/** A listener with the protocol {@code schema-registry}. It authenticates each request, and passes it to {@link RestApi}. <i>Thread-safe.</i> */
+public final class RestListener implements ClientListener {
+    private static final Pattern LOOPBACK_HOST =
+            Pattern.compile("(?i)(([\\w.-]+[.])?localhost|127([.]\\d{1,3}){3}|0[.]0[.]0[.]0|\\[::1])(:\\d+)?");
+
+    private final HttpServer server;
+
+    private RestListener(HttpServer server) {
+        this.server = server;
+    }
+
+    /**
+     * Listens from now on, on one of the node's event loops.
+     *
+     * @param calls parses the bodies of requests
+     * @throws IOException if the address cannot be bound
+     */
+    public static RestListener start(
+            ListenerPolicy policy,
+            ListenerSocket socket,
+            EventLoops loops,
+            Authentication authentication,
+            SchemaOperations registry,
+            Executor calls,
+            CallObserver observer)
+            throws IOException {
+        boolean isLoopback = ((InetSocketAddress) socket.address()).getAddress().isLoopbackAddress();
+        return new RestListener(HttpServer.start(
+                socket,
+                loops,
+                new Handler(
+                        policy,
+                        isLoopback && !policy.tls() && !policy.requiresLogin(),
+                        authentication,
+                        new RestApi(registry),
+                        calls,
+                        observer)));
+    }
+
+    /** @param checksHost whether only the loopback address protects the listener */
+    private record Handler(
+            ListenerPolicy policy,
+            boolean checksHost,
+            Authentication authentication,
+            RestApi api,
+            Executor calls,
+            CallObserver observer)
+            implements HttpHandler {
+        @Override
+        public int maxBodyBytes(HttpCall call) {
+            return SchemaLimits.REQUEST_BYTES;
+        }
+
+        @Override
+        public CompletableFuture<HttpReply> handle(HttpCall call, byte @Nullable [] body) {
+            // A web page can make a browser send requests here, also under a name of its own that resolves to loopback.
+            String host = call.header("Host");
+            if (call.header("Origin") != null
+                    || (checksHost
+                            && host != null
+                            && !LOOPBACK_HOST.matcher(host).matches())) {
+                return refuse(
+                        40301,
+                        "the request has an Origin header, or a Host header that is not this machine's; the schema registry does not serve web pages");
+            }
+            if (body == null) {
+                return refuse(
+                        413,
+                        "the request has more than " + SchemaLimits.REQUEST_BYTES
+                                + " bytes; move some of the schema's types to references");
+            }
+            List<String> path = RestCall.segments(call);
+            List<RestApi.Route> routes = api.routes(path);
+            for (RestApi.Route route : routes) {
+                if (route.method().equals(call.method().equals("HEAD") ? "GET" : call.method())) {
+                    return serve(route, call, path, body);
+                }
+            }
+            // Confluent's serializers try newer paths first, and fall back only after a 404.
+            return routes.isEmpty() ? refuse(404, "HTTP 404 Not Found") : refuse(405, "HTTP 405 Method Not Allowed");
+        }
+
+        private CompletableFuture<HttpReply> serve(RestApi.Route route, HttpCall call, List<String> path, byte[] body) {
+            observer.started(route.name());
+            InetAddress client = call.remote().getAddress();
+            var connection = new Authentication.HttpConnection(
+                    new Origin(policy.name(), client),
+                    client.isLoopbackAddress(),
+                    call.tls(),
+                    policy.requiresLogin(),
+                    policy.takesPlainPasswords());
+            return authentication
+                    .byHeader(call.header("Authorization"), connection)
+                    .thenComposeAsync(
+                            login -> {
+                                Caller caller = login.during(route.name(), "", Caller.DEFAULT_TIMEOUT);
+                                int waitMillis = caller.worked(0);
+                                if (waitMillis >= QuotaType.REQUEST.throttleMillisMax()) {
+                                    throw new BrokerException(caller.quotaExceeded(QuotaType.REQUEST, waitMillis));
+                                }
+                                caller.worked(Caller.REQUEST_OVERHEAD_NANOS);
+                                return caller.metered(route.handler()).apply(new RestCall(caller, call, path, body));
+                            },
+                            body.length == 0 ? Runnable::run : calls)
+                    .handle((response, failure) -> {
+                        Error error = failure == null ? null : BrokerException.errorOf(failure);
+                        observer.ended(
+                                route.name(), error == null ? "OK" : ErrorReasons.grpcCodeName(error.getReason()));
+                        return error == null ? RestReplies.of(response) : RestReplies.error(error);
+                    });
+        }
+
+        private static CompletableFuture<HttpReply> refuse(int code, String message) {
+            return CompletableFuture.completedFuture(RestReplies.error(code, message));
+        }
+    }
+
+    @Override
+    public int port() {
+        return server.port();
+    }
+
+    @Override
+    public void drain() {
+        server.drain();
+    }
+
+    @Override
+    public void close() {
+        server.close();
+    }
+}
