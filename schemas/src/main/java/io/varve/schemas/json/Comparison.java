@@ -12,11 +12,13 @@ import java.util.ArrayDeque;
 import java.util.Collection;
 import java.util.Deque;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -43,11 +45,28 @@ final class Comparison {
     private final Map<Question, List<Problem>> verdicts = new HashMap<>();
     private final Deque<Question> assumed = new ArrayDeque<>();
     private final IdentityHashMap<List<Subschema>, Map<Integer, Subschema>> byFingerprint = new IdentityHashMap<>();
+    private final Deque<Supplier<List<Problem>>> postponed = new ArrayDeque<>();
     private final String readerName;
     private final String writerName;
     private int depth;
 
-    private record Question(Subschema reader, Written written) {}
+    /** Mere references are left out, so that a definition is compared once, however often it is used. */
+    private record Question(
+            List<Subschema> reader, List<Subschema> writer, List<List<Subschema>> unions, Set<Kind> kinds) {
+        static Question of(Subschema reader, Written written) {
+            return new Question(
+                    targets(reader.parts(written.steps())),
+                    targets(written.parts()),
+                    written.unions(),
+                    written.kinds());
+        }
+
+        private static List<Subschema> targets(Set<Subschema> parts) {
+            return parts.stream()
+                    .filter(part -> part.keywords.size() > 1 || !part.has("allOf"))
+                    .toList();
+        }
+    }
 
     Comparison(String readerName, String writerName) {
         this.readerName = readerName;
@@ -55,7 +74,11 @@ final class Comparison {
     }
 
     List<String> problems(Subschema reader, Subschema writer) {
-        return descend(reader, valuesOf(writer), Path.ROOT).stream()
+        List<Problem> problems = descend(reader, valuesOf(writer), Path.ROOT);
+        while (problems.isEmpty() && !postponed.isEmpty()) {
+            problems = postponed.remove().get();
+        }
+        return problems.stream()
                 .map(each -> each.text(readerName, writerName))
                 .distinct()
                 .toList();
@@ -66,7 +89,14 @@ final class Comparison {
         if (isObvious(reader, written)) {
             return List.of();
         }
-        var question = new Question(reader, written);
+        if (depth > DEPTH / 2) {
+            // References can lead deeper than the stack allows. The question is assumed to hold, and must be proved at
+            // the end.
+            steps.spend(VERDICT_STEPS);
+            postponed.add(() -> descend(reader, written, path));
+            return List.of();
+        }
+        var question = Question.of(reader, written);
         List<Problem> known = verdicts.putIfAbsent(question, List.of());
         if (known != null) {
             return known;
@@ -225,9 +255,10 @@ final class Comparison {
                 .filter(Objects::nonNull)
                 .toList();
         List<Problem> closest = List.of();
+        Set<Subschema> compared = new HashSet<>();
         for (List<Subschema> candidates : List.of(likely, members)) {
             for (Subschema member : candidates) {
-                if (written.excludes(member)) {
+                if (written.excludes(member) || !compared.add(member)) {
                     continue;
                 }
                 List<Problem> problems = compare(member, written, path);
@@ -254,11 +285,14 @@ final class Comparison {
         String value = constants == null
                 ? "of type " + names(written.kinds())
                 : constants.iterator().next().shown();
-        return closest.isEmpty()
-                ? path.problem(
-                        "may be %3$s in %2$s, and then matches no alternative of %4$s in %1$s; list that alternative in both",
-                        value, keyword)
-                : closest;
+        // Among several candidates, the closest may be an unrelated one.
+        return compared.size() == 1
+                ? closest
+                : Problem.both(
+                        path.problem(
+                                "may be %3$s in %2$s, and then matches no alternative of %4$s in %1$s; list that alternative in both",
+                                value, keyword),
+                        closest);
     }
 
     /** A topic with several event types lists them in oneOf, and open objects can rarely be proved to differ. */

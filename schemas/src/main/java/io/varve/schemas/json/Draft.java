@@ -2,6 +2,9 @@
 package io.varve.schemas.json;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.networknt.schema.ExecutionConfig;
+import com.networknt.schema.ExecutionContext;
+import com.networknt.schema.OutputFormat;
 import com.networknt.schema.Schema;
 import com.networknt.schema.SchemaLocation;
 import com.networknt.schema.SchemaRegistry;
@@ -10,7 +13,9 @@ import com.networknt.schema.dialect.Dialect;
 import com.networknt.schema.dialect.Dialects;
 import com.networknt.schema.keyword.AnnotationKeyword;
 import io.varve.schemas.format.FormatException;
+import io.varve.schemas.format.SchemaLimits;
 import java.util.Comparator;
+import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
 import java.util.regex.Matcher;
@@ -81,13 +86,15 @@ enum Draft {
     void validate(JsonNode document) {
         Schema metaSchema =
                 MetaSchemas.REGISTRY.getSchema(SchemaLocation.of(dialect().getId()));
+        var context = new FewErrors(metaSchema.createExecutionContext().getExecutionConfig());
+        context.setFailFast(true);
         // Where the meta-schema has alternatives, the deepest error is the one about what the author meant.
-        var error = metaSchema.validate(document).stream()
+        var error = metaSchema.validate(context, document, OutputFormat.DEFAULT).stream()
                 .max(Comparator.comparingInt(each -> each.getInstanceLocation().getNameCount()))
                 .orElse(null);
         if (error != null) {
             throw new FormatException("the schema is not valid under draft " + number + " of JSON Schema at "
-                    + Literals.quote("#" + error.getInstanceLocation()) + ": " + error.getMessage());
+                    + Literals.quote("#" + error.getInstanceLocation()) + ": " + Literals.shown(error.getMessage()));
         }
     }
 
@@ -101,6 +108,26 @@ enum Draft {
         };
     }
 
+    /** Inside anyOf the library collects every error, which could exhaust the heap (R11). */
+    private static final class FewErrors extends ExecutionContext {
+        FewErrors(ExecutionConfig config) {
+            super(config);
+        }
+
+        @Override
+        public void addError(com.networknt.schema.Error error) {
+            super.addError(error);
+            setErrors(getErrors());
+        }
+
+        @Override
+        public void setErrors(List<com.networknt.schema.Error> errors) {
+            errors.subList(Math.min(SchemaLimits.PROBLEMS, errors.size()), errors.size())
+                    .clear();
+            super.setErrors(errors);
+        }
+    }
+
     /** Loads the library when the first new schema arrives. */
     private static final class MetaSchemas {
         static final SchemaRegistry REGISTRY = SchemaRegistry.withDialects(
@@ -109,7 +136,6 @@ enum Draft {
                                 .allow(iri -> BUNDLED.matcher(iri.toString()).matches()))
                         .schemaRegistryConfig(SchemaRegistryConfig.builder()
                                 .formatAssertionsEnabled(false)
-                                .failFast(true)
                                 .locale(Locale.ENGLISH)
                                 .build()));
 

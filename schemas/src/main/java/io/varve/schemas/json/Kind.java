@@ -26,7 +26,7 @@ enum Kind {
     static Kind of(JsonNode value) {
         return switch (value.getNodeType()) {
             case BOOLEAN -> BOOLEAN;
-            case NUMBER -> value.canConvertToExactIntegral() ? INTEGER : FRACTION;
+            case NUMBER -> Literals.number(value).scale() <= 0 ? INTEGER : FRACTION;
             case STRING -> STRING;
             case ARRAY -> ARRAY;
             case OBJECT -> OBJECT;

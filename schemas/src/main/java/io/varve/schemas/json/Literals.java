@@ -3,6 +3,7 @@ package io.varve.schemas.json;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.TextNode;
+import java.math.BigDecimal;
 import java.util.stream.Collectors;
 
 /** Prints the names and values that a schema contains. */
@@ -14,7 +15,7 @@ final class Literals {
     /** Returns JSON that is equal for equal values, such as 1 and 1.0. */
     static String canonical(JsonNode value) {
         if (value.isNumber()) {
-            return value.decimalValue().stripTrailingZeros().toString();
+            return number(value).toString();
         }
         if (value.isObject()) {
             return value.propertyStream()
@@ -25,6 +26,17 @@ final class Literals {
         return value.isArray()
                 ? value.valueStream().map(Literals::canonical).collect(Collectors.joining(",", "[", "]"))
                 : value.toString();
+    }
+
+    /** Returns a number without trailing zeros. BigDecimal's own method divides once for each zero. */
+    static BigDecimal number(JsonNode value) {
+        BigDecimal number = value.decimalValue();
+        String digits = number.unscaledValue().toString();
+        int zeros = 0;
+        while (zeros < digits.length() && digits.charAt(digits.length() - 1 - zeros) == '0') {
+            zeros++;
+        }
+        return number.signum() == 0 ? BigDecimal.ZERO : number.setScale(number.scale() - zeros);
     }
 
     static String quote(String text) {

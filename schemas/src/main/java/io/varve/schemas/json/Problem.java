@@ -2,7 +2,9 @@
 package io.varve.schemas.json;
 
 import io.varve.schemas.format.SchemaLimits;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
 import java.util.List;
 import java.util.function.Function;
 import java.util.stream.Stream;
@@ -31,7 +33,11 @@ record Problem(Path path, String template, List<Object> details) {
         }
 
         String text() {
-            return (parent == null ? "" : parent.text()) + separator + Literals.shown(name);
+            Deque<String> segments = new ArrayDeque<>();
+            for (Path path = this; path != null; path = path.parent) {
+                segments.push(path.separator + Literals.shown(path.name));
+            }
+            return String.join("", segments);
         }
     }
 

@@ -21,6 +21,9 @@ import org.jspecify.annotations.Nullable;
 /** Finds the target of a reference in a document and its declared references, and nowhere else (R9). A URI is only a name here. */
 final class SchemaIndex {
     private static final int VALUES = 100_000;
+    /** Resolving takes quadratic time, so a longer name is matched as it is. */
+    private static final int URI_LENGTH = 1000;
+
     private static final List<String> REFERENCES = List.of("$ref", "$recursiveRef", "$dynamicRef");
     private static final Set<String> NAMED_SCHEMAS =
             Set.of("properties", "patternProperties", "definitions", "$defs", "dependencies", "dependentSchemas");
@@ -187,7 +190,9 @@ final class SchemaIndex {
         // A long base is copied for each name below it.
         size.spend((base.length() + name.length()) / 100);
         try {
-            return new URI(base).resolve(new URI(name)).toString();
+            return base.length() + name.length() > URI_LENGTH
+                    ? name
+                    : new URI(base).resolve(new URI(name)).toString();
         } catch (URISyntaxException e) {
             return name;
         }

@@ -35,7 +35,7 @@ final class Subschema {
         static Constant of(JsonNode value) {
             String text = value.asText();
             BigDecimal size = value.isNumber()
-                    ? value.decimalValue().stripTrailingZeros()
+                    ? Literals.number(value)
                     : BigDecimal.valueOf(value.isTextual() ? text.codePointCount(0, text.length()) : value.size());
             String canonical = Literals.canonical(value).intern();
             return new Constant(
