@@ -65,6 +65,10 @@ final class Linker {
         root = load("", source.text(), source.isNew());
     }
 
+    int heapBytes() {
+        return budget.heapBytes();
+    }
+
     File root() {
         return root;
     }

@@ -74,6 +74,11 @@ public final class ProtobufSchema implements ParsedSchema {
         return new ProtobufEncoder(linker).encode(message(messageType), JsonText.read(json));
     }
 
+    /** Estimates the heap of the declarations, including those of bundled imports, but not that of long string literals. */
+    public int heapBytes() {
+        return linker.heapBytes();
+    }
+
     FileDescriptor descriptor() {
         return linker.root().descriptor();
     }

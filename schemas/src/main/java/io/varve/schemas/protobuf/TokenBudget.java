@@ -9,7 +9,14 @@ final class TokenBudget {
     private static final int NAME_CHARACTERS = 512;
     private static final int CHARACTERS_PER_TOKEN = 64;
 
+    /** The most heap that was measured for a token, in a message of maps. */
+    private static final int BYTES_PER_TOKEN = 120;
+
     private int used;
+
+    int heapBytes() {
+        return used * BYTES_PER_TOKEN;
+    }
 
     void spend(int tokens) {
         used += tokens;

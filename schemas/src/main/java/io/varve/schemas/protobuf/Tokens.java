@@ -135,6 +135,8 @@ final class Tokens {
             throw expected("a value");
         }
         budget.spendOn(token);
+        // Each part of an option's name becomes an object.
+        budget.spend((int) token.chars().filter(c -> c == '.').count());
         return sign + next();
     }
 

@@ -190,5 +190,6 @@ class ProtobufSchemaTest {
         assertRefused(() -> stored("message " + "M".repeat(100_000) + "{}"), "the limit is 512");
         assertRefused(() -> stored(";".repeat(300_000)), "more than 200000 tokens");
         assertRefused(() -> stored("package a" + ".a".repeat(32) + ";"), "more than 32 parts");
+        assertRefused(() -> stored(("option a" + ".a".repeat(15) + "=1;").repeat(11_000)), "more than 200000 tokens");
     }
 }
