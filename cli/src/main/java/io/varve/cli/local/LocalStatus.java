@@ -40,7 +40,19 @@ final class LocalStatus extends Subcommand {
             return ExitStatus.OK.code();
         }
         Table table = new Table(
-                ">NODE", "STATE", ">PID", "PUBLIC", "PEER", "RAFT", "HTTP", "DIRECTORY", "KAFKA", "MQTT", "MQTT-WS");
+                ">NODE",
+                "STATE",
+                ">PID",
+                "PUBLIC",
+                "PEER",
+                "RAFT",
+                "HTTP",
+                "DIRECTORY",
+                "KAFKA",
+                "MQTT",
+                "MQTT-WS",
+                "SCHEMA-REGISTRY");
+        String scheme = new LocalSecurity(local).isOn() ? "https://" : "http://";
         for (LocalNode node : nodes) {
             Map<String, String> addresses = node.addresses().all();
             table.row(
@@ -54,7 +66,8 @@ final class LocalStatus extends Subcommand {
                     local.nodeDirectory(node.id()),
                     node.address(OptionalListener.KAFKA).orElse("-"),
                     node.address(OptionalListener.MQTT).orElse("-"),
-                    node.address(OptionalListener.MQTT_WS).orElse("-"));
+                    node.address(OptionalListener.MQTT_WS).orElse("-"),
+                    node.address(OptionalListener.SCHEMAS).map(scheme::concat).orElse("-"));
         }
         console().print(table.render());
         return ExitStatus.OK.code();

@@ -56,7 +56,7 @@ final class LocalUp extends Subcommand {
             paramLabel = "PORT",
             description =
                     "The client port of the first node. That node uses the ports up to PORT+9, and PORT+1921 for Kafka clients. MQTT is at PORT+3 and, over"
-                            + " WebSocket, PORT+4; with the default port, it is at 1883 and 8083. Each further node adds 100 (default: "
+                            + " WebSocket, PORT+4; with the default port, it is at 1883 and 8083. The schema registry is at PORT+5. Each further node adds 100 (default: "
                             + NodeAddresses.DEFAULT_PORT_BASE
                             + ", or the port that the cluster was created with).")
     private @Nullable Integer portBase;
@@ -112,6 +112,8 @@ final class LocalUp extends Subcommand {
         printAddresses(up, OptionalListener.KAFKA, "Kafka clients: bootstrap.servers=", "%s", ",");
         printAddresses(up, OptionalListener.MQTT, "MQTT clients: ", "mqtt" + tls + "://%s", " ");
         printAddresses(up, OptionalListener.MQTT_WS, "MQTT over WebSocket: ", "ws" + tls + "://%s/mqtt", " ");
+        printAddresses(
+                up, OptionalListener.SCHEMAS, "schema registry: schema.registry.url=", "http" + tls + "://%s", ",");
         String own = security.isOn() ? security.saveProfile(profiles, up.bootstrap()) : "";
         if (security.isOn()) {
             println("the credentials are in the profile " + own

@@ -19,6 +19,7 @@ record NodeAddresses(int portBase) {
     private static final int RAFT = 2;
     private static final int MQTT = 3;
     private static final int MQTT_WS = 4;
+    private static final int SCHEMAS = 5;
     private static final int START = 8;
     private static final int HTTP = 9;
     private static final int KAFKA = 9092 - DEFAULT_PORT_BASE;
@@ -63,6 +64,7 @@ record NodeAddresses(int portBase) {
             case KAFKA -> portBase + KAFKA;
             case MQTT -> mqttPort(1883, MQTT);
             case MQTT_WS -> mqttPort(8083, MQTT_WS);
+            case SCHEMAS -> portBase + SCHEMAS;
         };
         return port > PORT_MAX ? OptionalInt.empty() : OptionalInt.of(port);
     }

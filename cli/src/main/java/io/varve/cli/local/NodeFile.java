@@ -109,11 +109,11 @@ final class NodeFile {
         int port = addresses.port(listener).getAsInt();
         String advertised = listener == OptionalListener.KAFKA ? "    advertised: localhost:" + port + "\n" : "";
         return """
-                  - name: %1$s
-                    protocol: %1$s
-                    bind: 127.0.0.1:%2$d
-                %3$s    optional: true
-                """.formatted(listener.protocol, port, advertised);
+                  - name: %s
+                    protocol: %s
+                    bind: 127.0.0.1:%d
+                %s    optional: true
+                """.formatted(listener.listenerName(), listener.protocol, port, advertised);
     }
 
     private static String voters(List<LocalNode> voters) {

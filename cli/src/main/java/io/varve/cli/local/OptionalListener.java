@@ -5,9 +5,10 @@ package io.varve.cli.local;
 enum OptionalListener {
     KAFKA("kafka", "kafka", "Kafka"),
     MQTT("mqtt", "mqtt", "MQTT"),
-    MQTT_WS("mqtt-ws", "mqttWebSocket", "MQTT WebSocket");
+    MQTT_WS("mqtt-ws", "mqttWebSocket", "MQTT WebSocket"),
+    SCHEMAS("schema-registry", "schemaRegistry", "schema registry");
 
-    /** The listener's protocol and name in node.yaml. */
+    /** The listener's protocol in node.yaml. */
     final String protocol;
 
     final String jsonName;
@@ -17,5 +18,10 @@ enum OptionalListener {
         this.protocol = protocol;
         this.jsonName = jsonName;
         this.title = title;
+    }
+
+    /** The listener's name in node.yaml. */
+    String listenerName() {
+        return this == SCHEMAS ? "schemas" : protocol;
     }
 }

@@ -247,6 +247,7 @@ class CliIT {
         assertThat(node.at("/addresses/public").asText()).isEqualTo(CLUSTER.bootstrap());
         assertThat(node.at("/addresses/mqtt").asText()).isEqualTo("localhost:" + (CLUSTER.portBase() + 3));
         assertThat(node.at("/addresses/mqttWebSocket").asText()).isEqualTo("localhost:" + (CLUSTER.portBase() + 4));
+        assertThat(node.at("/addresses/schemaRegistry").asText()).isEqualTo("localhost:" + (CLUSTER.portBase() + 5));
         assertThat(ProcessHandle.of(node.get("pid").asLong())).isPresent();
         assertThat(Path.of(node.get("directory").asText())).isDirectory();
     }

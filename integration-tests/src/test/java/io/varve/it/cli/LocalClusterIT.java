@@ -84,7 +84,9 @@ class LocalClusterIT {
             assertThat(up.text())
                     .contains(
                             "MQTT clients: mqtt://localhost:%d mqtt://localhost:%d\n".formatted(base + 103, base + 203))
-                    .contains("MQTT over WebSocket: ws://localhost:" + (base + 4) + "/mqtt ");
+                    .contains("MQTT over WebSocket: ws://localhost:" + (base + 4) + "/mqtt ")
+                    .contains("schema.registry.url=http://localhost:%d,http://localhost:%d,"
+                            .formatted(base + 5, base + 105));
             return up.text();
         }
     }

@@ -32,7 +32,8 @@ class SecureLocalIT {
         Varve varve = Varve.in(directory);
         int port = Ports.run(210);
         assertThat(varve.text("local", "up", "--secure", "--port-base", String.valueOf(port)))
-                .contains("mqtts://localhost:" + (port + 3), "wss://localhost:" + (port + 4) + "/mqtt");
+                .contains("mqtts://localhost:" + (port + 3), "wss://localhost:" + (port + 4) + "/mqtt")
+                .contains("schema.registry.url=https://localhost:" + (port + 5));
 
         // In this directory every command finds the cluster, and its login.
         varve.ok("topic", "create", "secrets");
