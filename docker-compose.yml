@@ -11,6 +11,8 @@
 #   docker-compose up -d varve-4
 # Add MQTT at localhost:1883:
 #   docker compose -f docker-compose.yml -f docker-compose.mqtt.yml up -d
+# Add the schema registry at http://localhost:8081:
+#   docker compose -f docker-compose.yml -f docker-compose.schemas.yml up -d
 # Add a remote store for tiered topics and backups:
 #   docker compose -f docker-compose.yml -f docker-compose.tiering.yml up -d
 # Add Prometheus at localhost:9090 and Grafana at localhost:3000:

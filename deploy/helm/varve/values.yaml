@@ -100,6 +100,11 @@ mqtt:
     type: ClusterIP
     annotations: {}
 
+# The schema registry's REST API, on port 8081 of the service RELEASE. With security.secret, it uses TLS and requires
+# authentication.
+schemaRegistry:
+  enabled: false
+
 # The volume of each node. Kubernetes does not allow changing these values on an existing StatefulSet.
 storage:
   size: 50Gi

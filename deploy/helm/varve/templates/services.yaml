@@ -11,6 +11,10 @@ spec:
   ports:
     - {name: grpc, port: 7171}
     - {name: kafka, port: 9092}
+    {{- if (.Values.schemaRegistry).enabled }}
+    # The target port is named, so that a pod receives no requests until it has the listener.
+    - {name: schemas, port: 8081, targetPort: schemas}
+    {{- end }}
 ---
 # A headless service, which gives each node a DNS name.
 apiVersion: v1

@@ -26,6 +26,7 @@
 {{- $discover := include "varve.discoverOptions" . }}
 {{- $certManager := .Values.certManager | default dict }}
 {{- $mirrorSources := (.Values.mirror).sourcesSecret }}
+{{- $schemas := (.Values.schemaRegistry).enabled }}
 {{- $host := printf "$(POD).%s" (include "varve.domain" .) }}
 {{- $scheme := ternary "HTTP" "HTTPS" .Values.security.open }}
 apiVersion: apps/v1
@@ -138,7 +139,7 @@ spec:
               valueFrom: {fieldRef: {fieldPath: "metadata.labels['apps.kubernetes.io/pod-index']"}}
             - {name: VARVE_NODE_CLUSTER_ID, value: {{ include "varve.clusterId" . | quote }}}
             - {name: VARVE_NODE_QUORUM_VOTERS, value: {{ include "varve.voters" . | quote }}}
-            - {name: VARVE_NODE_LISTENERS, value: "public=0.0.0.0:7171@{{ $host }}:7171,kafka:kafka=0.0.0.0:9092@{{ $host }}:9092{{ include "varve.mqttListeners" . }}"}
+            - {name: VARVE_NODE_LISTENERS, value: "public=0.0.0.0:7171@{{ $host }}:7171,kafka:kafka=0.0.0.0:9092@{{ $host }}:9092{{ include "varve.mqttListeners" . }}{{ if $schemas }},schemas:schema-registry=0.0.0.0:8081{{ end }}"}
             - {name: VARVE_NODE_PEER_BIND, value: "0.0.0.0:7172"}
             - {name: VARVE_NODE_PEER_ADVERTISED, value: "{{ $host }}:7172"}
             - {name: VARVE_NODE_RAFT_BIND, value: "0.0.0.0:7173"}
@@ -187,6 +188,9 @@ spec:
             {{- end }}
             {{- range $name, $port := include "varve.mqttPorts" . | fromYaml }}
             - {name: {{ $name }}, containerPort: {{ $port }}}
+            {{- end }}
+            {{- if $schemas }}
+            - {name: schemas, containerPort: 8081}
             {{- end }}
           # The liveness check passes while a node recovers its logs or waits for other nodes, however long that takes.
           startupProbe:

@@ -137,6 +137,18 @@ class TestKitIT {
     }
 
     @Test
+    @VarveCluster
+    void shouldForgetSchemasWhenItIsEmptied(VarveServer server) throws Exception {
+        assertThat(RestSchemas.register(server.schemaRegistryUrl(), "orders-value", "string"))
+                .isEqualTo(1);
+
+        server.empty();
+
+        assertThat(RestSchemas.register(server.schemaRegistryUrl(), "orders-value", "long"))
+                .isEqualTo(1);
+    }
+
+    @Test
     void shouldPassOnWhyANodeDoesNotStart() {
         assertThatThrownBy(() -> VarveServer.start(1, Map.of("log.levle", "debug")))
                 .hasMessageContaining("INVALID_CONFIG")

@@ -21,6 +21,7 @@ final class PortBlock implements AutoCloseable {
         GRPC,
         KAFKA,
         MQTT,
+        SCHEMAS,
         PEER,
         RAFT,
         HTTP

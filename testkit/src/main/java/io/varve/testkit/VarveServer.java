@@ -74,7 +74,8 @@ public final class VarveServer implements AutoCloseable {
                     "listeners",
                     "public=" + ports.address(id, PortBlock.Use.GRPC) + ",kafka:kafka="
                             + ports.address(id, PortBlock.Use.KAFKA) + ",mqtt:mqtt="
-                            + ports.address(id, PortBlock.Use.MQTT),
+                            + ports.address(id, PortBlock.Use.MQTT) + ",schemas:schema-registry="
+                            + ports.address(id, PortBlock.Use.SCHEMAS),
                     "peer.bind",
                     ports.address(id, PortBlock.Use.PEER),
                     "raft.bind",
@@ -150,6 +151,11 @@ public final class VarveServer implements AutoCloseable {
         return ports.address(node, PortBlock.Use.MQTT);
     }
 
+    /** Returns the URL of node 1's schema registry, for the {@code schema.registry.url} setting of serializers. */
+    public String schemaRegistryUrl() {
+        return "http://" + ports.address(1, PortBlock.Use.SCHEMAS);
+    }
+
     private String addresses(PortBlock.Use use) {
         return IntStream.rangeClosed(1, nodes.size())
                 .mapToObj(id -> ports.address(id, use))
@@ -204,7 +210,7 @@ public final class VarveServer implements AutoCloseable {
 
     /**
      * Starts all nodes that are not running, closes the {@link #client}, and deletes all queues, consumer groups,
-     * topics and mirror links. It waits up to 60 seconds for the workers of a queue to go. Users, ACLs and quotas are kept.
+     * topics, schemas and mirror links. It waits up to 60 seconds for the workers of a queue to go. Users, ACLs and quotas are kept.
      *
      * <p>If MQTT was used, it also deletes all routes, sessions and retained messages, and leaves an empty topic
      * {@code mqtt} with the default route.

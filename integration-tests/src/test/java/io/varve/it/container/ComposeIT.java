@@ -9,6 +9,7 @@ import com.hivemq.client.mqtt.datatypes.MqttQos;
 import com.hivemq.client.mqtt.mqtt5.Mqtt5Client;
 import io.varve.client.NewTopic;
 import io.varve.client.VarveClient;
+import io.varve.it.RestSchemas;
 import io.varve.it.kafka.KafkaStrings;
 import java.io.IOException;
 import java.net.Socket;
@@ -137,11 +138,17 @@ class ComposeIT {
 
     @Test
     @Order(5)
-    void shouldTakeInAFourthNodeAndServeMqttWithTheOverrideFile() throws IOException {
+    void shouldTakeInAFourthNodeAndServeMqttAndSchemasWithTheOverrideFiles() throws IOException {
         ComposeProject compose = CLUSTER.project();
 
         compose.run(
-                "-f", ComposeProject.SOURCES.resolve("docker-compose.mqtt.yml").toString(), "up", "-d", "varve-4");
+                "-f",
+                ComposeProject.SOURCES.resolve("docker-compose.schemas.yml").toString(),
+                "-f",
+                ComposeProject.SOURCES.resolve("docker-compose.mqtt.yml").toString(),
+                "up",
+                "-d",
+                "varve-4");
         compose.awaitHealthy("varve-4");
 
         try (VarveClient client = CLUSTER.client()) {
@@ -166,6 +173,10 @@ class ComposeIT {
                 .send();
         device.disconnect();
         assertThat(compose.varve("varve-1", "consume", "mqtt").lines()).contains("21.5");
+
+        assertThat(RestSchemas.register("http://localhost:" + CLUSTER.schemasPort(4), "fourth-value", "string"))
+                .isEqualTo(1);
+        assertThat(compose.varve("varve-1", "schema", "list")).contains("fourth-value");
     }
 
     @Test

@@ -91,6 +91,19 @@ class HelmChartIT {
     }
 
     @Test
+    void shouldOpenTheSchemaRegistrysPortOnlyOnRequest() throws IOException {
+        assertThat(render("security.open=true")).doesNotContain("8081");
+        assertThat(render("security.open=true,schemaRegistry=null"))
+                .as("the values of an older chart")
+                .doesNotContain("8081");
+        assertThat(render(SECURE + ",mqtt.enabled=true,schemaRegistry.enabled=true"))
+                .contains(
+                        ":8883,schemas:schema-registry=0.0.0.0:8081\"",
+                        "{name: schemas, containerPort: 8081}",
+                        "{name: schemas, port: 8081, targetPort: schemas}");
+    }
+
+    @Test
     void shouldRunTheRolloutPodAsItsValuesSay() throws IOException {
         assertThat(render("security.open=true")).doesNotContain("--allow-downtime", "--admin-file");
         assertThat(render("security.open=true,image.tag=old,rollout.imageTag=new,rollout.allowDowntime=true"))
@@ -212,7 +225,7 @@ class HelmChartIT {
                     SECURE + MQTT + PLATFORM + BUCKET + ",remote.credentialsSecret=keys,remote.serviceAccountName=irsa"
                             + ",mirror.sourcesSecret=sources,extraSecrets={sso},extraEnv[0].name=A,certManager.caSecret=ca,external.tlsSecret=public",
                     EXTERNAL + ",external.type=NodePort,external.nodePorts.grpc=31100,external.nodePorts.kafka=31200",
-                    "security.open=true,nodes=1,voters=1,remote.claimName=shared",
+                    "security.open=true,nodes=1,voters=1,remote.claimName=shared,schemaRegistry.enabled=true",
                     SECURE
                             + ",nodes=7,voters=5,antiAffinity=preferred,updateStrategy=OnDelete,storage.className=fast,image.pullSecrets={pull},nodeSelector.disk=ssd,tolerations[0].operator=Exists,podAnnotations.port=7180")) {
                 assertThat(validate(port, render(values)))

@@ -9,6 +9,7 @@ import com.github.dockerjava.api.model.PortBinding;
 import com.github.dockerjava.api.model.Volume;
 import io.varve.client.NewTopic;
 import io.varve.client.VarveClient;
+import io.varve.it.RestSchemas;
 import io.varve.it.kafka.KafkaStrings;
 import io.varve.proto.Ports;
 import io.varve.testcontainers.VarveContainer;
@@ -75,7 +76,7 @@ class ImageIT {
     }
 
     @Test
-    void shouldServeBothProtocolsThroughTheModuleForTestcontainers() throws Exception {
+    void shouldServeBothProtocolsAndSchemasThroughTheModuleForTestcontainers() throws Exception {
         try (Network network = Network.newNetwork();
                 VarveContainer node = new VarveContainer(ContainerEngine.IMAGE)
                         .withNetwork(network)
@@ -91,6 +92,8 @@ class ImageIT {
                 assertThat(node.execInContainer("varve", "consume", "both", "-b", "log:9171")
                                 .getStdout())
                         .contains("from Kafka's client");
+                assertThat(RestSchemas.register(node.getSchemaRegistryUrl(), "both-value", "string"))
+                        .isEqualTo(1);
             }
         }
     }
