@@ -27,7 +27,10 @@ public record ConsoleActions(boolean isEnabled, AuditLog audit) {
             "Append",
             "ResetOffsets",
             "Redrive",
-            "AbortTransaction");
+            "AbortTransaction",
+            "RegisterSchema",
+            "AlterSchemaConfig",
+            "DeleteSchemas");
 
     private static final Set<String> PREVIEW_FIELDS = Set.of("dry_run", "validate_only");
 

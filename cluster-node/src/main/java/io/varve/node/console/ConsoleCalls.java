@@ -82,6 +82,16 @@ public final class ConsoleCalls implements AutoCloseable {
             "ListRules",
             "ListRefusals",
             "ListQuotas",
+            "ListSubjects",
+            "DescribeSubject",
+            "GetSchemaVersion",
+            "GetSchema",
+            "ListReferencingSchemas",
+            "DiffSchemaVersions",
+            "DescribeSchemaConfig",
+            "CheckSchema",
+            "DecodeValues",
+            "EncodeValues",
             "ListOffsets",
             "Read");
 

@@ -38,6 +38,9 @@ public final class ConsoleHandler implements HttpHandler, AutoCloseable {
     /** An action has room for a record of 1 MiB in Base64. */
     private static final int ACTION_BYTES = 2 << 20;
 
+    /** These change nothing, but carry a record or a schema, and so need as much room as an action. */
+    private static final Set<String> LARGE_QUERIES = Set.of("DecodeValues", "EncodeValues", "CheckSchema");
+
     /** Nothing but our own files runs, and the browser refuses whatever would turn a string into markup. */
     private static final String POLICY =
             "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self';"
@@ -67,7 +70,8 @@ public final class ConsoleHandler implements HttpHandler, AutoCloseable {
         if (!request.path().startsWith(CALLS) || !siteRefusal(request).isEmpty()) {
             return 0;
         }
-        return ConsoleActions.METHODS.contains(request.path().substring(CALLS.length())) ? ACTION_BYTES : REQUEST_BYTES;
+        String method = request.path().substring(CALLS.length());
+        return ConsoleActions.METHODS.contains(method) || LARGE_QUERIES.contains(method) ? ACTION_BYTES : REQUEST_BYTES;
     }
 
     @Override

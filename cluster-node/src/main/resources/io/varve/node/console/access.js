@@ -133,10 +133,10 @@ function aclsOf(principal, rules, roles) {
 
 export async function aclsPage(query) {
   const { principal } = query;
-  const answer = await unlessDenied("ListRules", { includeMqtt: true });
+  const answer = await unlessDenied("ListRules", { includeMqtt: true, includeSubjects: true });
   if (answer.error) return framed("acls", answer);
   const [refused, roles] = await Promise.all([
-    unlessDenied("ListRefusals", { includeMqtt: true }),
+    unlessDenied("ListRefusals", { includeMqtt: true, includeSubjects: true }),
     principal ? attempt("ListRoles") : {},
   ]);
   const rules = principal ? aclsOf(principal, answer.rules, roles) : answer.rules;

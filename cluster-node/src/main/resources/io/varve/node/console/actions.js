@@ -7,6 +7,7 @@ import { produceRecord } from "./produce.js";
 import { redrive } from "./redrive.js";
 import { resetOffsets } from "./reset.js";
 import { HAS_ACTIONS } from "./settings.js";
+import { configureSchemas, deleteSchemas, registerSchema } from "./subjects.js";
 import { abortTransaction } from "./transactions.js";
 
 const PRODUCE = { "Produce record": produceRecord };
@@ -17,6 +18,8 @@ const BY_PAGE = new Map(
     topic: TOPIC,
     partition: PRODUCE,
     records: TOPIC,
+    schemas: { "Register schema": registerSchema, Configure: configureSchemas },
+    subject: { "Register version": registerSchema, Configure: configureSchemas, Delete: deleteSchemas },
     group: { "Reset offsets": resetOffsets },
     queue: { "Redrive dead letters": redrive },
     transaction: { "Abort transaction": abortTransaction },
@@ -35,7 +38,7 @@ export function actionButtons(page, query, start) {
       "button",
       {
         key: label,
-        class: action === deleteTopic ? "bad" : null,
+        class: [deleteTopic, deleteSchemas].includes(action) ? "bad" : null,
         type: "button",
         "aria-haspopup": "dialog",
         onClick: () => start(action(query)),

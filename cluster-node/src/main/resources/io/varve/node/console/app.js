@@ -15,6 +15,7 @@ import { queuePage, queuesPage } from "./queues.js";
 import { reassignmentsPage } from "./reassignments.js";
 import { recordPage } from "./record.js";
 import { replicationPage } from "./replication.js";
+import { schemaPage, schemasPage, subjectPage } from "./schemas.js";
 import { endSignOn, signOnButton, signOnFailure } from "./signon.js";
 import { topicPage } from "./topic.js";
 import { partitionPage, topicsPage } from "./topics.js";
@@ -24,6 +25,7 @@ const REFRESH_MILLIS = 2000;
 const TABS = {
   cluster: "Cluster",
   topics: "Topics",
+  schemas: "Schemas",
   replication: "Replication",
   groups: "Groups",
   queues: "Queues",
@@ -40,6 +42,9 @@ const PAGES = {
   partition: { tab: "topics", load: partitionPage, title: ({ topic, partition }) => `Partition ${topic}:${partition}` },
   records: { tab: "topics", load: topicPage, title: ({ topic }) => `Topic ${topic}` },
   record: { tab: "topics", load: recordPage, title: ({ topic }) => `Record of ${topic}` },
+  schemas: { tab: "schemas", load: schemasPage, title: () => "Schemas" },
+  subject: { tab: "schemas", load: subjectPage, title: ({ subject = "" }) => `Subject ${subject}` },
+  schema: { tab: "schemas", load: schemaPage, title: ({ id = "" }) => `Schema ${id}` },
   replication: { tab: "replication", load: replicationPage, title: () => "Replication" },
   reassignments: { tab: "replication", load: reassignmentsPage, title: () => "Reassignments" },
   groups: { tab: "groups", load: groupsPage, title: () => "Groups" },

@@ -1,11 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
 // The dialog in which every action runs: its form, its preview, the confirmation by name, and the result.
 import { call } from "./api.js";
+import { count } from "./format.js";
 import { failure, field, form, quiet, state } from "./parts.js";
 import { Component, h } from "./preact.js";
 
 /** The node gives up on an action a little earlier. */
 const TIMEOUT_MILLIS = 25_000;
+/** The node refuses a request of more than 2 MiB without reading it, which a browser reports as a lost connection. */
+const REQUEST_BYTES = 2_000_000;
+
+/** Returns the request, or throws if it is too large. */
+export function sendable(what, request, remedy) {
+  const { size } = new Blob([JSON.stringify(request)]);
+  if (size <= REQUEST_BYTES) return request;
+  throw new Error(
+    `The ${what} has ${count(size)} bytes, and the console's limit is ${count(REQUEST_BYTES)}. ${remedy}`,
+  );
+}
 
 /** Makes a call that changes something. It is never retried, because it may not be idempotent. */
 export async function change(method, request) {
@@ -20,6 +32,8 @@ export async function change(method, request) {
 export const hinted = (control, hint) => h("div", null, control, h("p", { class: "quiet" }, hint));
 export const columns = (...content) => h("div", { class: "columns" }, ...content);
 export const warning = (text) => h("p", null, state("warn", text));
+export const area = (label, attributes) =>
+  h("label", null, label, h("textarea", { autocapitalize: "off", spellcheck: false, ...attributes }));
 export const choice = (label, name, options) =>
   h(
     "label",
@@ -44,8 +58,9 @@ const typeable = (name) =>
  * An action has a `title`, and all of its other members are optional:
  * - `load()` fetches the data for `fields(data, typed)`, which renders the form.
  * - `preview(typed, data, task)` returns a plan with `content`, `confirm` and `isBlocked`. An edit discards the plan.
+ *   `previewVerb` labels its button.
  * - `confirm` is the name that the user must type.
- * - `run(typed, plan, task)` returns a `message`, and the address to go to `next`. `verb` labels its button.
+ * - `run(typed, plan, task, data)` returns a `message`, and the address to go to `next`. `verb` labels its button.
  * - `staysOpen` keeps the form for another run.
  */
 export class ActionDialog extends Component {
@@ -95,7 +110,7 @@ export class ActionDialog extends Component {
       this.focus("[name=confirmation]");
       throw new Error(`The name does not match. Type "${typeable(name)}" to confirm.`);
     }
-    const { message, next } = await action.run(typed, plan, this.task);
+    const { message, next } = await action.run(typed, plan, this.task, data);
     if (this.task.isClosed) onResult({ message });
     else if (action.staysOpen) this.setState({ message });
     else {
@@ -140,7 +155,7 @@ export class ActionDialog extends Component {
               h(
                 "button",
                 { type: "submit", class: name && "danger", "aria-disabled": Boolean(progress) },
-                isPlanned ? action.verb : "Preview",
+                isPlanned ? action.verb : (action.previewVerb ?? "Preview"),
               ),
             h(
               "button",

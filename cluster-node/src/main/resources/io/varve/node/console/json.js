@@ -82,7 +82,7 @@ class Member extends Component {
   }
 }
 
-/** Requires `isJson(text)`. */
+/** Requires valid JSON. */
 export const jsonTree = (text, wanted) =>
   h(
     "div",

@@ -12,11 +12,12 @@ import {
   nodeLink,
   nothing,
   paged,
+  pagerAfter,
   partitionLink,
   ROWS,
-  section,
   state,
   table,
+  titledTable,
   verbatim,
   views,
   why,
@@ -31,7 +32,6 @@ const PUBLISH = "mosquitto_pub -q 1 -t sensors/kitchen -m 21.5";
 const sessionLink = ({ clientId }) => verbatim(link(clientId, "session", { id: clientId }));
 const sessionState = (session) => state(word(session.state) === "offline" ? "warn" : "good", word(session.state));
 const pending = (session) => `${count(session.pending)}${session.morePending ? "+" : ""}`;
-const titledTable = (title, rows, columns) => rows.length > 0 && section(title, table(title, rows, columns));
 
 const mqttViews = (current) =>
   views(
@@ -56,14 +56,6 @@ const incomplete = (errors) =>
     message: `The list is incomplete, because ${errors.length} of the shards did not answer.`,
     hint: errors[0].message,
   });
-
-const pager = (page, { after, ...query }, next) =>
-  h(
-    "p",
-    { class: "row" },
-    after && link("First page", page, query),
-    next && link("Next", page, { ...query, after: next }),
-  );
 
 function routesSection(routes, query) {
   const { rows, pager } = paged(routes, "mqtt", query);
@@ -144,7 +136,7 @@ export async function sessionsPage(query) {
           Node: (one) => nodeLink(one.nodeId),
           Principal: (one) => verbatim(one.principal),
         }),
-    pager("sessions", query, nextPageToken),
+    pagerAfter("sessions", query, nextPageToken),
   ];
 }
 
@@ -229,7 +221,7 @@ function retainedList({ messages, errors, nextPageToken }, query) {
           Published: (one) => time(one.timestampMs),
           Expires: (one) => (one.expiresAtMs > 0 ? time(one.expiresAtMs) : "never"),
         }),
-    pager("retained", query, nextPageToken),
+    pagerAfter("retained", query, nextPageToken),
   ];
 }
 

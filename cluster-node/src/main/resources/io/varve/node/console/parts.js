@@ -119,6 +119,8 @@ export function table(label, rows, columns, layout = null) {
   );
 }
 
+export const titledTable = (title, rows, columns) => rows.length > 0 && section(title, table(title, rows, columns));
+
 /** The rows that the address asks for, and links to the others. */
 export function paged(all, page, query) {
   const skip = query.skip > 0 && query.skip < all.length ? Math.floor(query.skip) : 0;
@@ -134,6 +136,15 @@ export function paged(all, page, query) {
     );
   return { rows, pager };
 }
+
+/** The links of a list that the node pages. `next` is where the next page begins, if there is one. */
+export const pagerAfter = (page, { after, ...query }, next) =>
+  h(
+    "p",
+    { class: "row" },
+    after && link("First page", page, query),
+    next && link("Next", page, { ...query, after: next }),
+  );
 
 export const matches = (name, { filter = "" }) => name.toLowerCase().includes(filter.trim().toLowerCase());
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The short forms of a record's key, value and headers, for a row of the table.
 import { plural } from "./controls.js";
+import { hasSchemaId, schemaOf } from "./decode.js";
 import { marked } from "./highlight.js";
 import { quiet } from "./parts.js";
 import { isReadable, toBytes, toHex, toText } from "./payload.js";
@@ -12,11 +13,12 @@ const wholeText = (base64 = "") => new TextDecoder().decode(toBytes(base64));
 const oneLine = (text) => text.replace(/\s*\n\s*/g, " ");
 
 /** The beginning of a key or a value, by which it is sorted. */
-export const beginning = (base64 = "") => wholeText(base64.slice(0, PREVIEW.base64));
+export const beginning = (base64 = "", decoded = {}) =>
+  decoded.json?.slice(0, PREVIEW.characters) || wholeText(base64.slice(0, PREVIEW.base64));
 
 /** Returns the text around the first match, wherever that is, or null if there is none. */
 function excerpt(text, wanted) {
-  const at = text.search(wanted);
+  const at = wanted ? text.search(wanted) : 0;
   if (at < 0) return null;
   // An excerpt never ends between the halves of a surrogate pair.
   const edge = (index) => (text.codePointAt(index - 1) > 0xffff ? index + 1 : index);
@@ -37,8 +39,19 @@ function prefix(base64) {
     : [quiet("(hex) "), toHex(data.subarray(0, PREVIEW.hexBytes)), data.length > PREVIEW.hexBytes && "…"];
 }
 
-export const preview = (base64, wanted) =>
+const bytesPreview = (base64, wanted) =>
   h("pre", null, (wanted && excerpt(wholeText(base64), wanted)) || prefix(base64));
+
+/** `name` is "key" or "value". `decoded` has the results so far, and is null if the user wants bytes. */
+export function preview(record, name, wanted, decoded) {
+  if (!decoded || !hasSchemaId(record[name])) return bytesPreview(record[name], wanted[name]);
+  if (!decoded[name]) return h("pre", null, quiet("(decoding…)"));
+  const { json } = decoded[name];
+  const schema = schemaOf(decoded[name]);
+  return json
+    ? [h("pre", null, excerpt(json, wanted[name]) ?? excerpt(json, null)), schema]
+    : [bytesPreview(record[name], wanted[name]), schema && [quiet("not decodable with "), schema]];
+}
 
 /** Headers that match come first. */
 export function headersPreview(headers, wanted) {

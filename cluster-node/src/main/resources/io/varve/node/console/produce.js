@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 // The action that produces one record.
-import { change, choice, columns } from "./dialog.js";
+import { call } from "./api.js";
+import { area, change, choice, columns, sendable } from "./dialog.js";
 import { count, parseTime, parseWhole, toBase64 } from "./format.js";
-import { field, link } from "./parts.js";
+import { field, link, withCommands } from "./parts.js";
 import { h } from "./preact.js";
 
-/** The node refuses a request of more than 2 MiB without reading it, which a browser reports as a lost connection. */
-const REQUEST_BYTES = 2_000_000;
 const NULL = "Null (tombstone)";
+const SCHEMA = "Schema (JSON input)";
 
 /** Each returns Base64, or throws. */
 const FORMATS = {
@@ -30,9 +30,32 @@ const FORMATS = {
   },
 };
 
-function encoded(what, format, text) {
+const schemaFields = (topic, what) =>
+  columns(
+    field(`Subject of the ${what}`, { name: `${what}Subject`, defaultValue: `${topic}-${what}`, required: true }),
+    field(`Version for the ${what}`, { name: `${what}Version`, placeholder: "latest", inputmode: "numeric" }),
+    field(`Protobuf message of the ${what}`, { name: `${what}Message`, placeholder: "the first" }),
+  );
+
+async function withSchema(what, typed) {
+  const version = typed[`${what}Version`];
+  const request = {
+    subject: typed[`${what}Subject`].trim(),
+    version: /^\s*(latest)?\s*$/i.test(version) ? 0 : parseWhole("version", version),
+    messageType: typed[`${what}Message`].trim(),
+    values: [typed[what]],
+  };
+  const [{ value, error }] = (await call("EncodeValues", sendable(what, request, "Use varve produce."))).values;
+  if (error) throw new Error(`The ${what} cannot be encoded: ${error.message}.`);
+  return value;
+}
+
+/** `what` is "key" or "value". */
+async function encoded(what, typed) {
+  const format = typed[`${what}Format`];
+  if (format === SCHEMA) return withSchema(what, typed);
   try {
-    return FORMATS[format](text);
+    return FORMATS[format](typed[what]);
   } catch (error) {
     throw new Error(`The ${what} is not valid ${format}: ${error.message}.`);
   }
@@ -44,9 +67,7 @@ function header(line) {
   return { key: line.slice(0, split).trim(), value: toBase64(line.slice(split + 1)) };
 }
 
-const area = (label, attributes) =>
-  h("label", null, label, h("textarea", { autocapitalize: "off", spellcheck: false, ...attributes }));
-const formats = (...more) => [...Object.keys(FORMATS), ...more].map((name) => [name, name]);
+const formats = (...more) => [...Object.keys(FORMATS), SCHEMA, ...more].map((name) => [name, name]);
 
 export const produceRecord = ({ topic, partition = "" }) => ({
   title: `Produce to ${topic}`,
@@ -56,6 +77,16 @@ export const produceRecord = ({ topic, partition = "" }) => ({
     field("Key", { name: "key", placeholder: "no key" }),
     area("Value", { name: "value", rows: 6, disabled: typed.valueFormat === NULL }),
     columns(choice("Key format", "keyFormat", formats()), choice("Value format", "valueFormat", formats(NULL))),
+    typed.keyFormat === SCHEMA && schemaFields(topic, "key"),
+    typed.valueFormat === SCHEMA && schemaFields(topic, "value"),
+    [typed.keyFormat, typed.valueFormat].includes(SCHEMA) &&
+      h(
+        "p",
+        { class: "quiet" },
+        withCommands(
+          "A JSON Schema is not evaluated here, so any JSON is accepted. `varve produce --schema` evaluates it.",
+        ),
+      ),
     area("Headers, one NAME=VALUE on each line", { name: "headers", rows: 2 }),
     columns(
       field("Partition", {
@@ -68,19 +99,15 @@ export const produceRecord = ({ topic, partition = "" }) => ({
   ],
   async run(typed) {
     const record = {
-      keyBytes: typed.key ? encoded("key", typed.keyFormat, typed.key) : undefined,
-      valueBytes: typed.valueFormat === NULL ? undefined : encoded("value", typed.valueFormat, typed.value),
+      keyBytes: typed.key ? await encoded("key", typed) : undefined,
+      valueBytes: typed.valueFormat === NULL ? undefined : await encoded("value", typed),
       headers: typed.headers
         .split(/\r?\n/)
         .filter((line) => line.trim())
         .map(header),
       timestampMs: typed.timestamp.trim() ? parseTime(typed.timestamp) : undefined,
     };
-    const { size } = new Blob([JSON.stringify(record)]);
-    if (size > REQUEST_BYTES)
-      throw new Error(
-        `The encoded record has ${count(size)} bytes, and the console's limit is ${count(REQUEST_BYTES)}. Use varve produce.`,
-      );
+    sendable("encoded record", record, "Use varve produce.");
     const wanted = typed.partition.trim() ? parseWhole("partition", typed.partition) : undefined;
     const stored = await change("Append", { topic, partition: wanted, records: [record] });
     dispatchEvent(new Event("produced"));

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The pages of all queues, and of one.
 import { attempt, call, only } from "./api.js";
+import { decodeSome, schemaOf } from "./decode.js";
 import { count, decoded, duration, sum, time } from "./format.js";
 import {
   facts,
@@ -117,6 +118,7 @@ function deadLetter(record) {
     deliveries: start(header("attempts")),
     reason: start(header("message")),
     value: start(text(record.value)),
+    record,
   };
 }
 
@@ -131,6 +133,8 @@ class DeadLetters extends Component {
       const search = await Search.open({ topic: this.props.topic });
       const letters = (await search.page(() => {})).map(deadLetter).filter((one) => one.queue === this.props.queue);
       this.setState({ letters, hasMore: search.hasMore, error: search.setback ?? search.errors[0] });
+      const records = letters.map((one) => one.record);
+      while (await decodeSome(records, ["value"])) this.forceUpdate();
     } catch (error) {
       this.setState({ error });
     }
@@ -155,7 +159,11 @@ class DeadLetters extends Component {
           Original: (one) => recordLink(start(`${one.topic}:${one.partition}, offset ${one.offset}`), one, one.offset),
           "#Deliveries": (one) => one.deliveries,
           Reason: (one) => one.reason,
-          Value: (one) => one.value,
+          Value: ({ value, record: { decoded } }) => [
+            start(decoded?.value.json || value),
+            " ",
+            schemaOf(decoded?.value),
+          ],
         }),
     ];
   }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The table of records, a record's fields as JSON, text or bytes, and the page that a link to a record opens.
 import { button, Paged, pagedText } from "./controls.js";
+import { decodeSome, isEncoded, registryError } from "./decode.js";
 import { jsonLines, save } from "./download.js";
 import { bytes, count, parseWhole, time } from "./format.js";
 import { marked, patterns } from "./highlight.js";
@@ -14,9 +15,12 @@ import { Reader } from "./reader.js";
 const PAGE = { characters: 8000, bytes: 512, headers: 20 };
 const OUTCOMES = { aborted: ["bad", "aborted transaction"], unknown: ["warn", "transaction outcome not yet known"] };
 
+const NO_RESULTS = {};
+
 const fileName = ({ topic, partition, offset }) => `${topic}-${partition}-${offset}`;
 
 const VIEWS = {
+  Decoded: ({ props }) => jsonTree(props.decoded.json, props.wanted),
   JSON: ({ text, props }) => jsonTree(text, props.wanted),
   Text: ({ text, data, props }) =>
     pagedText(text ?? new TextDecoder().decode(data), PAGE.characters, (part) =>
@@ -34,20 +38,21 @@ const VIEWS = {
 class Field extends Component {
   data = toBytes(this.props.base64);
   text = toText(this.data);
-  views = Object.keys(VIEWS).filter((view) => view !== "JSON" || isJson(this.text));
-  state = { view: isReadable(this.text) ? this.views[0] : "Hex" };
+  views = [this.props.decoded?.json && "Decoded", isJson(this.text) && "JSON", "Text", "Hex"].filter(Boolean);
+  state = { view: this.props.decoded?.json || isReadable(this.text) ? this.views[0] : "Hex" };
 
   async copy() {
-    const isHex = this.state.view === "Hex" || this.text === null;
+    const text = this.state.view === "Decoded" ? this.props.decoded.json : this.text;
+    const isHex = this.state.view === "Hex" || text === null;
     try {
-      await navigator.clipboard.writeText(isHex ? toHex(this.data) : this.text);
+      await navigator.clipboard.writeText(isHex ? toHex(this.data) : text);
       this.setState({ message: isHex ? "Copied as hexadecimal." : "Copied." });
     } catch {
       this.setState({ message: "The browser does not allow copying. Use Save instead." });
     }
   }
 
-  render({ name, base64, file }, { view, message }) {
+  render({ name, base64, file, decoded }, { view, message }) {
     const choose = (one) =>
       button(one, () => this.setState({ view: one, message: null }), { "aria-pressed": one === view });
     return h(
@@ -66,15 +71,24 @@ class Field extends Component {
           button("Save", () => save(file, [this.data])),
         ),
       ),
+      decoded?.error && h("p", { class: "quiet" }, `Not decoded: ${decoded.error.message}`),
       h("div", { class: "payload-view", key: view }, VIEWS[view](this)),
     );
   }
 }
 
-function fields(record, wanted) {
+function fields(record, wanted, decoded) {
+  // A field chooses its views once, so it is replaced when its decoded form arrives.
   const field = (key, name, base64, pattern) =>
     base64
-      ? h(Field, { key, name, base64, wanted: pattern, file: `${fileName(record)}-${key}.bin` })
+      ? h(Field, {
+          key: `${key} ${Boolean(decoded?.[key]?.json)}`,
+          name,
+          base64,
+          decoded: decoded?.[key],
+          wanted: pattern,
+          file: `${fileName(record)}-${key}.bin`,
+        })
       : h("pre", null, quiet(`${name} ${base64 === "" ? "(empty)" : "(null)"}`));
   const draw = (start, end) =>
     record.headers
@@ -92,6 +106,12 @@ const unseen = (text) => h("span", { class: "unseen" }, text);
 const offsetLink = ({ topic, partition, offset }) =>
   link([unseen(`partition ${partition}, offset `), count(offset)], "record", { topic, partition, offset });
 
+const payloadColumn = (heading, name) => ({
+  name: heading,
+  order: (record, decoded) => beginning(record[name], decoded?.[name]),
+  cell: (record, wanted, decoded) => preview(record, name, wanted, decoded),
+});
+
 /** A column with `order` is sortable, by the number or the text that it returns. */
 const COLUMNS = [
   {
@@ -105,8 +125,8 @@ const COLUMNS = [
   },
   { name: "Partition", order: (record) => record.partition, cell: (record) => record.partition },
   { name: "Offset", order: (record) => Number(record.offset), cell: offsetLink },
-  { name: "Key", order: ({ key }) => beginning(key), cell: ({ key }, wanted) => preview(key, wanted.key) },
-  { name: "Value", order: ({ value }) => beginning(value), cell: ({ value }, wanted) => preview(value, wanted.value) },
+  payloadColumn("Key", "key"),
+  payloadColumn("Value", "value"),
   { name: "Headers", cell: ({ headers }, wanted) => headersPreview(headers, wanted.header) },
   { name: "Size", order: (record) => record.size, cell: (record) => bytes(record.size) },
 ];
@@ -114,10 +134,10 @@ const COLUMNS = [
 const columnClass = ({ name }) => `record-${name.toLowerCase()}`;
 const TEXT_ORDER = new Intl.Collator("en", { numeric: true });
 
-function sorted(records, { order }, direction) {
+function sorted(records, { order }, direction, decodedOf) {
   const sign = direction === "ascending" ? 1 : -1;
   return records
-    .map((record) => [order(record), record])
+    .map((record) => [order(record, decodedOf(record)), record])
     .sort(([a], [b]) => sign * (typeof a === "string" ? TEXT_ORDER.compare(a, b) : a - b))
     .map(([, record]) => record);
 }
@@ -125,11 +145,11 @@ function sorted(records, { order }, direction) {
 class Record extends Component {
   state = { isOpen: this.props.isOpen };
 
-  shouldComponentUpdate({ record }, { isOpen }) {
-    return record !== this.props.record || isOpen !== this.state.isOpen;
+  shouldComponentUpdate({ record, decoded }, { isOpen }) {
+    return record !== this.props.record || decoded !== this.props.decoded || isOpen !== this.state.isOpen;
   }
 
-  render({ record, wanted }, { isOpen }) {
+  render({ record, wanted, decoded }, { isOpen }) {
     const toggle = button(isOpen ? "Collapse" : "Expand", () => this.setState({ isOpen: !isOpen }), {
       "aria-expanded": isOpen,
     });
@@ -137,14 +157,18 @@ class Record extends Component {
       h(
         "tr",
         null,
-        COLUMNS.map((column) => h("td", { class: columnClass(column) }, column.cell(record, wanted))),
+        COLUMNS.map((column) => h("td", { class: columnClass(column) }, column.cell(record, wanted, decoded))),
         h("td", { class: "record-toggle" }, h("div", { class: "tools" }, toggle)),
       ),
       isOpen &&
         h(
           "tr",
           { class: "expanded" },
-          h("td", { colspan: COLUMNS.length + 1 }, h("div", { class: "record-fields" }, fields(record, wanted))),
+          h(
+            "td",
+            { colspan: COLUMNS.length + 1 },
+            h("div", { class: "record-fields" }, fields(record, wanted, decoded)),
+          ),
         ),
     ];
   }
@@ -153,6 +177,35 @@ class Record extends Component {
 /** Highlights what `query` searches for, and calls `onVisit` when the user turns to a record. */
 export class RecordTable extends Component {
   wanted = patterns(this.props.query ?? {});
+
+  componentDidMount() {
+    this.decode();
+  }
+
+  componentDidUpdate() {
+    this.decode();
+  }
+
+  /** Makes one call at a time, for the records that are shown. The update that follows it starts the next. */
+  async decode() {
+    if (this.isDecoding || this.state.showsBytes) return;
+    this.isDecoding = true;
+    const hasDecoded = await decodeSome(this.props.records);
+    this.isDecoding = false;
+    if (hasDecoded) this.forceUpdate();
+  }
+
+  decodingTools({ records }, { showsBytes = false }) {
+    const error = !showsBytes && registryError(records);
+    return h(
+      "div",
+      { class: "tools decoding" },
+      button("Show bytes", () => this.setState({ showsBytes: !showsBytes }), { "aria-pressed": showsBytes }),
+      error
+        ? state("warn", `Not decoded: ${[error.message, error.hint].filter(Boolean).join("; ")}`)
+        : quiet("Filters and downloads use the stored bytes, not the decoded text."),
+    );
+  }
 
   /** A click sorts upwards, the next one downwards, and the third restores the order of the search. */
   heading(column) {
@@ -166,14 +219,22 @@ export class RecordTable extends Component {
     );
   }
 
-  render({ records, isOpen = false, onVisit }, { column, direction }) {
+  render({ records, isOpen = false, onVisit }, { column, direction, showsBytes }) {
     if (records.length === 0) return null;
+    const decodedOf = (record) => (showsBytes ? null : (record.decoded ?? NO_RESULTS));
     const row = (record) =>
-      h(Record, { key: `${record.partition}:${record.offset}`, record, isOpen, wanted: this.wanted });
+      h(Record, {
+        key: `${record.partition}:${record.offset}`,
+        record,
+        decoded: decodedOf(record),
+        isOpen,
+        wanted: this.wanted,
+      });
     const headings = COLUMNS.map((one) => this.heading(one));
     return h(
       "div",
       { class: "card records" },
+      records.some(isEncoded) && this.decodingTools(this.props, this.state),
       h(
         "table",
         { "aria-label": "Records" },
@@ -181,7 +242,7 @@ export class RecordTable extends Component {
         h(
           "tbody",
           { onFocusIn: onVisit, onMouseDown: onVisit },
-          (direction ? sorted(records, column, direction) : records).map(row),
+          (direction ? sorted(records, column, direction, decodedOf) : records).map(row),
         ),
       ),
     );

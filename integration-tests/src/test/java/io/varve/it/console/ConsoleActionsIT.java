@@ -234,6 +234,22 @@ class ConsoleActionsIT {
     }
 
     @Test
+    void shouldRegisterCompareConfigureAndDeleteSchemas() throws IOException {
+        SchemaPages pages = new SchemaPages(browser, nodes);
+        pages.evolveASubject();
+        pages.pageThroughSubjects();
+
+        assertThat(nodes.log(1)).containsPattern("console-action.*DeleteSchemas.*subject:pallet.*OK");
+    }
+
+    @Test
+    void shouldEncodeAndDecodeRecordsWithTheirSchemas() throws IOException {
+        SchemaPages pages = new SchemaPages(browser, nodes);
+        pages.encodeAndDecodeRecords();
+        pages.decodeADeadLetter();
+    }
+
+    @Test
     void shouldLetNoOtherOriginTriggerAnAction() throws IOException {
         topic("kept");
         String console = nodes.http(1).resolve("/").toString();

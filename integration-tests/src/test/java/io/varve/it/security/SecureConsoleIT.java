@@ -46,6 +46,9 @@ class SecureConsoleIT {
                         .sees("You do not have permission to see " + page, "varve acl allow ann describe");
             }
             browser.looksRight("denied");
+            browser.open(console + "/#schemas").sees("There are no subjects that you may describe");
+            browser.open(console + "/#subject?subject=salaries-value")
+                    .sees("varve acl allow ann describe subject:salaries-value");
             browser.open(console + "/#records?topic=ann").sees("inside ann");
             assertThat(browser.open(console + "/#records?topic=prices").sees("✖", "may not read"))
                     .doesNotContain("inside");
@@ -77,11 +80,17 @@ class SecureConsoleIT {
             browser.sees("Password", "the token has expired");
 
             node.allow("ann", "READ GROUP <b>ü</b>");
+            node.allow("ann", "READ SUBJECT prices-value");
             browser.open(console + "/#users").sees("Password");
             browser.click("name").type("admin\t" + SecureNode.PASSWORD + "\n").sees("super user", "Show ACLs");
             browser.looksRight("users");
             browser.click("Show ACLs")
-                    .sees("ACLs are enforced", "User:ann ● allow read group <b>ü</b>", "Recent denials");
+                    .sees(
+                            "ACLs are enforced",
+                            "User:ann ● allow read group <b>ü</b>",
+                            "allow read subject prices-value",
+                            "Recent denials",
+                            "describe subject salaries-value");
             assertThat(browser.script("return document.querySelectorAll('main b').length"))
                     .isEqualTo("0");
             browser.looksRight("acls");
