@@ -72,9 +72,6 @@
     <nimbus.version>10.10</nimbus.version>
     <aws.version>2.59.7</aws.version>
     <avro.version>1.12.2</avro.version>
-    <wire.version>7.2.2</wire.version>
-    <!-- Wire fails with the older version that it declares. -->
-    <kotlin.version>2.3.20</kotlin.version>
     <!-- Version 3 needs Jackson 3. -->
     <networknt.version>2.0.8</networknt.version>
     <jctools.version>4.0.7</jctools.version>
@@ -381,26 +378,6 @@
             <artifactId>*</artifactId>
           </exclusion>
         </exclusions>
-      </dependency>
-      <dependency>
-        <groupId>com.squareup.wire</groupId>
-        <artifactId>wire-schema-jvm</artifactId>
-        <version>${wire.version}</version>
-        <exclusions>
-          <exclusion>
-            <groupId>*</groupId>
-            <artifactId>javapoet</artifactId>
-          </exclusion>
-          <exclusion>
-            <groupId>*</groupId>
-            <artifactId>kotlinpoet-jvm</artifactId>
-          </exclusion>
-        </exclusions>
-      </dependency>
-      <dependency>
-        <groupId>org.jetbrains.kotlin</groupId>
-        <artifactId>kotlin-stdlib</artifactId>
-        <version>${kotlin.version}</version>
       </dependency>
       <dependency>
         <groupId>com.networknt</groupId>
