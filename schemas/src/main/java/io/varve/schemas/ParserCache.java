@@ -19,25 +19,26 @@ import java.util.function.IntSupplier;
 
 /** Parses the three languages, and keeps the most recently used schemas. <i>Thread-safe.</i> */
 final class ParserCache {
-    /** The most heap that a parsed schema takes for each character of its source. */
+    /** The heap that a parsed schema takes for each character of its source. Protobuf can take more, and reports that. */
     private static final int BYTES_PER_CHAR = 40;
 
     private static final int ENTRY_BYTES = 1024;
 
     private record Key(SchemaType type, SchemaSource source) {
-        int heapBytes() {
+        int heapBytes(ParsedSchema schema) {
             long chars = source.text().length()
                     + source.dependencies().values().stream()
                             .mapToLong(String::length)
                             .sum();
-            return Ints.saturatedCast(ENTRY_BYTES + BYTES_PER_CHAR * chars);
+            return Ints.saturatedCast(ENTRY_BYTES
+                    + Math.max(
+                            BYTES_PER_CHAR * chars,
+                            schema instanceof ProtobufSchema linked ? linked.heapBytes() + chars : 0));
         }
     }
 
     private final Cache<Key, ParsedSchema> parsed;
     // Without these, each registration would parse every version of its subject. An entry lasts as long as its version.
-    private final Map<Version, Integer> printedHashes =
-            new MapMaker().weakKeys().makeMap();
     private final Map<Version, Integer> normalizedHashes =
             new MapMaker().weakKeys().makeMap();
 
@@ -45,7 +46,7 @@ final class ParserCache {
         parsed = CacheBuilder.newBuilder()
                 .concurrencyLevel(1)
                 .maximumWeight(limitBytes)
-                .<Key, ParsedSchema>weigher((key, schema) -> key.heapBytes())
+                .<Key, ParsedSchema>weigher((key, schema) -> key.heapBytes(schema))
                 .build();
     }
 
@@ -59,9 +60,8 @@ final class ParserCache {
             }
 
             @Override
-            public int printedHash(Version version, boolean normalize, IntSupplier compute) {
-                return (normalize ? normalizedHashes : printedHashes)
-                        .computeIfAbsent(version, absent -> compute.getAsInt());
+            public int normalizedHash(Version version, IntSupplier compute) {
+                return normalizedHashes.computeIfAbsent(version, absent -> compute.getAsInt());
             }
         };
     }

@@ -67,6 +67,7 @@ import java.util.function.Function;
 
 /** The schema registry of one node. It authorizes each request, and starts no thread before the first. <i>Thread-safe.</i> */
 public final class SchemaRegistry implements SchemaOperations, SchemaIds, AutoCloseable {
+    private static final long BARRIER_SECONDS = 3;
     /** A miss waits this long for a barrier, which covers a failover. */
     private static final Duration READ_RETRY_TIME = Duration.ofSeconds(5);
     /** A list of values ends after this time, so that other requests get the thread. */
@@ -80,7 +81,7 @@ public final class SchemaRegistry implements SchemaOperations, SchemaIds, AutoCl
 
     /** @param calls replays the topic's records */
     public SchemaRegistry(RegistryLog log, TopicChoice topics, RegistryMemory memory, AuditLog audit, Executor calls) {
-        this.tail = new LogTail(log, memory, calls, System::nanoTime);
+        this.tail = new LogTail(log, memory, calls, System::nanoTime, BARRIER_SECONDS);
         this.memory = memory;
         this.topics = topics;
         this.requests = new Requests(tail, memory.limitBytes() / 4);
@@ -281,6 +282,10 @@ public final class SchemaRegistry implements SchemaOperations, SchemaIds, AutoCl
     @Override
     public CompletableFuture<Void> catchUp() {
         return tail.barrier().thenAccept(copy -> {
+            if (copy.topic() == null) {
+                throw SchemaError.TOPIC_NOT_CHOSEN.exception(
+                        "the schema registry has no topic; choose one with `varve schema adopt`", "");
+            }
             if (copy.isMirror()) {
                 throw SchemaError.UNAVAILABLE.exception(
                         "the registry's topic is a mirror, which may still receive the schema", "");

@@ -6,11 +6,13 @@ import io.varve.broker.error.BrokerException;
 import io.varve.metadata.Controller;
 import io.varve.metadata.NewTopicSpec;
 import io.varve.metadata.image.CommandResult;
-import io.varve.metadata.image.FeatureRange;
+import io.varve.metadata.image.MetadataError;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.SchemaTopic;
 import io.varve.metadata.image.TopicImage;
 import io.varve.metadata.image.TopicMode;
+import io.varve.metadata.machine.FeatureLevels;
+import io.varve.metadata.topic.SchemaConfigs;
 import io.varve.metadata.topic.TieringConfigs;
 import io.varve.metadata.topic.TopicConfigCatalog;
 import io.varve.proto.v1.ErrorReason;
@@ -96,7 +98,7 @@ public final class TopicChoice {
 
     /** Makes the nodes read the topic. An adoption leaves a topic that they own as it is. */
     CompletableFuture<Void> follow(SetSchemaTopicRequest request) {
-        Map<String, String> follow = Map.of(TopicConfigCatalog.SCHEMA_REGISTRY, "follow");
+        Map<String, String> follow = Map.of(TopicConfigCatalog.SCHEMA_REGISTRY, SchemaConfigs.FOLLOW);
         TopicImage topic = image.get().topic(request.getTopic()).orElse(null);
         if (topic == null && request.getCreate()) {
             return create(request.getTopic(), follow);
@@ -116,9 +118,12 @@ public final class TopicChoice {
 
     private Map<String, String> ownedConfigs() {
         return Map.of(
-                TopicConfigCatalog.SCHEMA_REGISTRY, "own",
-                TopicConfigCatalog.UNCLEAN_RECOVERY, "manual",
-                TopicConfigCatalog.MAX_MESSAGE_BYTES, Integer.toString(maxBatchBytes));
+                TopicConfigCatalog.SCHEMA_REGISTRY,
+                SchemaConfigs.OWN,
+                TopicConfigCatalog.UNCLEAN_RECOVERY,
+                "manual",
+                TopicConfigCatalog.MAX_MESSAGE_BYTES,
+                Integer.toString(maxBatchBytes));
     }
 
     private CompletableFuture<Void> create(String name, Map<String, String> role) {
@@ -138,22 +143,17 @@ public final class TopicChoice {
     }
 
     private void requireLevel() {
-        int level = image.get().featureLevel();
-        if (level < FeatureRange.SCHEMAS) {
-            throw new BrokerException(
-                    ErrorReason.ERROR_REASON_UNSUPPORTED_VERSION,
-                    "the schema registry needs feature level " + FeatureRange.SCHEMAS + ", but the cluster is at level "
-                            + level,
-                    "upgrade all nodes, and run `varve cluster upgrade`");
-        }
+        FeatureLevels.schemaRefusal(image.get()).ifPresent(TopicChoice::refuse);
     }
 
     /** Several requests may create the topic at once. */
     private static void check(CommandResult.TopicResult result) {
         result.error()
                 .filter(error -> error.reason() != ErrorReason.ERROR_REASON_TOPIC_ALREADY_EXISTS)
-                .ifPresent(error -> {
-                    throw new BrokerException(BrokerException.errorOf(error, Outcome.OUTCOME_NOT_APPLIED));
-                });
+                .ifPresent(TopicChoice::refuse);
+    }
+
+    private static void refuse(MetadataError error) {
+        throw new BrokerException(BrokerException.errorOf(error, Outcome.OUTCOME_NOT_APPLIED));
     }
 }

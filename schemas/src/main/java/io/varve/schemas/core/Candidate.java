@@ -23,7 +23,7 @@ final class Candidate {
 
     private final Versions versions;
     private final SchemaParser parser;
-    private final boolean normalize;
+    private final String normalized;
     private final ParsedSchema parsed;
     private final Schema schema;
     /** Why it cannot become a new version. It may still match one that a more lenient registry has accepted. */
@@ -32,7 +32,7 @@ final class Candidate {
     Candidate(RegistryState state, SchemaParser parser, String subject, Schema given, boolean asksToNormalize) {
         this.versions = state.versions();
         this.parser = parser;
-        this.normalize = asksToNormalize || state.effectiveConfig(subject).getNormalize();
+        boolean normalize = asksToNormalize || state.effectiveConfig(subject).getNormalize();
         Schema typed = given.getTypeValue() == 0
                 ? given.toBuilder().setType(SchemaType.SCHEMA_TYPE_AVRO).build()
                 : given;
@@ -40,12 +40,13 @@ final class Candidate {
             throw new FormatException("it is empty");
         }
         this.parsed = parse(typed);
+        this.normalized = parsed.print(true);
         Schema.Builder stored = Schema.newBuilder()
                 .setType(typed.getType())
-                .setText(parsed.print(normalize))
+                .setText(normalize ? normalized : parsed.print(false))
                 .setMetadataJson(canonical(given.getMetadataJson()))
                 .setRuleSetJson(canonical(given.getRuleSetJson()));
-        for (SchemaReference reference : ordered(given)) {
+        for (SchemaReference reference : normalize ? ordered(given) : given.getReferencesList()) {
             stored.addReferences(SchemaReference.newBuilder()
                     .setName(reference.getName())
                     .setSubject(reference.getSubject())
@@ -68,12 +69,10 @@ final class Candidate {
         return json.isEmpty() ? "" : SchemaJson.canonical(JsonText.read(json, SchemaLimits.DEPTH - 1));
     }
 
-    private List<SchemaReference> ordered(Schema of) {
-        return normalize
-                ? of.getReferencesList().stream()
-                        .sorted(Comparator.comparing(SchemaReference::getName))
-                        .toList()
-                : of.getReferencesList();
+    private static List<SchemaReference> ordered(Schema of) {
+        return of.getReferencesList().stream()
+                .sorted(Comparator.comparing(SchemaReference::getName))
+                .toList();
     }
 
     Schema schema() {
@@ -99,27 +98,26 @@ final class Candidate {
         return Lists.reverse(ascending).stream().filter(this::matches).findFirst();
     }
 
-    /** A serializer knows only its schema, so absent metadata matches any. A migrated version has another registry's layout, so it is printed again. */
+    /** A serializer knows only its schema, so absent metadata matches any. */
     boolean matches(Version version) {
         Schema stored = version.schema();
-        String text = schema.getText();
         return stored.getType() == schema.getType()
-                && ordered(stored).equals(schema.getReferencesList())
+                && ordered(stored).equals(ordered(schema))
                 && (schema.getMetadataJson().isEmpty()
                         || schema.getMetadataJson().equals(stored.getMetadataJson()))
                 && (schema.getRuleSetJson().isEmpty() || schema.getRuleSetJson().equals(stored.getRuleSetJson()))
-                && (stored.getText().equals(text)
-                        || (parser.printedHash(
-                                                version,
-                                                normalize,
-                                                () -> print(version).hashCode())
-                                        == text.hashCode()
-                                && print(version).equals(text)));
+                && (stored.getText().equals(schema.getText()) || hasEqualText(version));
     }
 
-    private String print(Version version) {
+    /** A migrated version has the layout and the order of properties of another registry. */
+    private boolean hasEqualText(Version version) {
+        return parser.normalizedHash(version, () -> normalize(version).hashCode()) == normalized.hashCode()
+                && normalize(version).equals(normalized);
+    }
+
+    private String normalize(Version version) {
         try {
-            return References.parse(versions, version, parser).print(normalize);
+            return References.parse(versions, version, parser).print(true);
         } catch (FormatException e) {
             return version.schema().getText(); // It cannot equal a schema that was parsed.
         }

@@ -39,7 +39,11 @@ public record BrokerLog(DataPlane data, Controller controller, Supplier<Completa
 
     @Override
     public @Nullable Topic topic() {
-        TopicImage topic = SchemaTopic.find(data.router().image());
+        return topic(data.router().image());
+    }
+
+    public static @Nullable Topic topic(MetadataImage image) {
+        TopicImage topic = SchemaTopic.find(image);
         return topic == null
                 ? null
                 : new Topic(

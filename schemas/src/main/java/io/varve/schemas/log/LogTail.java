@@ -22,8 +22,6 @@ import org.slf4j.LoggerFactory;
 /** A node's copy of the registry. Each barrier brings it up to date (R3, R4). <i>Thread-safe</i>; no method blocks. */
 public final class LogTail {
     private static final Logger LOG = LoggerFactory.getLogger(LogTail.class);
-    /** Requests stop waiting after this time, but a long load continues. */
-    private static final long BARRIER_SECONDS = 3;
     /** The shortest time between two loads that a lag or a lack of memory causes. */
     private static final long RELOAD_MILLIS = 60_000;
 
@@ -43,6 +41,7 @@ public final class LogTail {
     private final RegistryMemory memory;
     private final Executor executor;
     private final LongSupplier nanoTime;
+    private final long barrierSeconds;
 
     // Volatile: written by the one round in progress, and read by requests.
     private volatile Copy copy = Copy.NONE;
@@ -52,8 +51,13 @@ public final class LogTail {
     private boolean isRunning; // guarded by this
     private @Nullable CompletableFuture<Copy> next; // guarded by this
 
-    /** @param executor replays the records */
-    public LogTail(RegistryLog log, RegistryMemory memory, Executor executor, LongSupplier nanoTime) {
+    /**
+     * @param executor replays the records
+     * @param barrierSeconds how long a barrier may take; a long load continues afterwards
+     */
+    public LogTail(
+            RegistryLog log, RegistryMemory memory, Executor executor, LongSupplier nanoTime, long barrierSeconds) {
+        this.barrierSeconds = barrierSeconds;
         this.log = log;
         this.memory = memory;
         this.executor = executor;
@@ -88,7 +92,7 @@ public final class LogTail {
         boolean starts;
         synchronized (this) {
             if (next == null || next.isDone()) {
-                next = new CompletableFuture<Copy>().orTimeout(BARRIER_SECONDS, TimeUnit.SECONDS);
+                next = new CompletableFuture<Copy>().orTimeout(barrierSeconds, TimeUnit.SECONDS);
             }
             shared = next;
             starts = !isRunning;
@@ -106,7 +110,7 @@ public final class LogTail {
         String why = !(cause instanceof TimeoutException)
                 ? BrokerException.errorOf(cause).getMessage()
                 : copy.isLoaded()
-                        ? "the topic's leader has not answered for " + BARRIER_SECONDS + " s"
+                        ? "the topic's leader has not answered for " + barrierSeconds + " s"
                         : "it is still loading";
         return Objects.requireNonNullElseGet(
                 overflow,
