@@ -26,14 +26,20 @@ import io.varve.proto.internal.v1.FollowRequest;
 import io.varve.proto.internal.v1.NoteDiskRequest;
 import io.varve.proto.v1.Acks;
 import io.varve.proto.v1.AddPartition;
+import io.varve.proto.v1.AlterSchemaConfigRequest;
 import io.varve.proto.v1.Authorization;
 import io.varve.proto.v1.CreateQueueRequest;
+import io.varve.proto.v1.DecodeValuesRequest;
+import io.varve.proto.v1.DescribeSchemaConfigRequest;
 import io.varve.proto.v1.GetMetadataRequest;
+import io.varve.proto.v1.GetSchemaRequest;
 import io.varve.proto.v1.InitTransactionsRequest;
 import io.varve.proto.v1.ListTransactionsRequest;
 import io.varve.proto.v1.Options;
 import io.varve.proto.v1.ProduceRequest;
+import io.varve.proto.v1.RegisterSchemaRequest;
 import io.varve.proto.v1.Resource;
+import io.varve.proto.v1.Schema;
 import io.varve.proto.v1.Scope;
 import io.varve.proto.v1.SetUserRequest;
 import io.varve.proto.v1.StartWork;
@@ -215,7 +221,8 @@ class EveryRpcIT {
         }
         createTransactionalId();
         createQueue();
-        Map<String, Sample> samples = Map.of(
+        Map<String, Sample> samples = schemaSamples();
+        samples.putAll(Map.of(
                 "Produce",
                 new Sample(
                         ProduceRequest.newBuilder()
@@ -247,7 +254,7 @@ class EveryRpcIT {
                 "ListQueues",
                 new Sample(NOTHING, true),
                 "ListGroups",
-                new Sample(NOTHING, true));
+                new Sample(NOTHING, true)));
         try (RawCalls calls = atThePublicPort()) {
             for (MethodDescriptor method : methods("v1")) {
                 Authorization declared = method.getOptions().getExtension(Options.authorization);
@@ -266,6 +273,31 @@ class EveryRpcIT {
                 }
             }
         }
+    }
+
+    /** Registers a schema, which gets the id 1, and returns the requests that would reveal it. */
+    private static Map<String, Sample> schemaSamples() throws Exception {
+        try (RawCalls calls = atThePublicPort()) {
+            Runnable takeBack = node.allow("nobody", "WRITE SUBJECT hidden");
+            var register = RegisterSchemaRequest.newBuilder()
+                    .setSubject("hidden")
+                    .setSchema(Schema.newBuilder().setText("""
+                    {"type": "enum", "name": "E", "symbols": ["hidden"]}"""));
+            Status status = calls.call("varve.v1.SchemaService/RegisterSchema", NOBODY, register.build())
+                    .status();
+            assertThat(status.isOk()).as("%s", status).isTrue();
+            takeBack.run();
+        }
+        var decode = DecodeValuesRequest.newBuilder().addValues(ByteString.fromHex("000000000100"));
+        var describe = DescribeSchemaConfigRequest.newBuilder().setSubject("hidden");
+        var alter = AlterSchemaConfigRequest.newBuilder().setSubject("hidden");
+        return new HashMap<>(Map.of(
+                "ListSubjects", new Sample(NOTHING, true),
+                "ListSchemas", new Sample(NOTHING, true),
+                "GetSchema", new Sample(GetSchemaRequest.newBuilder().setId(1).build(), true),
+                "DecodeValues", new Sample(decode.build(), true),
+                "DescribeSchemaConfig", new Sample(describe.build(), false),
+                "AlterSchemaConfig", new Sample(alter.build(), false)));
     }
 
     private static void createQueue() throws Exception {

@@ -1,0 +1,158 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.schemas;
+
+import static io.varve.schemas.TestRegistry.body;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.varve.broker.schema.SchemaWarning;
+import io.varve.broker.security.Caller;
+import io.varve.metadata.NewTopicSpec;
+import io.varve.proto.v1.SchemaRegistryDescription;
+import io.varve.proto.v1.SetSchemaTopicRequest;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** A topic that another registry has written. */
+@Timeout(60)
+class AdoptionTest {
+    private static final String SORTED =
+            "{'fields': [{'default': null, 'name': 'x', 'type': 'int'}], 'name': 'R', 'type': 'record'}";
+
+    @AutoClose
+    private final TestRegistry node = new TestRegistry();
+
+    @BeforeEach
+    void createTopic() {
+        node.controller
+                .createTopics(List.of(NewTopicSpec.of("_schemas", 1, 1, Map.of("cleanup.policy", "compact"))), false)
+                .join();
+        put("a", "", 7, SORTED);
+    }
+
+    /** The key has the order of older releases of Karapace. */
+    private void put(String subject, String moreOfKey, int id, String schema) {
+        node.log.put(
+                "{'subject':'" + subject + "','version':1,'magic':1," + moreOfKey + "'keytype':'SCHEMA'}",
+                body(schema, "'id':" + id));
+    }
+
+    private SchemaRegistryDescription choose(boolean adopt, boolean force) {
+        return node.registry
+                .setSchemaTopic(
+                        Caller.cluster(),
+                        SetSchemaTopicRequest.newBuilder()
+                                .setTopic("_schemas")
+                                .setAdopt(adopt)
+                                .setForce(force)
+                                .build())
+                .join()
+                .getRegistry();
+    }
+
+    private Set<SchemaWarning> warnings() {
+        return RegistryHealth.check(node.registry.tail(), TestRegistry.LIMIT_BYTES, node.image.get(), 1)
+                .keySet();
+    }
+
+    @Test
+    void shouldLeaveTheTopicAloneUntilItIsChosen() {
+        assertThat(List.of(node.call("GET /schemas/ids/7"), node.call("GET /subjects"), node.register("b", "'int'")))
+                .allMatch(refusal -> refusal.matches("503 .*varve schema adopt.*"));
+        assertThat(node.log.records()).hasSize(1);
+        assertThatThrownBy(node.registry.catchUp()::join).hasMessageContaining("varve schema adopt");
+    }
+
+    @Test
+    void shouldMatchAFollowedVersionDespiteItsLayoutAndItsInvalidDefault() {
+        choose(false, false);
+
+        assertThat(node.register(
+                        "a", "{'type':'record','name':'R','fields':[{'name':'x','type':'int','default':null}]}"))
+                .isEqualTo("{'id':7}");
+        assertThat(node.register("b", "'int'")).startsWith("42205").contains("varve schema adopt _schemas");
+        assertThat(warnings()).containsExactly(SchemaWarning.SCHEMAS_READ_ONLY);
+    }
+
+    @Test
+    void shouldMatchAJsonSchemaWhosePropertiesAnotherRegistryHasSorted() {
+        node.log.put(
+                "{'keytype':'SCHEMA','subject':'j','version':1}",
+                body("{'title':'J','type':'string'}", "'id':8,'schemaType':'JSON'"));
+        choose(false, false);
+
+        assertThat(node.register("j", "{'type':'string','title':'J'}", "'schemaType':'JSON'"))
+                .isEqualTo("{'id':8}");
+    }
+
+    @Test
+    void shouldSkipIdsOnceWhenItAdopts() {
+        choose(true, false);
+
+        assertThat(choose(true, false).getOwned()).isTrue();
+        assertThat(node.register("b", "'int'")).isEqualTo("{'id':10008}");
+        assertThat(node.register("c", SORTED)).as("a new version must be valid").startsWith("42201");
+        assertThat(warnings()).isEmpty();
+    }
+
+    @Test
+    void shouldAdoptWhatItCannotUseOnlyByForce() {
+        node.log.put("garbage", "{}");
+        node.log.put("{'keytype':'CONFIG','subject':'b'}", "{'alias':'a'}");
+        put(":.other:a", "", 1, "'int'");
+        put("c", "", 7, "'long'");
+
+        assertThatThrownBy(() -> choose(true, false)).hasMessageContaining("was not adopted");
+        assertThat(warnings()).contains(SchemaWarning.SCHEMAS_SKIPPED);
+        assertThat(String.join("\n", choose(true, true).getFindingsList()))
+                .hasLineCount(4)
+                .contains("garbage", "alias", "context", "share the id 7");
+        assertThat(node.call("GET /schemas/ids/7/schema?subject=c")).isEqualTo("'long'");
+        assertThat(node.register("d", "'long'"))
+                .as("an ambiguous id is not handed out")
+                .isEqualTo("{'id':10008}");
+    }
+
+    @Test
+    void shouldCountARecordOfRedpandaOnlyAtItsOwnOffset() {
+        put("won", "'seq':1,'node':0,", 8, "'int'");
+        put("lost", "'seq':1,'node':1,", 8, "'long'");
+        choose(true, false);
+
+        assertThat(node.call("GET /subjects")).isEqualTo("['a','won']");
+    }
+
+    @Test
+    void shouldDeleteEverySpellingOfAKey() {
+        put("a", "'seq':1,'node':0,", 7, SORTED);
+        choose(true, false);
+        node.call("DELETE /subjects/a/versions/1");
+        node.call("DELETE /subjects/a?permanent=true");
+
+        node.log.compact(true);
+
+        assertThat(node.log.records())
+                .map(record -> record.getValue().toStringUtf8())
+                .containsExactly("{\"maxId\":10007}");
+        assertThat(node.registry.tail().copy().state().heapBytes()).isZero();
+    }
+
+    @Test
+    void shouldLoadBeyondItsLimitButServeNothingBeyondTheHeap() {
+        String large = " ".repeat(500_000) + "'int'";
+        IntStream.range(10, 15).forEach(id -> put("s" + id, "", id, large));
+        assertThat(choose(false, false).getMemoryBytes()).isGreaterThan(2 * TestRegistry.LIMIT_BYTES);
+
+        IntStream.range(15, 20).forEach(id -> put("s" + id, "", id, large));
+
+        assertThat(List.of(node.call("GET /subjects"), node.call("GET /schemas/ids/7")))
+                .allMatch(refusal -> refusal.matches("503 .*VARVE_MEMORY"));
+        assertThat(warnings()).contains(SchemaWarning.SCHEMAS_NOT_LOADED);
+    }
+}

@@ -1,0 +1,97 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.schemas.rest;
+
+import static io.varve.proto.v1.Resource.RESOURCE_SUBJECT;
+import static io.varve.schemas.TestRegistry.avro;
+import static io.varve.schemas.TestRegistry.body;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.varve.broker.fixture.TestSecurity;
+import io.varve.proto.v1.Operation;
+import io.varve.schemas.TestRegistry;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.Socket;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+@Timeout(60)
+class RestListenerTest {
+    @AutoClose
+    private final TestRegistry node = new TestRegistry();
+
+    @Test
+    void shouldAnswerWhatClientsProbeWithTheCodesThatTheyExpect() {
+        node.register("a", "'int'");
+
+        assertThat(node.call("GET /associations/resources/-/orders")).startsWith("404 ");
+        assertThat(node.call("PUT /subjects")).startsWith("405 ");
+        assertThat(node.call("GET /config/a")).startsWith("40408");
+        assertThat(node.call("GET /config/a?defaultToGlobal=True")).isEqualTo("{'compatibilityLevel':'BACKWARD'}");
+        assertThat(node.call("GET /subjects/a/versions/2")).isEqualTo("40402 Version 2 not found.");
+        assertThat(node.call("GET /subjects/a/versions/0")).startsWith("42202");
+        assertThat(node.call("PUT /config", "{'compatibility':'SIDEWAYS'}"))
+                .startsWith("42203")
+                .contains("FULL_TRANSITIVE");
+        assertThat(node.call("POST /subjects/a?normalize=False", body("{'type':'int'}")))
+                .contains("'version':1,'id':1");
+        assertThat(node.call("POST /subjects/a", "{")).startsWith("400 ");
+    }
+
+    @Test
+    void shouldKeepEveryCharacterOfASubjectExceptControlCharacters() {
+        node.register("a%2Fb+%3Ci%3E%C3%A4%25", "'int'");
+
+        assertThat(node.call("GET /subjects/")).isEqualTo("['a/b+<i>ä%']");
+        assertThat(node.register("a%1B", "'int'")).startsWith("42208");
+    }
+
+    @Test
+    void shouldRefuseAnOversizedRequest() {
+        assertThat(node.register("a", " ".repeat(2 << 20))).startsWith("413 ").contains("2097152");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"Host: localhost:8081, 200", "Host: rebound.example, 403", "Origin: http://localhost, 403"})
+    void shouldRefuseWhatAWebPageSends(String header, String status) throws IOException {
+        try (var socket = new Socket(InetAddress.getLoopbackAddress(), node.port())) {
+            socket.getOutputStream()
+                    .write(("GET /subjects HTTP/1.0\r\n" + header + "\r\n\r\n").getBytes(StandardCharsets.UTF_8));
+
+            assertThat(socket.getInputStream().readAllBytes())
+                    .asString(StandardCharsets.UTF_8)
+                    .startsWith("HTTP/1.1 " + status);
+        }
+    }
+
+    @Test
+    void shouldShowAndChangeOnlyWhatTheAclsAllow() {
+        node.register("hidden", avro("x"));
+        node.security.user("shop");
+        node.security.enforce().allow("shop", Operation.OPERATION_ALL, RESOURCE_SUBJECT, "own");
+        node.logIn("shop", "wrong");
+        assertThat(node.call("GET /subjects")).startsWith("401 ");
+        node.logIn("shop", TestSecurity.PASSWORD);
+        String refers = body("['R']", "'references':[{'name':'R','subject':'hidden','version':1}]");
+
+        assertThat(node.register("own", "'int'")).isEqualTo("{'id':2}");
+        assertThat(List.of(node.call("GET /subjects"), node.call("GET /schemas")))
+                .allMatch(list -> list.contains("own") && !list.contains("hidden"));
+        assertThat(node.call("GET /schemas/ids/1?subject=hidden")).startsWith("40403");
+        assertThat(List.of(
+                        node.call("GET /subjects/hidden/versions/1"),
+                        node.call("DELETE /subjects/hidden"),
+                        node.call("POST /subjects/own/versions", refers),
+                        node.call("POST /compatibility/subjects/own/versions", refers),
+                        node.call("PUT /config", "{'compatibility':'NONE'}"),
+                        node.call("PUT /mode/own?force=true", "{'mode':'IMPORT'}")))
+                .allMatch(refusal -> refusal.matches("40301 .*varve acl allow shop.*"));
+        assertThat(node.security.audit)
+                .anyMatch(line -> line.matches(".*User:shop.*subject 'own': version 1 with the id 2.*"));
+    }
+}
