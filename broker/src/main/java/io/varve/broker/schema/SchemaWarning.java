@@ -11,7 +11,7 @@ public enum SchemaWarning {
     SCHEMAS_NEARLY_FULL("delete unused subjects permanently, or restart the nodes with a larger VARVE_MEMORY"),
     SCHEMAS_READ_ONLY("stop any other registry that writes the topic, and run `varve schema adopt TOPIC`"),
     SCHEMAS_SKIPPED("`varve schema status` lists the records"),
-    SCHEMAS_NOT_BACKED_UP("`varve topic alter TOPIC --config remote.storage.enable=true`");
+    SCHEMAS_NOT_BACKED_UP("`varve topic alter TOPIC --set remote.storage.enable=true`");
 
     private final String nextStep;
 
