@@ -188,6 +188,11 @@ public final class Appender implements AutoCloseable {
         source.append(append, topic.codec(), topic.schemaIdCheck());
     }
 
+    /** Runs an action, on any thread, once all earlier batches have reached their partitions or failed. */
+    void afterSubmitted(Runnable action) {
+        source.afterQueued(action);
+    }
+
     /** R2: of the cluster's own appends, only the registry's are conditional. Dead letters and redrives are not. */
     void requireWritable(TopicAccess topic, boolean isConditional) {
         if (topic.isOwnedByRegistry() && !(isConditional && topics.caller().isCluster())) {

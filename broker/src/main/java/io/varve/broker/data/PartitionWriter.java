@@ -284,6 +284,10 @@ public final class PartitionWriter {
             }
         }
 
+        void afterQueued(Runnable action) {
+            var unused = lastQueued.whenComplete((done, failure) -> action.run());
+        }
+
         /** An uncompressed batch is scanned on the calling thread, which has just read it for its checksum. */
         private boolean passesAtOnce(SchemaIdCheck check, Partition partition, Append append) {
             return BatchHeader.codec(append.chunk().nioBuffer(), 0) == BatchCodec.NONE

@@ -233,7 +233,8 @@ public final class RecordAppends {
                 AppendOptions.DEFAULT,
                 pending);
         if (acks == Acks.ACKS_NONE) {
-            pending.respond(-1);
+            // A batch that waits for the schema registry must not be overtaken by the next call.
+            appender.afterSubmitted(() -> pending.respond(-1));
         }
         return pending.response;
     }

@@ -14,6 +14,7 @@ import io.varve.broker.fixture.TestDataPlane;
 import io.varve.broker.fixture.TestSchemaIds;
 import io.varve.broker.security.Caller;
 import io.varve.metadata.topic.SchemaConfigs;
+import io.varve.proto.v1.Acks;
 import io.varve.proto.v1.AppendIfRequest;
 import io.varve.proto.v1.AppendRequest;
 import io.varve.proto.v1.DeleteRecordsRequest;
@@ -84,6 +85,21 @@ class SchemaWritesTest {
         try (Appender other = node.plane.appender(writer, RefusedBatches.Path.KAFKA, () -> {})) {
             assertThat(append(other, BatchCodec.NONE, new byte[1]).join()).isZero();
         }
+    }
+
+    @Test
+    void shouldAnswerAUnaryAppendWithoutAcksOnlyWhenNoLaterOneCanOvertakeIt() {
+        ids.barrier = new CompletableFuture<>();
+        var request = AppendRequest.newBuilder()
+                .setTopic(TestDataPlane.NAME)
+                .setPartition(0)
+                .setAcks(Acks.ACKS_NONE)
+                .addRecords(record(2));
+        var second = node.plane.appends().append(writer, request.build()).thenCompose(sent -> unary(writer, 1));
+
+        ids.known.add("orders-value 2");
+        ids.barrier.complete(null);
+        assertThat(second.join()).isEqualTo(1);
     }
 
     @Test
