@@ -16,9 +16,11 @@ import io.varve.schemas.format.SchemaLimits;
 import io.varve.schemas.log.LogTail;
 import io.varve.schemas.log.LogTail.Copy;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
@@ -30,6 +32,8 @@ final class Requests implements AutoCloseable {
     private static final int THREADS = 2;
     /** What a request holds besides its own bytes. */
     private static final int REQUEST_BYTES = 4 << 10;
+    /** The same for each value in its list. */
+    private static final int ITEM_BYTES = 64;
 
     private static final long RETRY_MILLIS = 50;
     /** The first request of a node loads the classes of a language, which takes seconds on a busy machine. */
@@ -75,8 +79,11 @@ final class Requests implements AutoCloseable {
 
     /** Charges a request until it completes, and repeats its attempt for a time while that fails retriably and without effect. */
     <R> CompletableFuture<R> admit(Message request, Duration retryTime, Supplier<CompletableFuture<R>> attempt) {
+        long items = request.getAllFields().values().stream()
+                .mapToLong(field -> field instanceof List<?> list ? list.size() : 0)
+                .sum();
         // A request that is larger than the limit runs alone.
-        int bytes = (int) Math.min(limitBytes, (long) REQUEST_BYTES + request.getSerializedSize());
+        int bytes = (int) Math.min(limitBytes, REQUEST_BYTES + ITEM_BYTES * items + request.getSerializedSize());
         if (!room.tryAcquire(bytes)) {
             throw SchemaError.UNAVAILABLE.exception(
                     "the schema registry's requests in progress have reached " + limitBytes + " bytes",
@@ -95,6 +102,7 @@ final class Requests implements AutoCloseable {
                     if (!error.getRetriable()
                             || error.getOutcome() == Outcome.OUTCOME_INDETERMINATE
                             || isLate.getAsBoolean()
+                            || threads.isShutdown()
                             || tail.overflow() != null) {
                         throw new BrokerException(error);
                     }
@@ -109,6 +117,11 @@ final class Requests implements AutoCloseable {
         if (BrokerException.unwrap(failure) instanceof FormatException invalid) {
             return SchemaError.INVALID_SCHEMA
                     .exception("the schema is invalid: " + invalid.getMessage(), "")
+                    .error();
+        }
+        if (BrokerException.unwrap(failure) instanceof RejectedExecutionException) {
+            return SchemaError.UNAVAILABLE
+                    .exception("the node is shutting down", "ask another node")
                     .error();
         }
         Error error = BrokerException.errorOf(failure);
@@ -151,6 +164,6 @@ final class Requests implements AutoCloseable {
 
     @Override
     public void close() {
-        threads.shutdownNow();
+        threads.shutdown();
     }
 }

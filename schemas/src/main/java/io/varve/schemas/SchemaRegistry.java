@@ -67,6 +67,9 @@ import java.util.function.Function;
 
 /** The schema registry of one node. It authorizes each request, and starts no thread before the first. <i>Thread-safe.</i> */
 public final class SchemaRegistry implements SchemaOperations, SchemaIds, AutoCloseable {
+    /** A larger response is not built on the calling event loop, which would hold one for each of its ready connections. */
+    private static final int INLINE_BYTES = 16 << 10;
+
     private static final long BARRIER_SECONDS = 3;
     /** A miss waits this long for a barrier, which covers a failover. */
     private static final Duration READ_RETRY_TIME = Duration.ofSeconds(5);
@@ -132,7 +135,8 @@ public final class SchemaRegistry implements SchemaOperations, SchemaIds, AutoCl
     @Override
     public CompletableFuture<CheckSchemaResponse> checkSchema(Caller caller, CheckSchemaRequest request) {
         authorizeReferences(caller, request.getSchema());
-        return ofSubject(caller, request, Queries::check);
+        caller.authorize(request);
+        return onlyCurrent(caller, request, queries -> queries.check(request));
     }
 
     @Override
@@ -150,11 +154,10 @@ public final class SchemaRegistry implements SchemaOperations, SchemaIds, AutoCl
     public CompletableFuture<DescribeSchemaConfigResponse> describeSchemaConfig(
             Caller caller, DescribeSchemaConfigRequest request) {
         authorizeScope(caller, OPERATION_DESCRIBE, request.getSubject());
-        return query(
+        return onlyCurrent(
                 caller,
-                OPERATION_DESCRIBE,
                 request,
-                (queries, same) -> DescribeSchemaConfigResponse.newBuilder()
+                queries -> DescribeSchemaConfigResponse.newBuilder()
                         .setOwn(queries.state().ownConfig(request.getSubject()))
                         .setEffective(queries.state().effectiveConfig(request.getSubject()))
                         .build());
@@ -171,7 +174,7 @@ public final class SchemaRegistry implements SchemaOperations, SchemaIds, AutoCl
                     OPERATION_READ,
                     RESOURCE_SUBJECT,
                     hit.subject()); // ACLs that are only observed log their denial here.
-            return request.getFormatValue() == 0
+            return request.getFormatValue() == 0 && hit.schema().getSerializedSize() <= INLINE_BYTES
                     ? CompletableFuture.completedFuture(known.getSchema(request))
                     : withoutBarrier(caller, request, known::getSchema);
         }
@@ -322,6 +325,16 @@ public final class SchemaRegistry implements SchemaOperations, SchemaIds, AutoCl
     private <Q extends Message, R> CompletableFuture<R> query(
             Caller caller, Operation toSee, Q request, BiFunction<Queries, Q, R> query) {
         return read(caller, request, (copy, doubt) -> query.apply(queries(caller, toSee, copy), request));
+    }
+
+    /** Runs a query whose success can rest on something being absent, so that a stale copy must not answer it (R4). */
+    private <R> CompletableFuture<R> onlyCurrent(Caller caller, Message request, Function<Queries, R> query) {
+        return read(caller, request, (copy, doubt) -> {
+            if (doubt != null) {
+                throw doubt;
+            }
+            return query.apply(queries(caller, OPERATION_DESCRIBE, copy));
+        });
     }
 
     private <R> CompletableFuture<R> read(Caller caller, Message request, Requests.Work<R> work) {

@@ -59,12 +59,17 @@ public final class TopicChoice {
                     "serve it read-only with `varve schema follow " + DEFAULT_NAME
                             + "`, or take it over with `varve schema adopt " + DEFAULT_NAME + "`");
         }
-        if (!now.links().isEmpty() || now.topics().all().stream().anyMatch(TieringConfigs::isHeld)) {
+        if (!now.links().isEmpty() || now.topics().all().stream().anyMatch(TopicChoice::suggestsOlderIds)) {
             throw SchemaError.TOPIC_NOT_CHOSEN.exception(
-                    "the schema registry has no topic, and new ids could collide with those in mirrored or restored records",
-                    "copy the source's registry topic and run `varve schema adopt TOPIC`, or start an empty registry with `varve schema adopt "
+                    "the schema registry has no topic, and new ids could collide with those of an earlier, mirrored or restored one",
+                    "choose that registry's topic with `varve schema adopt TOPIC`, or start an empty registry with `varve schema adopt "
                             + DEFAULT_NAME + " --create`");
         }
+    }
+
+    /** Whether the topic was restored, or has been released by the registry. */
+    private static boolean suggestsOlderIds(TopicImage topic) {
+        return TieringConfigs.isHeld(topic) || topic.configs().containsKey(TopicConfigCatalog.SCHEMA_REGISTRY);
     }
 
     /** Refuses a change that the topic does not accept. */

@@ -123,9 +123,32 @@ class AdoptionTest {
     void shouldCountARecordOfRedpandaOnlyAtItsOwnOffset() {
         put("won", "'seq':1,'node':0,", 8, "'int'");
         put("lost", "'seq':1,'node':1,", 8, "'long'");
-        choose(true, false);
 
+        assertThat(choose(true, true).getFindingsList())
+                .singleElement()
+                .asString()
+                .contains("lost", "not its offset 2");
         assertThat(node.call("GET /subjects")).isEqualTo("['a','won']");
+    }
+
+    @Test
+    void shouldPreferTheLiveSchemaOfAnIdThatWasImportedOverADeletedOne() {
+        node.log.put("{'keytype':'DELETE_SUBJECT','subject':'a'}", "{'version':1}");
+        node.log.put("{'keytype':'CLEAR_SUBJECT','subject':null}", "{}");
+        put("b", "", 7, "'long'");
+        choose(false, false);
+
+        assertThat(node.call("GET /schemas/ids/7/schema")).isEqualTo("'long'");
+    }
+
+    @Test
+    void shouldNotStartAgainAtTheFirstIdWhileItsTopicIsReplaced() {
+        node.controller.deleteTopics(List.of("_schemas")).join();
+        node.controller
+                .createTopics(List.of(NewTopicSpec.of("released", 1, 1, Map.of("schema.registry", "none"))), false)
+                .join();
+
+        assertThat(node.register("b", "'int'")).matches("503 .*varve schema adopt.*");
     }
 
     @Test

@@ -4,6 +4,7 @@ package io.varve.schemas;
 import static io.varve.schemas.TestRegistry.avro;
 import static io.varve.schemas.TestRegistry.body;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import io.varve.broker.schema.SchemaWarning;
@@ -14,6 +15,8 @@ import io.varve.proto.v1.DiffSchemaVersionsRequest;
 import io.varve.proto.v1.EncodeValuesRequest;
 import io.varve.proto.v1.EncodedValue;
 import io.varve.proto.v1.ErrorReason;
+import io.varve.proto.v1.RegisterSchemaRequest;
+import io.varve.proto.v1.Schema;
 import java.util.List;
 import java.util.function.IntFunction;
 import org.junit.jupiter.api.AutoClose;
@@ -182,6 +185,7 @@ class SchemaRegistryTest {
         assertThat(node.register("a", "'int'")).isEqualTo("{'id':1}");
         assertThat(node.call("GET /subjects/a/versions/latest")).contains("'id':1");
         assertThat(node.call("GET /schemas/ids/2")).startsWith("503").contains("no lease");
+        assertThat(node.call("GET /config/a")).startsWith("503");
     }
 
     @Test
@@ -201,6 +205,22 @@ class SchemaRegistryTest {
         node.call("DELETE /subjects/a");
         node.call("DELETE /subjects/a?permanent=true");
         assertThat(node.register("c", large.apply(480_002))).isEqualTo("{'id':3}");
+    }
+
+    @Test
+    void shouldRefuseASchemaWhoseRecordCouldNotBeReplayed() {
+        var schema = Schema.newBuilder().setText("\"int\"").setMetadataJson("{\"a\":[" + "0,".repeat(199_990) + "0]}");
+        var request = RegisterSchemaRequest.newBuilder()
+                .setSubject("a")
+                .setSchema(schema)
+                .build();
+
+        assertThatThrownBy(node.registry.registerSchema(Caller.cluster(), request)::join)
+                .hasMessageContaining("more than 200000");
+        assertThat(node.register("a", "{'type':'int','note':'\\ud800'}"))
+                .startsWith("42201")
+                .contains("surrogate");
+        assertThat(node.log.records()).isEmpty();
     }
 
     @Test

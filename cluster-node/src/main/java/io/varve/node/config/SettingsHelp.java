@@ -187,7 +187,7 @@ public final class SettingsHelp {
                             "HOST:PORT",
                             "port 0 to 65535",
                             "The address that clients are told to connect to, as in Kafka's advertised.listeners. Set it"
-                                    + " when bind is a wildcard such as 0.0.0.0, or behind NAT. MQTT listeners do not use it.",
+                                    + " when bind is a wildcard such as 0.0.0.0, or behind NAT. Only gRPC and Kafka listeners use it.",
                             "the value of bind"),
                     new Entry(
                             "listeners[].tls",
@@ -216,7 +216,7 @@ public final class SettingsHelp {
                             "off",
                             "",
                             "on, off",
-                            "Whether an MQTT or Kafka listener without TLS checks passwords from other machines, which anyone"
+                            "Whether an MQTT, Kafka or schema-registry listener without TLS checks passwords from other machines, which anyone"
                                     + " on the path can read. Set it for devices without TLS, or behind a load balancer that ends TLS.",
                             ""),
                     new Entry(
@@ -224,7 +224,7 @@ public final class SettingsHelp {
                             "",
                             "",
                             "a list of IP addresses and networks, such as 10.0.0.0/24",
-                            "The load balancers that name their clients to an MQTT or Kafka listener with the PROXY protocol, version 1"
+                            "The load balancers that name their clients to an MQTT, Kafka or schema-registry listener with the PROXY protocol, version 1"
                                     + " or 2. Each connection from them must begin with a header of at most 2,048 bytes within 5 s,"
                                     + " and a header from any other address is refused. ACLs, limits and logs use the address in"
                                     + " the header, except that a loopback address becomes 0.0.0.0.",

@@ -32,7 +32,7 @@ final class SchemaGuard {
             return refuse(
                     topic.name(),
                     "topic " + current.name() + " already stores the schema registry",
-                    "to replace it, first run varve topic alter " + current.name() + " --unset schema.registry");
+                    "to replace it, first run varve topic alter " + current.name() + " --set schema.registry=none");
         }
         if (topic.internal()) {
             return refuse(topic.name(), "an internal topic cannot store the schema registry", "choose another topic");

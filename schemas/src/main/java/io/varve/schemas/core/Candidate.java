@@ -9,7 +9,6 @@ import io.varve.proto.v1.SchemaType;
 import io.varve.schemas.format.FormatException;
 import io.varve.schemas.format.JsonText;
 import io.varve.schemas.format.ParsedSchema;
-import io.varve.schemas.format.SchemaLimits;
 import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -65,8 +64,7 @@ final class Candidate {
     }
 
     private static String canonical(String json) {
-        // The record that stores it is one level deeper.
-        return json.isEmpty() ? "" : SchemaJson.canonical(JsonText.read(json, SchemaLimits.DEPTH - 1));
+        return json.isEmpty() ? "" : SchemaJson.canonical(JsonText.read(json));
     }
 
     private static List<SchemaReference> ordered(Schema of) {

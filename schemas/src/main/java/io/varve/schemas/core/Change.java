@@ -4,6 +4,9 @@ package io.varve.schemas.core;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.google.protobuf.ByteString;
 import io.varve.proto.v1.NewRecord;
+import io.varve.schemas.format.FormatException;
+import io.varve.schemas.format.JsonText;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import org.pcollections.HashTreePSet;
@@ -26,10 +29,16 @@ public record Change<R>(R response, List<NewRecord> records, long growthBytes, S
             this.state = state;
         }
 
+        /** Refuses a value that replay would skip or read differently, because its id would be acknowledged and then reused (R8). */
         Builder put(RecordKey key, ObjectNode value) {
+            String text = value.toString();
+            JsonText.read(text);
+            if (!StandardCharsets.UTF_8.newEncoder().canEncode(text)) {
+                throw new FormatException("it has half of a surrogate pair, which UTF-8 cannot store");
+            }
             records.add(NewRecord.newBuilder()
                     .setKeyBytes(key.bytes())
-                    .setValueText(value.toString())
+                    .setValueText(text)
                     .build());
             return this;
         }

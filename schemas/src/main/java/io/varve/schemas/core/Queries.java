@@ -31,6 +31,7 @@ import io.varve.schemas.format.ParsedSchema;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
@@ -111,14 +112,17 @@ public record Queries(RegistryState state, SchemaParser parser, Predicate<String
                 .build();
     }
 
-    /** Returns a visible version with this id; that of the given subject if it has one. */
+    /** Returns a visible version with this id. A migrated id can have several schemas, so it prefers the given subject, and then a live version. */
     public Optional<Version> find(int id, String subject) {
         boolean prefersSubject =
                 !subject.isEmpty() && state.versions().contains(subject, id) && isVisible.test(subject);
-        return state.versions()
+        Supplier<Stream<Version>> found = () -> state.versions()
                 .withId(id)
-                .filter(each -> prefersSubject ? each.subject().equals(subject) : isVisible.test(each.subject()))
-                .findFirst();
+                .filter(each -> prefersSubject ? each.subject().equals(subject) : isVisible.test(each.subject()));
+        return found.get()
+                .filter(each -> !each.isDeleted())
+                .findFirst()
+                .or(() -> found.get().findFirst());
     }
 
     static BrokerException unknownId(int id) {

@@ -51,7 +51,7 @@ public final class Replay {
         try {
             apply(record);
         } catch (FormatException | BrokerException e) {
-            problem = record.hasValue() ? "is not supported: " + e.getMessage() : null;
+            problem = record.hasValue() ? "cannot be used: " + e.getMessage() : null;
         }
         if (problem != null || !skipped.isEmpty()) {
             String key = ClientText.escaped(record.getKey().toStringUtf8(), KEY_CHARS_MAX)
@@ -65,10 +65,16 @@ public final class Replay {
     private void apply(StoredRecord record) {
         JsonNode keyJson = JsonText.read(record.getKey().toStringUtf8());
         RecordKey key = key(keyJson);
-        if (record.hasValue() && keyJson.has("seq") && keyJson.path("seq").asLong() != record.getOffset()) {
-            return; // R7: a Redpanda node lost the race for this offset, and acknowledged nothing.
-        }
         JsonNode value = record.hasValue() ? JsonText.read(record.getValue().toStringUtf8()) : null;
+        if (value != null
+                && key.type() == RecordKey.Type.SCHEMA
+                && value.path("id").canConvertToInt()) {
+            maxId = Math.max(maxId, value.path("id").asInt()); // R8: records may carry the id of a skipped schema.
+        }
+        if (value != null && keyJson.has("seq") && keyJson.path("seq").asLong() != record.getOffset()) { // R7
+            throw new FormatException("its seq is not its offset " + record.getOffset()
+                    + ", so Redpanda discarded it, or a copy has changed the offsets");
+        }
         noteSpelling(key, record);
         switch (key.type()) {
             case SCHEMA -> applySchema(key, value);
@@ -84,10 +90,8 @@ public final class Replay {
                         .filter(each -> value != null
                                 && each.number() <= value.path("version").asInt(Integer.MAX_VALUE))
                         .forEach(each -> versions = versions.plus(each.deleted()));
-            case CLEAR_SUBJECT ->
-                (key.subject().isEmpty() ? versions.all() : versions.of(key.subject(), true).stream())
-                        .filter(each -> value != null && each.isDeleted())
-                        .forEach(each -> versions = versions.minus(each.subject(), each.number()));
+            // Dropping soft-deleted versions without tombstones would let compaction bring them back.
+            case CLEAR_SUBJECT -> {}
         }
     }
 
@@ -112,7 +116,6 @@ public final class Replay {
             return;
         }
         int id = value.path("id").canConvertToInt() ? value.path("id").asInt() : -1;
-        maxId = Math.max(maxId, id); // R8: records may carry the id of a schema that is skipped.
         if (id < 0 || key.version() < 1 || key.subject().isEmpty()) {
             throw new FormatException("it has no valid subject, version or id");
         }

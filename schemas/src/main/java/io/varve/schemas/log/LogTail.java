@@ -12,6 +12,7 @@ import io.varve.schemas.log.RegistryLog.Topic;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.LongSupplier;
@@ -107,11 +108,16 @@ public final class LogTail {
     }
 
     private BrokerException unavailable(Throwable cause) {
-        String why = !(cause instanceof TimeoutException)
-                ? BrokerException.errorOf(cause).getMessage()
-                : copy.isLoaded()
-                        ? "the topic's leader has not answered for " + barrierSeconds + " s"
-                        : "it is still loading";
+        String why;
+        if (cause instanceof TimeoutException) {
+            why = copy.isLoaded()
+                    ? "the topic's leader has not answered for " + barrierSeconds + " s"
+                    : "it is still loading";
+        } else {
+            why = cause instanceof RejectedExecutionException
+                    ? "it is overloaded or shutting down"
+                    : BrokerException.errorOf(cause).getMessage();
+        }
         return Objects.requireNonNullElseGet(
                 overflow,
                 () -> SchemaError.UNAVAILABLE.exception(
