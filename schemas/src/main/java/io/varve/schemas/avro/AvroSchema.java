@@ -11,10 +11,11 @@ import io.varve.schemas.format.JsonText;
 import io.varve.schemas.format.ParsedSchema;
 import io.varve.schemas.format.SchemaLimits;
 import io.varve.schemas.format.SchemaSource;
-import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.apache.avro.AvroRuntimeException;
@@ -22,6 +23,7 @@ import org.apache.avro.NameValidator;
 import org.apache.avro.ParseContext;
 import org.apache.avro.Schema;
 import org.apache.avro.util.SchemaResolver;
+import org.apache.avro.util.Schemas;
 import org.jspecify.annotations.Nullable;
 
 /** An Avro schema with the types that it refers to. <i>Immutable.</i> */
@@ -39,14 +41,14 @@ public final class AvroSchema implements ParsedSchema {
     @SuppressWarnings("deprecation") // No other method prints referenced types by name.
     private AvroSchema(SchemaSource source) {
         dependencies = source.dependencies();
-        var context = new Names();
-        // Avro's own check of defaults can take exponential time.
-        var parser = new Schema.Parser(context).setValidateDefaults(false);
         var heap = new Walk(
                 "the schema and its references are too complex: they need more than " + (HEAP_BYTES >> 20)
                         + " MiB of memory; remove types or shorten namespaces",
                 HEAP_BYTES,
                 0);
+        var context = new Names(heap);
+        // Avro's own check of defaults can take exponential time.
+        var parser = new Schema.Parser(context).setValidateDefaults(false);
         for (String dependency : dependencies.values()) {
             // Unlike parse, this does not copy all earlier types again.
             parser.parseInternal(clean(dependency, heap));
@@ -61,6 +63,7 @@ public final class AvroSchema implements ParsedSchema {
             var check = new NewTypeCheck();
             parser.getTypes().values().stream()
                     .filter(type -> !referenced.containsKey(type.getFullName()))
+                    .map(context.resolver::getResolved)
                     .forEach(check::check);
         }
     }
@@ -149,7 +152,7 @@ public final class AvroSchema implements ParsedSchema {
                 throw new FormatException(
                         "the named types are nested more than " + SchemaLimits.DEPTH + " levels deep");
             }
-            String message = String.valueOf(e.getMessage());
+            String message = String.valueOf(e.getMessage()).replace("For input string", "A default is not a number");
             boolean isReadable = e instanceof AvroRuntimeException || e instanceof IllegalArgumentException;
             throw new FormatException(
                     isReadable
@@ -159,12 +162,18 @@ public final class AvroSchema implements ParsedSchema {
         }
     }
 
-    /** Notes the names that are used before their definition, because Avro's message may not say which one is missing. */
+    /** Resolves the names that are used before their definition is complete, and says which one is missing. */
     private static final class Names extends ParseContext {
-        private final List<String> usedEarly = new ArrayList<>();
+        private static final int RESOLUTION_STEPS = 5_000_000;
 
-        Names() {
+        final SchemaResolver.ResolvingVisitor resolver = new SchemaResolver.ResolvingVisitor(this::getNamedSchema);
+        private final Set<String> usedEarly = new LinkedHashSet<>();
+
+        private final Walk heap;
+
+        Names(Walk heap) {
             super(NameValidator.NO_VALIDATION);
+            this.heap = heap;
         }
 
         @Override
@@ -184,7 +193,14 @@ public final class AvroSchema implements ParsedSchema {
                             + "' is not defined; correct its name, or add a reference to it");
                 }
             }
-            return super.resolve(parsed);
+            // Avro would walk the schema once for each named type. This walks it at most once for each of these names.
+            if (heap.spent() / HEAP_BYTES_PER_NODE * usedEarly.size() > RESOLUTION_STEPS) {
+                throw new FormatException(
+                        usedEarly.size()
+                                + " types are recursive or used before their definition, which is too many for a schema of this size; define each type at its first use");
+            }
+            Schemas.visit(parsed, resolver);
+            return resolver.getResolved(parsed);
         }
     }
 }

@@ -10,13 +10,14 @@ import org.apache.avro.Schema;
 
 /** The position and the remaining work of one pass over a schema or a value (R11). */
 final class Walk {
-    private static final int VALUE_STEPS = 10_000_000;
+    private static final int VALUE_STEPS = 5_000_000;
     private static final int QUOTED_CHARS = 200;
 
     private final List<String> path = new ArrayList<>();
     private final String exhausted;
     private final int maxDepth;
-    private long steps;
+    private final long steps;
+    private long spent;
 
     /** @param exhausted the message for when the steps are used up */
     Walk(String exhausted, long steps, int maxDepth) {
@@ -32,9 +33,13 @@ final class Walk {
                 SchemaLimits.DEPTH);
     }
 
+    long spent() {
+        return spent;
+    }
+
     void spend(long count) {
-        steps -= count;
-        if (steps < 0) {
+        spent += count;
+        if (spent > steps) {
             throw new FormatException(exhausted);
         }
     }

@@ -152,10 +152,28 @@ class AvroSchemaTest {
         ParsedSchema wide = parse(union(1500, i -> record("R" + i)));
 
         refused(() -> wide.problemsReading(wide, "a", "b"), "1000000 steps");
-        refused(() -> parse(union(5000, i -> record("R" + i, field("a", "'R" + (i + 1) % 5000 + "'")))), "nested");
+        refused(
+                () -> parse(union(5000, i -> record("R" + i, field("a", "'R" + (i + 1) % 5000 + "'")))),
+                "used before their definition");
         refused(
                 () -> parse(record("n".repeat(200_000) + ".R", field("a", union(5000, i -> record("R" + i))))),
                 "MiB of memory");
+    }
+
+    @Test
+    void aLongChainIsParsedButNotFollowedToItsEnd() {
+        String chain = json(union(5000, i -> record("R" + i, field("a", "'R" + Math.max(0, i - 1) + "'"))));
+        ParsedSchema last = AvroSchema.parse(new SchemaSource(json("'R4999'"), Map.of("chain", chain), true));
+
+        refused(() -> last.format(SchemaTextFormat.SCHEMA_TEXT_FORMAT_RESOLVED), "nested");
+        refused(() -> last.problemsReading(last, "a", "b"), "nested");
+    }
+
+    @Test
+    void aTypeMayBeUsedBeforeItsDefinition() {
+        assertThat(parse(record("R", field("a", "'A'"), field("b", record("A"))))
+                        .print(false))
+                .isEqualTo(json(record("R", field("a", record("A")), field("b", "'A'"))));
     }
 
     private static String union(int size, IntFunction<String> branch) {
