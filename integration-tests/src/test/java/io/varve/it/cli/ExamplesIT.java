@@ -23,7 +23,15 @@ class ExamplesIT {
 
     @ParameterizedTest
     @ValueSource(
-            strings = {"LogSearch", "EventSourcing", "ExactlyOnce", "WorkQueue", "MetricWindows", "Pipeline", "Sensors"
+            strings = {
+                "LogSearch",
+                "EventSourcing",
+                "ExactlyOnce",
+                "WorkQueue",
+                "MetricWindows",
+                "Pipeline",
+                "Sensors",
+                "SchemaEvolution"
             })
     void shouldPrintWhatIsPromised(String name, VarveServer node, @TempDir Path directory) throws IOException {
         String promised = Files.readString(EXAMPLES.resolve("README.md"))

@@ -25,6 +25,20 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(120)
 class ShadedClientIT {
     private static final Path SOURCES = Path.of(System.getProperty("varve.sources"));
+    private static final String SERDE = """
+            import io.varve.client.*;
+
+            public class RoundTrip {
+                public static void main(String[] args) {
+                    try (var client = VarveClient.builder().bootstrap("localhost:7171").build()) {
+                        var serde = SchemaSerdes.forValues(client.schemaRegistry()).%s;
+                        var value = %s;
+                        String topic = value.getClass().getSimpleName();
+                        System.out.print(value.equals(serde.deserialize(topic, serde.serialize(topic, value))));
+                    }
+                }
+            }
+            """;
 
     @RegisterExtension
     static final LocalCluster CLUSTER = new LocalCluster();
@@ -35,15 +49,39 @@ class ShadedClientIT {
     @Test
     void shouldRunTheFirstProgramBesideOlderLibraries() throws Exception {
         CLUSTER.varve().ok("topic", "create", "greetings");
-        Path source = directory.resolve("First.java");
-        Files.writeString(source, program().replace("localhost:7171", CLUSTER.bootstrap()));
-        String classPath = Stream.of(jarsIn(Path.of("target", "older-libraries")), List.of(client()), others())
+
+        assertThat(run("First", program(), List.of())).isEqualTo("0: order-1 = {\"id\":1}%n".formatted());
+    }
+
+    @Test
+    void shouldSerializeTheApplicationsOwnProtobufWithoutAvro() throws Exception {
+        String program = SERDE.formatted(
+                "protobuf(com.google.protobuf.Api.class)",
+                "com.google.protobuf.Api.newBuilder().setName(\"a\").build()");
+
+        assertThat(run("RoundTrip", program, List.of())).isEqualTo("true");
+    }
+
+    @Test
+    void shouldSerializeTheApplicationsOwnAvro() throws Exception {
+        String program = SERDE.formatted("avro(org.apache.avro.generic.GenericRecord.class)", """
+                new org.apache.avro.generic.GenericRecordBuilder(org.apache.avro.SchemaBuilder.record("R")
+                        .fields().requiredInt("n").endRecord()).set("n", 1).build()""");
+
+        assertThat(run("RoundTrip", program, libraries("avro|jackson"))).isEqualTo("true");
+    }
+
+    private String run(String name, String text, List<String> moreJars) throws Exception {
+        Path source = directory.resolve(name + ".java");
+        Files.writeString(source, text.replace("localhost:7171", CLUSTER.bootstrap()));
+        String classPath = Stream.of(
+                        jarsIn(Path.of("target", "older-libraries")), List.of(client()), others(), moreJars)
                 .flatMap(List::stream)
                 .collect(Collectors.joining(File.pathSeparator));
 
         int compiled = ToolProvider.getSystemJavaCompiler()
                 .run(null, null, null, "-cp", classPath, "-d", directory.toString(), source.toString());
-        Process program = new ProcessBuilder(Commands.JAVA, "-cp", classPath + File.pathSeparator + directory, "First")
+        Process program = new ProcessBuilder(Commands.JAVA, "-cp", classPath + File.pathSeparator + directory, name)
                 .redirectError(directory.resolve("err").toFile())
                 .start();
         String printed = new String(program.getInputStream().readAllBytes(), UTF_8);
@@ -52,7 +90,7 @@ class ShadedClientIT {
         assertThat(program.waitFor())
                 .as(Files.readString(directory.resolve("err")))
                 .isZero();
-        assertThat(printed).isEqualTo("0: order-1 = {\"id\":1}%n".formatted());
+        return printed;
     }
 
     @Test
@@ -106,8 +144,12 @@ class ShadedClientIT {
 
     /** What the client leaves as dependencies. */
     private static List<String> others() {
+        return libraries("zstd-jni|lz4-java|snappy-java|slf4j-api|jspecify");
+    }
+
+    private static List<String> libraries(String names) {
         return Arrays.stream(System.getProperty("java.class.path").split(File.pathSeparator))
-                .filter(jar -> jar.matches(".*/(zstd-jni|lz4-java|snappy-java|slf4j-api|jspecify)-[^/]*\\.jar"))
+                .filter(jar -> jar.matches(".*/(" + names + ")-[^/]*\\.jar"))
                 .toList();
     }
 
