@@ -76,6 +76,17 @@ class RemoteCommandsTest {
     }
 
     @Test
+    void shouldAskForAdoptionAfterRestoringTheSchemas() {
+        var plan = plan();
+        var done = progress(RestoreState.RESTORE_STATE_DONE);
+        plan.getTopicsBuilder(0).setTopic("_schemas");
+        done.getRestoresBuilder(0).setTopic("_schemas");
+        node.respond(plan, done);
+
+        assertThat(varve("remote", "restore", "--all", "--execute").err()).contains("varve schema adopt _schemas");
+    }
+
+    @Test
     void shouldFollowARestoreThroughAFailoverAndReportSkippedGroups() {
         var done = progress(RestoreState.RESTORE_STATE_DONE);
         done.getRestoresBuilder(0)

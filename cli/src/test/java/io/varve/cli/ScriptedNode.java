@@ -27,17 +27,18 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Stream;
 
-/** A node on loopback that gives prepared responses to the mirror, remote and topic services, and records their requests. <i>Thread-safe.</i> */
+/** A node on loopback that gives prepared responses to the mirror, remote, topic and any further services, and records their requests. <i>Thread-safe.</i> */
 final class ScriptedNode implements AutoCloseable {
     final List<Message> requests = new CopyOnWriteArrayList<>();
     private final Queue<Message> responses = new ConcurrentLinkedQueue<>();
     private final Server server;
 
-    ScriptedNode() throws IOException {
+    ScriptedNode(ServiceDescriptor... further) throws IOException {
         server = NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
                 .addService(scripted(MirrorServiceGrpc.getServiceDescriptor()))
                 .addService(scripted(RemoteServiceGrpc.getServiceDescriptor()))
                 .addService(scripted(TopicServiceGrpc.getServiceDescriptor()))
+                .addServices(Stream.of(further).map(this::scripted).toList())
                 .addService(new MetadataServiceGrpc.MetadataServiceImplBase() {
                     @Override
                     public void getServerInfo(

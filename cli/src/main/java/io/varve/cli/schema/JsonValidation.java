@@ -11,7 +11,8 @@ import com.networknt.schema.SchemaException;
 import com.networknt.schema.SchemaLocation;
 import com.networknt.schema.SchemaRegistry;
 import com.networknt.schema.SchemaRegistryConfig;
-import com.networknt.schema.SpecificationVersion;
+import com.networknt.schema.dialect.Dialect;
+import com.networknt.schema.dialect.Dialects;
 import com.networknt.schema.path.PathType;
 import com.networknt.schema.resource.InputStreamSource;
 import com.networknt.schema.resource.SchemaLoader;
@@ -62,9 +63,14 @@ final class JsonValidation {
         try {
             AbsoluteIri root = AbsoluteIri.of("varve://schemas/" + version.getId());
             collect(root, version.getSchema(), references);
-            compiled = SchemaRegistry.withDefaultDialect(
-                            SpecificationVersion.DRAFT_7,
-                            registry -> registry.schemaLoader(loader).schemaRegistryConfig(config))
+            String draft =
+                    json.readTree(version.getSchema().getText()).path("$schema").asText();
+            compiled = SchemaRegistry.builder()
+                    .defaultDialectId(dialect(draft).getId())
+                    .dialectRegistry((id, registry) -> dialect(id))
+                    .schemaLoader(loader)
+                    .schemaRegistryConfig(config)
+                    .build()
                     .getSchema(new SchemaLocation(root));
             compiled.initializeValidators();
         } catch (SchemaException | JsonProcessingException | IllegalArgumentException | StackOverflowError e) {
@@ -80,8 +86,8 @@ final class JsonValidation {
             throws JsonProcessingException {
         JsonNode document = json.readTree(schema.getText());
         documents.put(location.toString(), document.toString());
-        AbsoluteIri base = resolve(
-                location, document.path(document.has("$id") ? "$id" : "id").asText());
+        String idKeyword = dialect(document.path("$schema").asText()).getIdKeyword();
+        AbsoluteIri base = resolve(location, document.path(idKeyword).asText());
         documents.putIfAbsent(base.toString(), document.toString());
         for (SchemaReference reference : schema.getReferencesList()) {
             AbsoluteIri target = resolve(base, reference.getName());
@@ -89,6 +95,17 @@ final class JsonValidation {
                 collect(target, references.apply(VersionName.of(reference)), references);
             }
         }
+    }
+
+    /** The registry accepts more spellings of {@code $schema} than the library does, so only its digits count. */
+    private static Dialect dialect(String uri) {
+        return switch (uri.replaceAll("\\D", "")) {
+            case "4", "04" -> Dialects.getDraft4();
+            case "6", "06" -> Dialects.getDraft6();
+            case "201909" -> Dialects.getDraft201909();
+            case "202012" -> Dialects.getDraft202012();
+            default -> Dialects.getDraft7();
+        };
     }
 
     private static AbsoluteIri resolve(AbsoluteIri base, String uri) {

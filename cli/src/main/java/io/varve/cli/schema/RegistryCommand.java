@@ -36,8 +36,8 @@ abstract class RegistryCommand extends ReportCommand {
                 registry.getMaxId(),
                 registry.getAppliedEndOffset(),
                 registry.getSkippedRecords(),
-                Units.humanBytes(registry.getMemoryBytes()) + " of "
-                        + Units.humanBytes(registry.getMemoryLimitBytes()));
+                Units.humanBytes((double) registry.getMemoryBytes()) + " of "
+                        + Units.humanBytes((double) registry.getMemoryLimitBytes()));
         StringBuilder text = new StringBuilder(table.render());
         registry.getFindingsList().forEach(finding -> text.append("warning: " + Table.printable(finding) + "\n"));
         return text.toString();

@@ -11,6 +11,7 @@ import io.varve.client.DeliveryHandler;
 import io.varve.client.Subscription;
 import io.varve.client.SubscriptionStats;
 import java.io.ByteArrayOutputStream;
+import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -66,6 +67,20 @@ class QueueExecTest {
                 .hasMessageContaining("the shell cannot run the command of --exec");
 
         assertThat(FakeDelivery.decisions(all)).containsExactly("release: the command exited with code 127", "none");
+    }
+
+    @Test
+    void shouldReturnItsRecordAndStopIfTheRegistryCannotDecodeIt() {
+        List<FakeDelivery> all = FakeDelivery.of("a", "b");
+        RecordProcess.Input failing = (record, out) -> {
+            throw new CompletionException(new IOException("no registry"));
+        };
+        QueueExec worker = worker(new RecordProcess("true", failing, null), all, Long.MAX_VALUE, 1);
+
+        assertThatThrownBy(() -> worker.run((threads, handler) -> new Threads(all, threads, handler)))
+                .hasMessageContaining("no registry");
+
+        assertThat(FakeDelivery.decisions(all)).containsExactly("return", "none");
     }
 
     @Test

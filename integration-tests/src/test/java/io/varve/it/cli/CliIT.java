@@ -97,6 +97,30 @@ class CliIT {
     }
 
     @Test
+    void shouldEncodeAndDecodeRecordsWithARegisteredSchema() throws IOException {
+        String schema = "{\"type\":\"record\",\"name\":\"Order\",\"fields\":[{\"name\":\"amount\",\"type\":\"long\"}]}";
+        inProcess.ok("topic", "create", topic);
+        inProcess.ok("schema", "create", topic, write(schema.getBytes(UTF_8)).toString());
+
+        Varve.Ended checked =
+                inProcess.feed(schema.replace("long", "string").getBytes(UTF_8), "schema", "check", topic, "-");
+        Varve.Ended produced = inProcess.feed(
+                "{\"amount\": 1}\r\n{\"amount\": true}\r\n".getBytes(UTF_8), "produce", topic, "--schema", topic);
+        inProcess.ok("produce", topic, "--key-schema", topic + ":1", "-k", "{\"amount\": 2}", "plain");
+        inProcess.ok("schema", "delete", topic, "-y");
+
+        assertThat(checked.exitCode()).isEqualTo(4);
+        assertThat(checked.text()).contains("amount", "version 1");
+        assertThat(produced.err()).contains("1 record acknowledged", "line 2 of standard input", "amount");
+        assertThat(inProcess.ok("consume", topic, "-n", "1"))
+                .hasSize(7)
+                .startsWith(0)
+                .endsWith(2, '\n');
+        assertThat(inProcess.text("consume", topic, "--decode", "-f", "%k=%v "))
+                .isEqualTo("={\"amount\":1} {\"amount\":2}=plain ");
+    }
+
+    @Test
     void shouldCopyATopicExactly() throws IOException {
         inProcess.ok("topic", "create", topic, "-p", "2");
         inProcess.ok("produce", topic, "-k", "@nobody", "-H", "at=@home", "@team");
