@@ -12,6 +12,7 @@ import io.varve.proto.v1.DescribeSchemaRegistryResponse;
 import io.varve.proto.v1.DescribeSubjectResponse;
 import io.varve.proto.v1.ErrorReason;
 import io.varve.proto.v1.GetSchemaVersionResponse;
+import io.varve.proto.v1.ListSubjectsResponse;
 import io.varve.proto.v1.MirrorTopicDescription;
 import io.varve.proto.v1.PromoteMirrorResponse;
 import io.varve.proto.v1.Schema;
@@ -68,6 +69,14 @@ class SchemaCommandsTest {
                         .build());
         assertThat(run.out()).contains("incompatible", "field id breaks version 1");
         assertThat(run.exitCode()).isEqualTo(4);
+    }
+
+    @Test
+    void shouldSayThatACheckedSubjectDoesNotExist(@TempDir Path directory) throws IOException {
+        Path file = Files.writeString(directory.resolve("order.avsc"), RECORD);
+        node.respond(CheckSchemaResponse.newBuilder(), ListSubjectsResponse.newBuilder());
+
+        assertThat(varve("schema", "check", "odrers", file.toString()).err()).contains("odrers does not exist yet");
     }
 
     @Test

@@ -158,7 +158,7 @@ final class RecordEncoder {
                     : json.strip().matches("(?s)[{\\[\"].*")
                             ? "compare it with the output of varve schema get"
                             : "write it as JSON, in which a string has double quotes";
-            throw invalid(what + " " + result.getError().getMessage(), hint);
+            throw invalid(what + " was refused: " + result.getError().getMessage(), hint);
         }
         return result.getValue().toByteArray();
     }

@@ -13,6 +13,7 @@ import com.networknt.schema.SchemaRegistry;
 import com.networknt.schema.SchemaRegistryConfig;
 import com.networknt.schema.dialect.Dialect;
 import com.networknt.schema.dialect.Dialects;
+import com.networknt.schema.keyword.AnnotationKeyword;
 import com.networknt.schema.path.PathType;
 import com.networknt.schema.resource.InputStreamSource;
 import com.networknt.schema.resource.SchemaLoader;
@@ -99,13 +100,15 @@ final class JsonValidation {
 
     /** The registry accepts more spellings of {@code $schema} than the library does, so only its digits count. */
     private static Dialect dialect(String uri) {
-        return switch (uri.replaceAll("\\D", "")) {
+        Dialect standard = switch (uri.replaceAll("\\D", "")) {
             case "4", "04" -> Dialects.getDraft4();
             case "6", "06" -> Dialects.getDraft6();
             case "201909" -> Dialects.getDraft201909();
             case "202012" -> Dialects.getDraft202012();
             default -> Dialects.getDraft7();
         };
+        // Later drafts ignore the id of draft 4, but the library would refuse it.
+        return Dialect.builder(standard).keyword(new AnnotationKeyword("id")).build();
     }
 
     private static AbsoluteIri resolve(AbsoluteIri base, String uri) {

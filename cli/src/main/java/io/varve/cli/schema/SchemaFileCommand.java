@@ -9,6 +9,7 @@ import io.varve.cli.InputFile;
 import io.varve.cli.ReportCommand;
 import io.varve.cli.Table;
 import io.varve.proto.v1.CheckSchemaRequest;
+import io.varve.proto.v1.ListSubjectsRequest;
 import io.varve.proto.v1.RegisterSchemaRequest;
 import io.varve.proto.v1.Schema;
 import io.varve.proto.v1.SchemaType;
@@ -136,7 +137,17 @@ abstract class SchemaFileCommand extends ReportCommand {
             text.append(" with " + Table.printable(subject) + " (" + word(answer.getCompatibility()) + ")\n");
             answer.getProblemsList().forEach(problem -> text.append("  " + Table.printable(problem) + "\n"));
             print(answer, text::toString);
+            if (isCompatible && !output.json() && !exists(name.subject())) {
+                note("subject " + Table.printable(subject) + " does not exist yet, so any valid schema is compatible");
+            }
             return (isCompatible ? ExitStatus.OK : ExitStatus.CONFLICT).code();
+        }
+
+        /** A misspelled subject would otherwise pass unnoticed. */
+        private boolean exists(String name) {
+            var request = ListSubjectsRequest.newBuilder().setPrefix(name).setLimit(1);
+            return connect().schemas(schemas -> schemas.listSubjects(request.build())).getSubjectsList().stream()
+                    .anyMatch(one -> one.getSubject().equals(name));
         }
     }
 }

@@ -56,7 +56,8 @@ final class SchemaImport extends ReportCommand {
 
     @Option(
             names = "--force",
-            description = "Import although this registry has versions that the source lacks. Nothing is overwritten.")
+            description = "Import although this registry has versions that the source lacks. They are kept, but the"
+                    + " source's compatibility levels replace those of this registry.")
     private boolean force;
 
     @Override

@@ -44,7 +44,7 @@ public final class ValueEncoder {
         return calls.schemas(schemas -> schemas.getVersion(request.build())).getVersion();
     }
 
-    /** Returns one result for each value. An error's message continues a sentence whose subject is the value. */
+    /** Returns one result for each value. */
     public List<EncodedValue> encode(List<String> values) {
         List<EncodedValue> results = new ArrayList<>();
         while (results.size() < values.size()) {
@@ -55,12 +55,11 @@ public final class ValueEncoder {
                     .addAllValues(values.subList(results.size(), values.size()));
             for (EncodedValue result :
                     calls.schemas(schemas -> schemas.encode(request.build())).getValuesList()) {
-                String problem = result.hasError() || validation == null
-                        ? result.getError().getMessage()
-                        : validation.problems(values.get(results.size()));
+                String problem =
+                        result.hasError() || validation == null ? "" : validation.problems(values.get(results.size()));
                 EncodedValue.Builder checked = result.toBuilder();
                 if (!problem.isEmpty()) {
-                    checked.getErrorBuilder().setMessage("does not match " + name + ": " + problem);
+                    checked.getErrorBuilder().setMessage("the JSON does not match " + name + ": " + problem);
                 }
                 results.add(checked.build());
             }

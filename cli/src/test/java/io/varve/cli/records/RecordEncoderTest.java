@@ -30,7 +30,7 @@ class RecordEncoderTest {
     void shouldSendWhatPrecedesAnInvalidLineAndNothingAfterIt() {
         add("{}", "\r", "bad", "{}");
 
-        assertThatThrownBy(encoder::flush).hasMessage("line 3 of in: the value is bad");
+        assertThatThrownBy(encoder::flush).hasMessage("line 3 of in: the value was refused: no field");
         encoder.flush();
         assertThat(sent).containsExactly("2");
     }
@@ -49,9 +49,9 @@ class RecordEncoderTest {
         InputStream input = encoder.flushingWhenIdle(new ByteArrayInputStream(new byte[1]));
         add("{}");
 
-        assertThat(input.readNBytes(1)).hasSize(1);
+        assertThat(input.read(new byte[1])).isOne();
         assertThat(sent).isEmpty();
-        assertThat(input.readNBytes(1)).isEmpty();
+        assertThat(input.read(new byte[1])).isNegative();
         assertThat(sent).containsExactly("2");
     }
 
@@ -68,7 +68,7 @@ class RecordEncoderTest {
     private static EncodedValue length(String json) {
         var result = EncodedValue.newBuilder().setValue(ByteString.copyFromUtf8("" + json.length()));
         if (json.equals("bad")) {
-            result.getErrorBuilder().setMessage("is bad");
+            result.getErrorBuilder().setMessage("no field");
         }
         return result.build();
     }
