@@ -66,6 +66,8 @@ class SchemaImportTest {
             "[2]",
             "/subjects/money/versions/2?deleted=true",
             "{'id':9,'schema':'m','schemaType':null,'references':null}",
+            "/schemas/ids/9?fetchMaxId=true",
+            "{'maxId':9}",
             "/config/money",
             "{'compatibilityLevel':'FULL'}"));
     private final ScriptedNode node;
@@ -120,6 +122,17 @@ class SchemaImportTest {
                         "delete money",
                         "COMPATIBILITY_FULL",
                         "SCHEMA_MODE_READWRITE");
+    }
+
+    @Test
+    void shouldRetireTheHighestIdIfTheSourceHasDeletedIt() {
+        pages.put("/schemas/ids/9?fetchMaxId=true", "{'maxId':12}");
+        node.respond(holding(0), ABSENT, ALTERED, REGISTERED, REGISTERED, stored(ORDER, true), stored(MONEY, true));
+        node.respond(REGISTERED, GetSchemaVersionResponse.newBuilder(), DELETED, DELETED);
+        node.respond(ALTERED, stored(MONEY, true), stored(ORDER, true), ALTERED);
+
+        assertThat(importAs("secret").exitCode()).isZero();
+        assertThat(changes()).containsSequence("_varve-import:1=12", "delete _varve-import", "delete _varve-import");
     }
 
     @Test

@@ -51,10 +51,10 @@ final class RegistryCopy {
     }
 
     Result run(boolean force) throws InterruptedException {
-        int existing = target.describeRegistry(DescribeSchemaRegistryRequest.getDefaultInstance())
+        var registry = target.describeRegistry(DescribeSchemaRegistryRequest.getDefaultInstance())
                 .join()
-                .getRegistry()
-                .getVersions();
+                .getRegistry();
+        int existing = registry.getVersions();
         Map<VersionName, Boolean> listed = source.list();
         List<SchemaVersion> versions = source.read(listed);
         List<String> subjects =
@@ -65,7 +65,9 @@ final class RegistryCopy {
             configs.put(subject, source.config(subject));
         }
         List<SchemaVersion> missing = existing == 0 ? versions : missing(versions);
-        int foreign = existing - (versions.size() - missing.size());
+        SchemaVersion placeholder = placeholder(source.deletedMaxId(versions));
+        boolean isLeftOver = placeholder.getId() > 0 && stored(placeholder) != null;
+        int foreign = existing - (versions.size() - missing.size()) - (isLeftOver ? 1 : 0);
         if (foreign > 0 && !force) {
             throw conflict(
                     "this registry has " + Units.counted(foreign, "version") + " that the source lacks",
@@ -73,13 +75,20 @@ final class RegistryCopy {
         }
         SchemaMode before = setMode(SchemaMode.SCHEMA_MODE_IMPORT);
         try {
-            each("importing", missing, this::register);
+            each("importing", missing, version -> await(version, register(version)));
             int imported = missing.size() - refusals.size();
             // A version can be deleted only after those that refer to it.
             List<SchemaVersion> deleted = new ArrayList<>(
                     versions.stream().filter(SchemaVersion::getDeleted).toList());
             Collections.reverse(deleted);
             each("soft-deleting", deleted, this::softDelete);
+            if (isLeftOver) {
+                purge(placeholder);
+            }
+            if (placeholder.getId() > registry.getMaxId()) {
+                register(placeholder).join();
+                purge(placeholder);
+            }
             configs.forEach(this::configure);
             each("verifying", versions, this::verify);
             int verified = versions.size() - problems.size();
@@ -123,15 +132,33 @@ final class RegistryCopy {
         return missing;
     }
 
-    private void register(SchemaVersion version) {
-        await(
-                version,
-                target.register(RegisterSchemaRequest.newBuilder()
+    private CompletableFuture<?> register(SchemaVersion version) {
+        return target.register(RegisterSchemaRequest.newBuilder()
+                .setSubject(version.getSubject())
+                .setVersion(version.getVersion())
+                .setId(version.getId())
+                .setSchema(version.getSchema())
+                .build());
+    }
+
+    /** R8: records may carry an id that the source has deleted. Importing and deleting this version retires it here too. */
+    private static SchemaVersion placeholder(int id) {
+        return SchemaVersion.newBuilder()
+                .setSubject("_varve-import")
+                .setVersion(1)
+                .setId(id)
+                .setSchema(Schema.newBuilder().setText("{\"type\":\"fixed\",\"name\":\"RetiredId\",\"size\":1}"))
+                .build();
+    }
+
+    private void purge(SchemaVersion version) {
+        softDelete(version);
+        target.delete(DeleteSchemasRequest.newBuilder()
                         .setSubject(version.getSubject())
                         .setVersion(version.getVersion())
-                        .setId(version.getId())
-                        .setSchema(version.getSchema())
-                        .build()));
+                        .setPermanent(true)
+                        .build())
+                .join();
     }
 
     private void softDelete(SchemaVersion version) {

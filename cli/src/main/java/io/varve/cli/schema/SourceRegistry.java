@@ -112,6 +112,21 @@ final class SourceRegistry {
                 .build();
     }
 
+    /** Returns the highest id that the source has assigned if no version has it any longer, and otherwise 0. */
+    int deletedMaxId(List<SchemaVersion> versions) throws InterruptedException {
+        int used = versions.stream().mapToInt(SchemaVersion::getId).max().orElse(0);
+        int max = used == 0
+                ? 0
+                : http.get("/schemas/ids/" + used + "?fetchMaxId=true")
+                        .path("maxId")
+                        .asInt();
+        if (max == 0) {
+            warnings.add("the source does not report its highest id, so permanently deleted ids above " + used
+                    + " may be used again");
+        }
+        return max > used ? max : 0;
+    }
+
     /** Returns what is set for a subject, or for the whole registry if the subject is empty. */
     SchemaConfig config(String subject) throws InterruptedException {
         String path = subject.isEmpty() ? "/config" : "/config/" + escape(subject);
