@@ -30,10 +30,7 @@ final class ParserCache {
                     + source.dependencies().values().stream()
                             .mapToLong(String::length)
                             .sum();
-            return Ints.saturatedCast(ENTRY_BYTES
-                    + Math.max(
-                            BYTES_PER_CHAR * chars,
-                            schema instanceof ProtobufSchema linked ? linked.heapBytes() + chars : 0));
+            return Ints.saturatedCast(ENTRY_BYTES + Math.max(BYTES_PER_CHAR * chars, schema.heapBytes() + chars));
         }
     }
 

@@ -37,6 +37,7 @@ public final class AvroSchema implements ParsedSchema {
     private final Map<String, String> dependencies;
     private final Schema schema;
     private final String text;
+    private final int heapBytes;
 
     @SuppressWarnings("deprecation") // No other method prints referenced types by name.
     private AvroSchema(SchemaSource source) {
@@ -57,6 +58,7 @@ public final class AvroSchema implements ParsedSchema {
         Map<String, Schema> referenced = Map.copyOf(parser.getTypes());
         schema = parser.parse(clean(source.text(), heap));
         text = schema.toString(referenced.values(), false);
+        heapBytes = (int) heap.spent();
         if (source.isNew()) {
             // Printing moves each definition to its first use, which can nest it too deeply to be read again.
             JsonText.read(text, JSON_DEPTH);
@@ -108,6 +110,11 @@ public final class AvroSchema implements ParsedSchema {
     public ByteString encode(String json, String messageType) {
         // The name of a union's branch adds a level.
         return new AvroEncoder().encode(schema, JsonText.read(json, 2 * SchemaLimits.DEPTH + 1));
+    }
+
+    @Override
+    public int heapBytes() {
+        return heapBytes;
     }
 
     private static String clean(String text, Walk heap) {

@@ -40,11 +40,13 @@ public final class JsonText {
 
     private final JsonParser parser;
     private final int maxDepth;
+    private final int maxTokens;
     private int tokens;
 
-    private JsonText(JsonParser parser, int maxDepth) {
+    private JsonText(JsonParser parser, int maxDepth, int maxTokens) {
         this.parser = parser;
         this.maxDepth = maxDepth;
+        this.maxTokens = maxTokens;
     }
 
     /** Writes one JSON document. */
@@ -59,11 +61,16 @@ public final class JsonText {
 
     /** Reads a document in a language that needs several levels of JSON for one of its own. */
     public static JsonNode read(String text, int maxDepth) {
+        return read(text, maxDepth, TOKENS);
+    }
+
+    /** Reads a document that has at most so many names, values and brackets. */
+    public static JsonNode read(String text, int maxDepth, int maxTokens) {
         if (text.lastIndexOf('\0', 3) >= 0) {
             throw new FormatException("the JSON has zero bytes, as UTF-16 has; save it as UTF-8");
         }
         try (JsonParser parser = MAPPER.createParser(text.startsWith("\uFEFF") ? text.substring(1) : text)) {
-            return new JsonText(parser, maxDepth).document();
+            return new JsonText(parser, maxDepth, maxTokens).document();
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -181,8 +188,8 @@ public final class JsonText {
         if (token == null) {
             throw invalid(parser.currentLocation(), "the text is empty");
         }
-        if (++tokens > TOKENS) {
-            throw new FormatException("the JSON has more than " + TOKENS + " names, values and brackets; split it");
+        if (++tokens > maxTokens) {
+            throw new FormatException("the JSON has more than " + maxTokens + " names, values and brackets; split it");
         }
         return token;
     }

@@ -40,4 +40,9 @@ public interface ParsedSchema {
      * @param messageType the name of a Protobuf message; empty for the first one
      */
     ByteString encode(String json, String messageType);
+
+    /** Estimates the heap that the schema takes beyond its text; 0 if that is proportional to the text. */
+    default int heapBytes() {
+        return 0;
+    }
 }

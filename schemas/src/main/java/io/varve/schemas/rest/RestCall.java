@@ -11,6 +11,7 @@ import io.varve.proto.v1.SchemaTextFormat;
 import io.varve.schemas.core.SchemaError;
 import io.varve.schemas.format.FormatException;
 import io.varve.schemas.format.JsonText;
+import io.varve.schemas.format.SchemaLimits;
 import io.varve.transport.http.HttpCall;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
@@ -23,6 +24,8 @@ import java.util.stream.Stream;
 /** The parts of one authenticated request. A method refuses a malformed part with a {@link BrokerException}. */
 final class RestCall {
     private static final String DEFAULT_CONTEXT = ":.:";
+    /** A schema is one string in the body, so only references and metadata add tokens. */
+    private static final int BODY_TOKENS = 10_000;
 
     final Caller caller;
     private final List<String> path;
@@ -116,10 +119,13 @@ final class RestCall {
 
     JsonNode json() {
         try {
-            return JsonText.read(StandardCharsets.UTF_8
-                    .newDecoder()
-                    .decode(ByteBuffer.wrap(body))
-                    .toString());
+            return JsonText.read(
+                    StandardCharsets.UTF_8
+                            .newDecoder()
+                            .decode(ByteBuffer.wrap(body))
+                            .toString(),
+                    SchemaLimits.DEPTH,
+                    BODY_TOKENS);
         } catch (CharacterCodingException e) {
             throw invalid("the request's body is not UTF-8");
         } catch (FormatException e) {

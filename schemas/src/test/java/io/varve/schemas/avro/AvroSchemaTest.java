@@ -176,6 +176,13 @@ class AvroSchemaTest {
                 .isEqualTo(json(record("R", field("a", record("A")), field("b", "'A'"))));
     }
 
+    @Test
+    void theHeapEstimateCountsEachCopyOfANamespace() {
+        assertThat(parse(record("n".repeat(10_000) + ".R", field("a", union(100, i -> record("R" + i)))))
+                        .heapBytes())
+                .isGreaterThan(100 * 10_000);
+    }
+
     private static String union(int size, IntFunction<String> branch) {
         return IntStream.range(0, size).mapToObj(branch).toList().toString();
     }

@@ -33,6 +33,7 @@ class JsonTextTest {
     void inputAndOutputAreBounded() {
         refused("[".repeat(65), "more than 64 levels");
         refused("[" + "{},".repeat(100_000), "more than 200000");
+        assertThatThrownBy(() -> JsonText.read("[1,2]", 1, 3)).hasMessageContaining("more than 3 names");
         refused("1e999999999", "exponent");
         refused("1".repeat(2000), "too long");
         assertThatThrownBy(() -> JsonText.compact(new TextNode("€".repeat(1 << 20))))
