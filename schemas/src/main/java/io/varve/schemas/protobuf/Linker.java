@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.schemas.protobuf;
 
+import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.DescriptorProtos;
 import com.google.protobuf.DescriptorProtos.DescriptorProto;
 import com.google.protobuf.DescriptorProtos.EnumDescriptorProto;
@@ -19,6 +20,7 @@ import io.varve.schemas.format.FormatException;
 import io.varve.schemas.format.SchemaSource;
 import io.varve.schemas.protobuf.Symbols.Kind;
 import io.varve.schemas.protobuf.Symbols.Symbol;
+import java.io.IOException;
 import java.util.Base64;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -54,6 +56,7 @@ final class Linker {
     private final ExtensionRegistry extensions = ExtensionRegistry.newInstance();
     private final File root;
     private int mostOneofs;
+    private boolean spellsOutEntries;
 
     Linker(SchemaSource source) {
         source.dependencies().forEach((name, text) -> {
@@ -73,6 +76,11 @@ final class Linker {
         return root;
     }
 
+    /** Returns whether the schema's text declares the entry types of maps as messages. */
+    boolean spellsOutEntries() {
+        return spellsOutEntries;
+    }
+
     /** Returns the messages of all files by their full names. */
     Map<String, Descriptor> messages() {
         return messages;
@@ -90,6 +98,10 @@ final class Linker {
     /** Returns the full name of what a name means in the schema's own file, or an empty string. */
     String fullName(String name, String scope, boolean extension) {
         Symbol symbol = symbols.find(name, scope, root.visible(), extension);
+        // Kafka Connect's converter spells its options in the same way in every package, even in io.confluent.
+        if (symbol == null && extension && name.startsWith("confluent.")) {
+            symbol = symbols.find(name, "", root.visible(), true);
+        }
         return symbol == null ? "" : symbol.name();
     }
 
@@ -104,7 +116,7 @@ final class Linker {
     private File load(String name, String text, boolean strict) {
         // Custom options must extend the library's own descriptors.
         boolean compiled = name.equals(DESCRIPTOR_PROTO.getName());
-        FileDescriptorProto proto = compiled ? DESCRIPTOR_PROTO.toProto() : read(text, strict);
+        FileDescriptorProto proto = compiled ? DESCRIPTOR_PROTO.toProto() : read(name, text, strict);
         Set<String> visible = new HashSet<>(Set.of(name));
         Set<String> exported = new HashSet<>(visible);
         Set<Integer> publicImports = new HashSet<>(proto.getPublicDependencyList());
@@ -163,17 +175,20 @@ final class Linker {
         return file == null ? Set.of() : file.exported();
     }
 
-    private FileDescriptorProto read(String text, boolean strict) {
+    private FileDescriptorProto read(String name, String text, boolean strict) {
         String stripped = text.replace("\uFEFF", "").strip();
         if (strict && stripped.isEmpty()) {
             throw new FormatException("the schema is empty");
         }
         if (stripped.startsWith("//") || !BASE64.matcher(stripped).matches()) {
-            return new ProtoParser(new Tokens(text, budget), strict).file();
+            var parser = new ProtoParser(new Tokens(text, budget), strict);
+            FileDescriptorProto file = parser.file();
+            spellsOutEntries |= name.isEmpty() && parser.spellsOutEntries();
+            return file;
         }
         try {
             byte[] bytes = Base64.getMimeDecoder().decode(stripped);
-            budget.spend(bytes.length / 4);
+            budget.spendOn(CodedInputStream.newInstance(bytes), FileDescriptorProto.getDescriptor(), 0);
             var file = FileDescriptorProto.parseFrom(bytes);
             if (file.hasEdition() || !Set.of("", "proto2", "proto3").contains(file.getSyntax())) {
                 throw new FormatException(ProtoParser.NO_EDITIONS);
@@ -182,7 +197,7 @@ final class Linker {
                 throw new InvalidProtocolBufferException("no known field");
             }
             return file.toBuilder().clearSourceCodeInfo().build();
-        } catch (InvalidProtocolBufferException | IllegalArgumentException e) {
+        } catch (IOException | IllegalArgumentException e) {
             throw new FormatException("the text is neither a .proto file nor a FileDescriptorProto in Base64");
         }
     }
@@ -309,6 +324,10 @@ final class Linker {
         private Symbol type(String name, String user) {
             budget.spendOn(name);
             Symbol type = symbols.find(name, Symbols.parent(user), visible, false);
+            // Converters write google.protobuf.Timestamp even where the package, such as com.google.shop, hides it.
+            if (type == null) {
+                type = symbols.find(name, "", visible, false);
+            }
             if (type == null && strict) {
                 throw new FormatException(
                         user + ": type " + Tokens.excerpt(name) + " is not defined; declare it, or import its file");

@@ -14,6 +14,7 @@ import com.google.protobuf.DescriptorProtos.UninterpretedOption;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
 import com.google.protobuf.TextFormat;
+import io.varve.schemas.format.FormatException;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -46,6 +47,7 @@ final class ProtoParser {
     private final Tokens in;
     private final boolean strict;
     private boolean proto3;
+    private boolean spellsOutEntries;
 
     ProtoParser(Tokens in, boolean strict) {
         this.in = in;
@@ -71,6 +73,10 @@ final class ProtoParser {
             }
         }
         return file.build();
+    }
+
+    boolean spellsOutEntries() {
+        return spellsOutEntries;
     }
 
     private void header(FileDescriptorProto.Builder file) {
@@ -138,9 +144,16 @@ final class ProtoParser {
                 message.addField(field(message, false));
             }
         });
+        spellsOutEntries |= message.getOptions().getMapEntry();
         // Each optional field of proto3 has a oneof of its own, after the declared ones.
         Set<String> names = new HashSet<>();
-        message.getFieldList().forEach(field -> names.add(field.getName()));
+        for (FieldDescriptorProto field : message.getFieldList()) {
+            // Each repetition would make the next oneof's name longer (R11).
+            if (!names.add(field.getName())) {
+                throw new FormatException("the message " + Tokens.excerpt(message.getName()) + " has two fields named "
+                        + Tokens.excerpt(field.getName()) + "; rename one");
+            }
+        }
         message.getOneofDeclList().forEach(oneof -> names.add(oneof.getName()));
         for (int i = 0; i < message.getFieldCount(); i++) {
             FieldDescriptorProto field = message.getField(i);

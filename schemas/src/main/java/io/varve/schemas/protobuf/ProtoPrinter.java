@@ -102,8 +102,11 @@ final class ProtoPrinter {
                 .filter(field -> field.getRealContainingOneof() == null)
                 .toList();
         Set<Descriptor> entries = new HashSet<>();
+        int spelledOut = lastCountedIndex(type);
         for (FieldDescriptor field : fields) {
-            if (declaresEntry(field) && entries.add(field.getMessageType())) {
+            if (declaresEntry(field)
+                    && field.getMessageType().getIndex() > spelledOut
+                    && entries.add(field.getMessageType())) {
                 maps.add(field);
             }
         }
@@ -138,6 +141,19 @@ final class ProtoPrinter {
         types(nested, type.getEnumTypes());
         extensions(type.getExtensions(), type.getFullName());
         close("}\n");
+    }
+
+    /**
+     * Returns the index of the nested message before which entry types must stay spelled out, or -1. Confluent's Java serdes count the messages
+     * in the text, so a reader must find as many as the writer sent.
+     */
+    private int lastCountedIndex(Descriptor type) {
+        return normalize || !linker.spellsOutEntries()
+                ? -1
+                : type.getNestedTypes().stream()
+                        .filter(nested -> !nested.getOptions().getMapEntry())
+                        .mapToInt(Descriptor::getIndex)
+                        .reduce(-1, Math::max);
     }
 
     /** Returns whether the map syntax would declare this field's entry type. Other registries store entry types as ordinary messages. */
@@ -310,9 +326,12 @@ final class ProtoPrinter {
             }
             list("[", elements, element -> assignment("", field, element), "]");
         } else if (value instanceof Message message) {
+            // A client that reads a map from the text needs an empty key or value too.
             list(
                     "{",
-                    message.getAllFields().keySet(),
+                    field.isMapField()
+                            ? field.getMessageType().getFields()
+                            : message.getAllFields().keySet(),
                     key -> assignment(
                             (key.isExtension() ? "[" + key.getFullName() + "]" : key.getName()) + ": ",
                             key,

@@ -75,6 +75,7 @@ public final class ProtobufSchema implements ParsedSchema {
     }
 
     /** Estimates the heap of the declarations, including those of bundled imports, but not that of long string literals. */
+    @Override
     public int heapBytes() {
         return linker.heapBytes();
     }

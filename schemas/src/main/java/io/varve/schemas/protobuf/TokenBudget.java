@@ -1,7 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.schemas.protobuf;
 
+import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.Descriptors.Descriptor;
+import com.google.protobuf.Descriptors.FieldDescriptor;
+import com.google.protobuf.WireFormat;
 import io.varve.schemas.format.FormatException;
+import io.varve.schemas.format.SchemaLimits;
+import java.io.IOException;
 
 /** Bounds the heap of a schema with all its imports (R11). The size of the text does not: ten bytes can declare a field that takes 400. */
 final class TokenBudget {
@@ -23,6 +29,24 @@ final class TokenBudget {
         if (used > TOKENS) {
             throw new FormatException("the schema and its imports have more than " + TOKENS + " tokens (about "
                     + TOKENS / 5 + " fields); remove unused types");
+        }
+    }
+
+    /** Counts the fields of an encoded descriptor before it is parsed, since two bytes can become several objects. */
+    void spendOn(CodedInputStream in, Descriptor type, int depth) throws IOException {
+        for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
+            FieldDescriptor field = type.findFieldByNumber(WireFormat.getTagFieldNumber(tag));
+            int wireType = WireFormat.getTagWireType(tag);
+            boolean known = field != null && field.getLiteType().getWireType() == wireType;
+            spend(known ? 1 : 3);
+            // The library refuses deeper messages.
+            if (known && field.getType() == FieldDescriptor.Type.MESSAGE && depth < 2 * SchemaLimits.DEPTH) {
+                int outer = in.pushLimit(in.readRawVarint32());
+                spendOn(in, field.getMessageType(), depth + 1);
+                in.popLimit(outer);
+            } else if (wireType != WireFormat.WIRETYPE_START_GROUP && wireType != WireFormat.WIRETYPE_END_GROUP) {
+                in.skipField(tag);
+            }
         }
     }
 

@@ -15,6 +15,9 @@ final class Tokens {
     // The quantifiers are possessive, so that a long token needs neither stack nor backtracking.
     private static final Pattern BLANK = Pattern.compile("[\\s\\uFEFF]++|//[^\\r\\n]*+");
     private static final Pattern WORD = Pattern.compile("[A-Za-z_]\\w*+");
+    /** Connectors name a package after a server and a table, such as db-1.public.2030_orders. Java's runtime allows that, though protoc does not. */
+    private static final Pattern NAME = Pattern.compile("\\.?\\w++(?:(?:\\.|-++)\\w++)*+");
+
     private static final Pattern TOKEN =
             Pattern.compile("\\.?\\d[\\w.]*+(?:(?<=[eE])[+-]\\w++)?|[\\w.]++|.", Pattern.DOTALL);
     private static final Pattern INTEGER = Pattern.compile("0[xX]\\p{XDigit}{1,32}|0[0-7]{0,32}|[1-9]\\d{0,32}");
@@ -65,7 +68,6 @@ final class Tokens {
             case "\"", "'" -> token = text.substring(start, endOfString());
             case "{", "[", "<" -> depth++;
             case "}", "]", ">" -> depth--;
-
             default -> {}
         }
         if (depth > SchemaLimits.DEPTH) {
@@ -114,11 +116,10 @@ final class Tokens {
         do {
             name += next();
             budget.spendOn(name);
-        } while (name.endsWith(".") ? atLiteral() : token.startsWith("."));
-        for (String part : name.substring(name.startsWith(".") ? 1 : 0).split("\\.", -1)) {
-            if (!WORD.matcher(part).matches()) {
-                throw error(excerpt(name) + " is not a valid name");
-            }
+        } while (token.equals("-")
+                || ((name.endsWith(".") || name.endsWith("-")) ? atLiteral() : token.startsWith(".")));
+        if (!NAME.matcher(name).matches()) {
+            throw error(excerpt(name) + " is not a valid name");
         }
         return name;
     }
@@ -184,7 +185,11 @@ final class Tokens {
     }
 
     FormatException expected(String what) {
-        return error("expected " + what + " but found " + (token.isEmpty() ? "the end of the text" : excerpt(token)));
+        // A no-break space or a curly quote looks like the character that was meant.
+        String found = token.isEmpty()
+                ? "the end of the text"
+                : token.charAt(0) > '~' ? "the character U+%04X".formatted(token.codePointAt(0)) : excerpt(token);
+        return error("expected " + what + " but found " + found);
     }
 
     FormatException error(String cause) {

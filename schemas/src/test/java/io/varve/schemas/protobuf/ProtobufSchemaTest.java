@@ -25,6 +25,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
+import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -147,6 +148,67 @@ class ProtobufSchemaTest {
     }
 
     @Test
+    void aSpelledOutMapEntryStaysIfItCountsInAMessageIndex() {
+        String entry =
+                "repeated AEntry a = 1; message AEntry { option map_entry = true; string key = 1; M value = 2; }";
+        ProtobufSchema schema = parse(PROTO3 + "message M {" + entry + " message Event {} }");
+        assertThat(schema.print(false)).containsSubsequence("message AEntry", "map_entry = true", "message Event");
+        assertThat(stored(schema.print(false)).print(false)).isEqualTo(schema.print(false));
+        assertThat(schema.print(true)).contains("map<string, M> a").doesNotContain("AEntry");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"io.confluent.shop", "com.google.shop", "db-1.public.2030_orders"})
+    void aConnectorsSchemaKeepsItsTypesAndParameters(String name) {
+        ProtobufSchema schema = parse(PROTO3 + """
+                package %s;
+                import "confluent/meta.proto";
+                import "confluent/type/decimal.proto";
+                import "google/protobuf/timestamp.proto";
+                message Row {
+                  confluent.type.Decimal price = 1 [(confluent.field_meta) = {params: [{value: "", key: "unit"}]}];
+                  google.protobuf.Timestamp at = 2;
+                  .%s.Row before = 3;
+                }
+                """.formatted(name, name));
+        assertThat(parse(serialized(schema)).print(false))
+                .isEqualTo(schema.print(false))
+                .containsSubsequence(
+                        name,
+                        "confluent.type.Decimal price",
+                        "(confluent.field_meta)",
+                        "key: \"unit\"",
+                        "value: \"\"",
+                        " Row before");
+    }
+
+    @Test
+    void aRepeatedOptionalFieldIsRefusedBeforeItsOneofsAreNamed() {
+        assertRefused(
+                () -> parse(PROTO3 + "message M {" + "optional M a=1;".repeat(1000) + "}"),
+                "has two fields named \"a\"");
+    }
+
+    @Test
+    void aDescriptorsUnknownFieldsCountTowardsTheLimit() {
+        byte[] groups = HexFormat.of().parseHex("120161" + ("0b".repeat(50) + "0c".repeat(50)).repeat(3800));
+        assertRefused(() -> parse(Base64.getEncoder().encodeToString(groups)), "more than 200000 tokens");
+    }
+
+    @Test
+    void aDescriptorsUninterpretedOptionDoesNotExhaustTheStack() {
+        var file = FileDescriptorProto.newBuilder();
+        file.getOptionsBuilder()
+                .addUninterpretedOptionBuilder()
+                .setAggregateValue("{a".repeat(40_000))
+                .addNameBuilder()
+                .setNamePart("a")
+                .setIsExtension(false);
+        assertRefused(
+                () -> parse(Base64.getEncoder().encodeToString(file.build().toByteArray())), "more than 64 levels");
+    }
+
+    @Test
     void onlyPublicImportsArePassedOn() {
         Map<String, String> files = new LinkedHashMap<>(Map.of("a", "message A {}"));
         files.put("open", "import public 'a';");
@@ -175,6 +237,7 @@ class ProtobufSchemaTest {
             message M { map<float, M> a = 1; }                        | an integer, a bool or a string
             import "google/type/../api/http.proto";                   | add a reference
             import "varve/v1/schema.proto";                           | add a reference
+            message\u00a0M {}                                         | found the character U+00A0
             nonsense                                                  | neither a .proto file nor
             """)
     void aRefusalNamesItsCause(String text, String cause) {
