@@ -237,13 +237,15 @@ final class Comparison {
 
     private boolean hasUnchanged(Subschema reader, Written written, String keyword) {
         return written.parts().stream()
-                .anyMatch(part -> part.has(keyword)
-                        && unchanged.holds(
-                                Subschema.of(keyword, reader.list(keyword)),
-                                Subschema.of(keyword, part.list(keyword))));
+                .anyMatch(part -> part.has(keyword) && unchanged.holds(reader.list(keyword), part.list(keyword)));
     }
 
     private List<Problem> union(Subschema reader, String keyword, Written written, Path path) {
+        if (written.unions().size() == 1) {
+            // The caller now asks about each of the writer's alternatives. An attempt with all of them at once would
+            // postpone questions about values that are never written.
+            return path.problem(UNPROVEN, keyword);
+        }
         List<Subschema> members = reader.list(keyword);
         // Trying an unchanged alternative first keeps a long union from taking quadratic time.
         Map<Integer, Subschema> index = byFingerprint.computeIfAbsent(

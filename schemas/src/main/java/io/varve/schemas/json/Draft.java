@@ -139,11 +139,12 @@ enum Draft {
                                 .locale(Locale.ENGLISH)
                                 .build()));
 
-        /** Generators write empty lists and repeated names, which do no harm. Finding repetitions can also take quadratic time. */
+        /** Generators write empty lists, repeated names and fragments in $id, which do no harm. Finding repetitions can also take quadratic time. */
         private static Dialect lenient(Draft draft) {
             return Dialect.builder(draft.dialect())
                     .keyword(new AnnotationKeyword("uniqueItems"))
                     .keyword(new AnnotationKeyword("minItems"))
+                    .keyword(new AnnotationKeyword("pattern"))
                     .build();
         }
     }

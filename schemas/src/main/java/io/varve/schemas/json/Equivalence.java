@@ -4,6 +4,7 @@ package io.varve.schemas.json;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HashMap;
+import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -15,11 +16,21 @@ import org.jspecify.annotations.Nullable;
 final class Equivalence {
     private final Budget steps;
     private final Map<Pair, Boolean> known = new HashMap<>();
+    private final IdentityHashMap<List<Subschema>, Subschema> unions = new IdentityHashMap<>();
 
     private record Pair(Subschema left, Subschema right) {}
 
     Equivalence(Budget steps) {
         this.steps = steps;
+    }
+
+    /** Compares two lists of alternatives. The verdict is remembered, because it is needed again for each alternative. */
+    boolean holds(List<Subschema> left, List<Subschema> right) {
+        return holds(union(left), union(right));
+    }
+
+    private Subschema union(List<Subschema> members) {
+        return unions.computeIfAbsent(members, unused -> Subschema.of("anyOf", members));
     }
 
     boolean holds(Subschema left, Subschema right) {

@@ -28,11 +28,14 @@ public final class JsonSchema implements ParsedSchema {
         if (!document.isObject() && !document.isBoolean()) {
             throw new FormatException("a JSON schema must be an object or a boolean, such as {\"type\": \"string\"}");
         }
+        String text = JsonText.compact(document);
         if (source.isNew()) {
-            new SchemaIndex(document, source.dependencies()).checkReferences();
+            var index = new SchemaIndex(document, source.dependencies());
+            index.checkReferences();
+            index.removeExamples();
             Draft.of(document, Draft.V7).validate(document);
         }
-        return new JsonSchema(JsonText.compact(document), source.dependencies());
+        return new JsonSchema(text, source.dependencies());
     }
 
     @Override

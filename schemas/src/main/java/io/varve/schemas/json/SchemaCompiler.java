@@ -16,12 +16,16 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /** Translates every draft into {@link Subschema}s. It accepts invalid keywords, because another registry may have stored them. */
 final class SchemaCompiler {
     private static final int LINKS = 200_000;
     private static final int FINGERPRINT_LEVELS = 4;
+    private static final int CHARACTERS_PER_LINK = 32;
+    private static final Pattern NUMERIC =
+            Pattern.compile("(min|max)(imum|Length|Items|Properties|Contains)|exclusive(Min|Max)imum|multipleOf");
     /** The keywords with which it depends on the value which properties and items count as evaluated. */
     private static final List<String> CONDITIONAL =
             List.of("anyOf", "oneOf", "if", "dependentSchemas", "contains", "$dynamicRef", Subschema.UNKNOWN);
@@ -62,7 +66,7 @@ final class SchemaCompiler {
             return json.asBoolean() ? Subschema.ANYTHING : Subschema.NOTHING;
         }
         if (!json.isObject()) {
-            return Subschema.of(Subschema.UNKNOWN, Literals.canonical(json));
+            return Subschema.of(Subschema.UNKNOWN, literal(json));
         }
         return json.isEmpty()
                 ? Subschema.ANYTHING
@@ -85,7 +89,7 @@ final class SchemaCompiler {
                 if (isWellFormed(keyword, json.get(keyword))) {
                     translateKeyword(json, keyword, schema.keywords, allOf);
                 } else {
-                    allOf.add(Subschema.of(Subschema.UNKNOWN, keyword + Literals.canonical(json.get(keyword))));
+                    allOf.add(Subschema.of(Subschema.UNKNOWN, keyword + literal(json.get(keyword))));
                 }
             }
         }
@@ -103,17 +107,7 @@ final class SchemaCompiler {
                 names(value).stream().allMatch(name -> Stream.of(Kind.values()).anyMatch(kind -> kind.belongsTo(name)));
             case "multipleOf" -> value.decimalValue().signum() > 0;
             case "exclusiveMinimum", "exclusiveMaximum" -> value.isNumber() || value.isBoolean();
-            case "minimum",
-                    "maximum",
-                    "minLength",
-                    "maxLength",
-                    "minItems",
-                    "maxItems",
-                    "minProperties",
-                    "maxProperties",
-                    "minContains",
-                    "maxContains" -> value.isNumber();
-            default -> true;
+            default -> !NUMERIC.matcher(keyword).matches() || value.isNumber();
         };
     }
 
@@ -151,9 +145,9 @@ final class SchemaCompiler {
             }
             case "const", "enum" -> {
                 Set<Constant> constants = keyword.equals("const")
-                        ? Set.of(Constant.of(value))
+                        ? Set.of(constant(value))
                         : new LinkedHashSet<>(
-                                value.valueStream().map(Constant::of).toList());
+                                value.valueStream().map(this::constant).toList());
                 if (out.putIfAbsent("enum", constants) != null) {
                     allOf.add(Subschema.of("enum", constants));
                 }
@@ -163,27 +157,16 @@ final class SchemaCompiler {
                 String exclusive = keyword.equals("minimum") ? "exclusiveMinimum" : "exclusiveMaximum";
                 out.put(json.path(exclusive).booleanValue() ? exclusive : keyword, value.decimalValue());
             }
-            case "exclusiveMinimum",
-                    "exclusiveMaximum",
-                    "multipleOf",
-                    "minLength",
-                    "maxLength",
-                    "minItems",
-                    "maxItems",
-                    "minProperties",
-                    "maxProperties",
-                    "minContains",
-                    "maxContains" -> {
-                if (value.isNumber()) {
+            case "pattern", "format", "contentEncoding", "contentMediaType", "uniqueItems" -> {
+                if (!value.equals(BooleanNode.FALSE)) {
+                    out.put(keyword, literal(value));
+                }
+            }
+            default -> {
+                if (value.isNumber() && NUMERIC.matcher(keyword).matches()) {
                     out.put(keyword, value.decimalValue());
                 }
             }
-            case "pattern", "format", "contentEncoding", "contentMediaType", "uniqueItems" -> {
-                if (!value.equals(BooleanNode.FALSE)) {
-                    out.put(keyword, Literals.canonical(value).intern());
-                }
-            }
-            default -> {}
         }
     }
 
@@ -230,6 +213,19 @@ final class SchemaCompiler {
                 schema.keywords.put(keyword, evaluated);
             }
         }
+    }
+
+    /** A reference may lead into a literal, which is then copied once for each of its levels (R11). */
+    private String literal(JsonNode value) {
+        String canonical = Literals.canonical(value);
+        links.spend(canonical.length() / CHARACTERS_PER_LINK);
+        return canonical.intern();
+    }
+
+    private Constant constant(JsonNode value) {
+        Constant constant = Constant.of(value);
+        links.spend(constant.canonical().length() / CHARACTERS_PER_LINK);
+        return constant;
     }
 
     private List<Subschema> list(JsonNode array) {

@@ -2,6 +2,7 @@
 package io.varve.schemas.json;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.varve.schemas.format.FormatException;
 import io.varve.schemas.format.JsonText;
 import java.net.URI;
@@ -53,7 +54,7 @@ final class SchemaIndex {
     private final Map<String, List<JsonNode>> dynamicAnchors = new HashMap<>();
     private final List<JsonNode> ownSchemas = new ArrayList<>();
 
-    /** A document, or a part of it with an {@code $id}; {@code siblings} has all the resources of that document by their URIs. */
+    /** A document, or a part of it with an {@code $id}; {@code siblings} has all the resources of that document by their URIs, and the whole under "". */
     private record Resource(
             String uri,
             JsonNode root,
@@ -97,6 +98,11 @@ final class SchemaIndex {
         }
     }
 
+    /** Removes the document's examples. They constrain nothing, and people often write a single value where the drafts want a list. */
+    void removeExamples() {
+        ownSchemas.forEach(schema -> ((ObjectNode) schema).remove("examples"));
+    }
+
     Draft draft(JsonNode schema) {
         return Objects.requireNonNull(resourceOf.get(schema)).draft;
     }
@@ -121,6 +127,14 @@ final class SchemaIndex {
             }
         }
         String fragment = fragment(reference);
+        // Each character of a pointer can become an object.
+        size.spend(Math.max(0, fragment.length() - URI_LENGTH));
+        // Generators give each property an $id, and still expect a pointer to start at the top of the document.
+        if (name.isEmpty()
+                && fragment.startsWith("/")
+                && resource.root.at(fragment).isMissingNode()) {
+            resource = resource.siblings.getOrDefault("", resource);
+        }
         JsonNode target = fragment.isEmpty() || fragment.startsWith("/") ? resource.root.at(fragment) : null;
         if (target == null || !(target.isObject() || target.isBoolean())) {
             return resource.anchors.get(fragment);
@@ -134,7 +148,9 @@ final class SchemaIndex {
         var resource =
                 new Resource(uri, document, Draft.of(document, inherited), new HashMap<>(), new HashMap<>(), own);
         add(document, resource);
-        return resourceOf.getOrDefault(document, resource);
+        Resource whole = resourceOf.getOrDefault(document, resource);
+        whole.siblings.put("", whole);
+        return whole;
     }
 
     private void count(JsonNode value) {

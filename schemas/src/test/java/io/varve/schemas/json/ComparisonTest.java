@@ -85,6 +85,29 @@ class ComparisonTest {
         assertThat(problems("{$ref:'#'}", "{}")).singleElement().asString().contains("references deep");
     }
 
+    @ParameterizedTest
+    @CsvSource({"oneOf", "anyOf"})
+    void aModelOfManyClassesWithNullableLinksMayBeWidened(String union) {
+        String model = "{$ref:'#/$defs/0',$defs:{"
+                + repeated(
+                        60,
+                        i -> i + ":{type:'object',properties:{p:{" + union + ":[{type:'null'},{$ref:'#/$defs/" + (i + 1)
+                                + "'}]}}}")
+                + ",60:{type:'integer'}}}";
+        assertThat(problems(model.replace("integer", "number"), model)).isEmpty();
+        assertThat(problems(model, model.replace("integer", "number")))
+                .singleElement()
+                .asString()
+                .contains(".p.p may be of type number");
+    }
+
+    @Test
+    void aConstantCountsEachTimeThatAReferenceCopiesIt() {
+        String schema = "{allOf:[" + repeated(30, i -> "{$ref:'#" + "/const".repeat(i + 1) + "'}") + "],const:"
+                + "{const:".repeat(30) + "'" + "x".repeat(400_000) + "'" + "}".repeat(31);
+        assertThat(problems("{}", schema)).singleElement().asString().contains("simplify the schema");
+    }
+
     @Test
     void aDefinitionIsComparedOnceHoweverOftenItIsUsed() {
         String tree = "{required:['x'],properties:{" + repeated(1000, i -> i + ":{$ref:'#'}") + "}}";

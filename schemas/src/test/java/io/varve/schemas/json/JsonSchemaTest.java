@@ -48,6 +48,21 @@ class JsonSchemaTest {
         }
     }
 
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "{properties:{a:{type:'integer',examples:5}}}",
+                "{V2020,properties:{a:{$id:'#/properties/a',type:'integer'}}}",
+                "{properties:{a:{$id:'/properties/a',items:{$ref:'#/definitions/n'}}},definitions:{n:{type:'integer'}}}"
+            })
+    void aHarmlessDepartureFromTheDraftIsAcceptedAndCompared(String schema) {
+        assertThat(parse(schema).print(false)).isEqualTo(json(schema));
+        assertThat(Schemas.problems(schema, schema.replace("integer", "number")))
+                .singleElement()
+                .asString()
+                .contains("has the type integer");
+    }
+
     @Test
     void nothingIsFetched() throws IOException {
         try (var mock = ServerSocketChannel.open().bind(new InetSocketAddress("127.0.0.1", 0))) {
@@ -115,6 +130,7 @@ class JsonSchemaTest {
         assertRefused("{multipleOf:1e999999999}", "exponent");
         assertRefused("{maximum:1e-999999999}", "exponent");
         assertRefused("{enum:[" + "0,".repeat(100_000) + "0]}", "100000 JSON values");
+        assertRefused("{$ref:'#" + "/".repeat(500_000) + "'}", "100000 JSON values");
         assertRefused("[]", "an object or a boolean");
     }
 
