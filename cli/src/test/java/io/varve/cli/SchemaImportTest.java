@@ -33,6 +33,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Imports from a mock registry, in which {@code a/b c} refers to {@code money}, and both are soft-deleted. */
 @Timeout(60)
@@ -124,15 +126,16 @@ class SchemaImportTest {
                         "SCHEMA_MODE_READWRITE");
     }
 
-    @Test
-    void shouldRetireTheHighestIdIfTheSourceHasDeletedIt() {
-        pages.put("/schemas/ids/9?fetchMaxId=true", "{'maxId':12}");
+    @ParameterizedTest
+    @CsvSource({"{'maxId':12}, 12", "{}, 10009"})
+    void shouldRetireTheHighestIdThatTheSourceMayHaveDeleted(String page, int id) {
+        pages.put("/schemas/ids/9?fetchMaxId=true", page);
         node.respond(holding(0), ABSENT, ALTERED, REGISTERED, REGISTERED, stored(ORDER, true), stored(MONEY, true));
         node.respond(REGISTERED, GetSchemaVersionResponse.newBuilder(), DELETED, DELETED);
         node.respond(ALTERED, stored(MONEY, true), stored(ORDER, true), ALTERED);
 
         assertThat(importAs("secret").exitCode()).isZero();
-        assertThat(changes()).containsSequence("_varve-import:1=12", "delete _varve-import", "delete _varve-import");
+        assertThat(changes()).containsSequence("_varve-import:1=" + id, "delete _varve-import", "delete _varve-import");
     }
 
     @Test

@@ -166,7 +166,8 @@ public final class ConsumeCommand extends ClientCommand {
             names = "--decode",
             description =
                     "Replace keys and values that carry a schema id with their JSON text, using the schema registry."
-                            + " All others are printed unchanged.")
+                            + " All others are printed unchanged. With --exec, only the standard input is decoded, and a value that"
+                            + " has an id but cannot be decoded fails its delivery.")
     private boolean decode;
 
     /** Their offsets are held in memory. */

@@ -11,8 +11,8 @@ import io.varve.client.ConsumerRecord;
 import io.varve.proto.v1.DecodeValuesRequest;
 import io.varve.proto.v1.DecodeValuesResponse;
 import io.varve.proto.v1.DecodedValue;
-import io.varve.proto.v1.ErrorReason;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -39,6 +39,7 @@ final class RecordDecoder {
     private final Console console;
     private final Function<DecodeValuesRequest, DecodeValuesResponse> registry;
     private final Set<String> causes = new HashSet<>(); // guarded by this
+    private volatile boolean hasDecoded; // volatile: shared by a queue's workers
 
     RecordDecoder(Console console, Function<DecodeValuesRequest, DecodeValuesResponse> registry) {
         this.console = console;
@@ -47,11 +48,11 @@ final class RecordDecoder {
 
     RecordPrinter printingTo(RecordPrinter printer) {
         return new RecordPrinter() {
-            private Batch batch = new Batch(List.of());
+            private Batch batch = new Batch(List.of(), false);
 
             @Override
             public void expect(Iterable<ConsumerRecord<byte[], byte[]>> records) {
-                batch = new Batch(records);
+                batch = new Batch(records, false);
             }
 
             @Override
@@ -72,11 +73,14 @@ final class RecordDecoder {
     }
 
     RecordProcess.Input feeding(RecordProcess.Input input) {
-        return (from, out) -> input.write(new Batch(List.of(from.record())).decode(from), out);
+        return (from, out) -> input.write(new Batch(List.of(from.record()), true).decode(from), out);
     }
 
+    /** No schema has the id 0, with which every small number of eight bytes begins. */
     private static boolean isWireFormat(byte[] content) {
-        return content.length >= PREFIX_BYTES && content[0] == 0;
+        return content.length >= PREFIX_BYTES
+                && content[0] == 0
+                && ByteBuffer.wrap(content).getInt(1) > 0;
     }
 
     private synchronized void warn(String cause, String part, ReadRecord from, String why) {
@@ -91,14 +95,16 @@ final class RecordDecoder {
     private final class Batch {
         private final List<byte[]> contents = new ArrayList<>();
         private final IdentityHashMap<byte[], DecodedValue> decoded = new IdentityHashMap<>();
+        private final boolean feedsCommand;
 
-        Batch(Iterable<ConsumerRecord<byte[], byte[]>> records) {
+        Batch(Iterable<ConsumerRecord<byte[], byte[]>> records, boolean feedsCommand) {
+            this.feedsCommand = feedsCommand;
             records.forEach(record -> Stream.of(record.key(), record.value())
                     .filter(content -> content != null && isWireFormat(content))
                     .forEach(contents::add));
         }
 
-        ReadRecord decode(ReadRecord from) {
+        ReadRecord decode(ReadRecord from) throws IOException {
             ConsumerRecord<byte[], byte[]> raw = from.record();
             var record = new ConsumerRecord<byte[], byte[]>(
                     raw.topic(),
@@ -112,10 +118,11 @@ final class RecordDecoder {
             return new ReadRecord(record, from.log(), from.index(), from.deliveryCount());
         }
 
-        private byte @Nullable [] decode(byte @Nullable [] content, String part, ReadRecord from) {
+        private byte @Nullable [] decode(byte @Nullable [] content, String part, ReadRecord from) throws IOException {
+            boolean isValue = part.equals("value");
             if (content == null || !isWireFormat(content)) {
                 // Plain keys beside encoded values are the usual case.
-                if (content != null && part.equals("value")) {
+                if (content != null && isValue) {
                     warn("plain", part, from, "it does not begin with a zero byte and a schema id");
                 }
                 return content;
@@ -125,12 +132,20 @@ final class RecordDecoder {
             }
             DecodedValue result = Objects.requireNonNull(decoded.get(content));
             if (!result.hasError()) {
+                if (isValue) {
+                    hasDecoded = true;
+                }
                 return Table.printableDocument(result.getJson()).getBytes(StandardCharsets.UTF_8);
             }
             CommandFailure failure = Failures.of(result.getError());
-            if (failure.status() == ExitStatus.UNAVAILABLE
-                    || result.getError().getReason() == ErrorReason.ERROR_REASON_SCHEMA_TOPIC_NOT_CHOSEN) {
+            // A missing ACL hides every id, which must not use up the deliveries of a whole queue.
+            boolean mayLackAcl = feedsCommand && !hasDecoded && failure.status() == ExitStatus.NOT_FOUND;
+            // A key is often a number that only seems to have an id, so it never ends the command.
+            if (isValue && (mayLackAcl || failure.status() == ExitStatus.UNAVAILABLE)) {
                 throw failure;
+            }
+            if (isValue && feedsCommand) {
+                throw new IOException(Table.printable(failure.message()));
             }
             warn(failure.reason() + " " + result.getId(), part, from, failure.message());
             return content;

@@ -23,6 +23,8 @@ import java.util.Set;
 
 /** The content of another registry, read through Confluent's REST API. Confined to one thread. */
 final class SourceRegistry {
+    private static final long SKIPPED_IDS = 10_000;
+
     private final SourceHttp http;
     private final ProgressLine progress;
     private final Set<String> warnings = new LinkedHashSet<>();
@@ -112,7 +114,7 @@ final class SourceRegistry {
                 .build();
     }
 
-    /** Returns the highest id that the source has assigned if no version has it any longer, and otherwise 0. */
+    /** Returns the highest id that the source may have assigned if no version has it any longer, and otherwise 0. */
     int deletedMaxId(List<SchemaVersion> versions) throws InterruptedException {
         int used = versions.stream().mapToInt(SchemaVersion::getId).max().orElse(0);
         int max = used == 0
@@ -120,9 +122,9 @@ final class SourceRegistry {
                 : http.get("/schemas/ids/" + used + "?fetchMaxId=true")
                         .path("maxId")
                         .asInt();
-        if (max == 0) {
-            warnings.add("the source does not report its highest id, so permanently deleted ids above " + used
-                    + " may be used again");
+        if (max == 0 && used > 0) { // R8: it may have deleted higher ids permanently.
+            max = (int) Math.min(Integer.MAX_VALUE, used + SKIPPED_IDS);
+            warnings.add("the source does not report its highest id, so the ids up to " + max + " are skipped");
         }
         return max > used ? max : 0;
     }

@@ -49,6 +49,30 @@ class RecordDecoderTest {
         assertThat(out.size()).isZero();
     }
 
+    @Test
+    void shouldNotTakeASmallNumberForASchemaId() throws IOException {
+        print("\0\0\0\0\0\0\0*");
+
+        assertThat(calls).isEmpty();
+    }
+
+    @Test
+    void shouldNeverFeedACommandAValueThatItCouldNotDecode() throws IOException {
+        RecordProcess.Input input = new RecordDecoder(Consoles.withErrorsTo(err), this::decodeTwo)
+                .feeding((from, to) -> to.write(from.record().value()));
+        List<FakeDelivery> all = FakeDelivery.of(PREFIX + ErrorReason.ERROR_REASON_SCHEMA_NOT_FOUND, PREFIX + "1");
+        ReadRecord unknown = ReadRecord.of(all.get(0), 0);
+
+        assertThatThrownBy(() -> input.write(unknown, out))
+                .as("the worker stops")
+                .isInstanceOf(CommandFailure.class);
+        input.write(ReadRecord.of(all.get(1), 0), out);
+        assertThatThrownBy(() -> input.write(unknown, out))
+                .as("the delivery fails")
+                .isInstanceOf(IOException.class);
+        assertThat(out.toString(UTF_8)).isEqualTo("1");
+    }
+
     private void print(String... values) throws IOException {
         RecordPrinter printer =
                 new RecordDecoder(Consoles.withErrorsTo(err), this::decodeTwo).printingTo(RecordPrinter.raw(out));

@@ -68,6 +68,7 @@ class CliReferenceTest {
             | `VARVE_USER` | The default of `--user`. |
             | `VARVE_PASSWORD_FILE`, `VARVE_PASSWORD` | A file whose first line is the password, or the password itself. The file takes precedence. |
             | `VARVE_NEW_PASSWORD_FILE`, `VARVE_NEW_PASSWORD` | The same for the password that `varve user create` and `varve user password` set. |
+            | `VARVE_SOURCE_PASSWORD_FILE`, `VARVE_SOURCE_PASSWORD` | The same for the registry that `varve schema import` copies. |
             | `VARVE_CERT`, `VARVE_CERT_KEY` | The defaults of `--cert` and `--cert-key`. |
             | `VARVE_OIDC_CLIENT_ID`, `VARVE_OIDC_TOKEN_URL`, `VARVE_OIDC_SCOPE` | The defaults of `--oidc-client-id`, `--oidc-token-url` and `--oidc-scope`. |
             | `VARVE_OIDC_SECRET_FILE`, `VARVE_OIDC_SECRET` | A file whose first line is the client secret, or the secret itself. The file takes precedence. |
