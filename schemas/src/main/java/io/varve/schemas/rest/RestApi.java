@@ -21,6 +21,7 @@ import io.varve.proto.v1.ListSchemasRequest;
 import io.varve.proto.v1.ListSubjectsRequest;
 import io.varve.proto.v1.LookupSchemaRequest;
 import io.varve.proto.v1.RegisterSchemaRequest;
+import io.varve.proto.v1.RegisterSchemaResponse;
 import io.varve.proto.v1.SchemaConfig;
 import io.varve.proto.v1.SchemaVersion;
 import io.varve.proto.v1.SubjectListing;
@@ -75,6 +76,7 @@ final class RestApi {
         add("DELETE /subjects/{subject}", call -> delete(call, DeleteSchemasRequest.newBuilder()));
         add("GET /subjects/{subject}/versions", this::listVersions);
         add("POST /subjects/{subject}/versions", this::register);
+        add("GET /subjects/{subject}/metadata", this::latestWithMetadata);
         String version = "/subjects/{subject}/versions/{version}";
         add("GET " + version, call -> getVersion(call).thenApply(RestApi::json));
         add(
@@ -180,12 +182,34 @@ final class RestApi {
     }
 
     private CompletableFuture<SchemaVersion> getVersion(RestCall call) {
+        return getVersion(call, call.version(3));
+    }
+
+    private CompletableFuture<SchemaVersion> getVersion(RestCall call, int version) {
         var request = GetSchemaVersionRequest.newBuilder()
                 .setSubject(call.subject(1))
-                .setVersion(call.version(3))
+                .setVersion(version)
                 .setIncludeDeleted(call.flag("deleted"))
                 .setFormat(call.format());
         return registry.getSchemaVersion(call.caller, request.build()).thenApply(GetSchemaVersionResponse::getVersion);
+    }
+
+    /** Serializers call this when they have the setting {@code use.latest.with.metadata}. */
+    private CompletableFuture<?> latestWithMetadata(RestCall call) {
+        var request =
+                ListSchemasRequest.newBuilder().setPrefix(call.subject(1)).setIncludeDeleted(call.flag("deleted"));
+        // The subject sorts first among those with its prefix, and has at most as many versions as its latest number.
+        return getVersion(call, 0)
+                .thenCompose(latest -> registry.listSchemas(
+                        call.caller, request.setLimit(latest.getVersion()).build()))
+                .thenApply(found -> found.getVersionsList().stream()
+                        .filter(each -> each.getSubject().equals(call.subject(1))
+                                && call.matchesMetadata(each.getSchema().getMetadataJson()))
+                        .mapToInt(SchemaVersion::getVersion)
+                        .max()
+                        .orElseThrow(() -> SchemaError.SCHEMA_NOT_FOUND.exception("Schema not found", "")))
+                .thenCompose(version -> getVersion(call, version))
+                .thenApply(RestApi::json);
     }
 
     private CompletableFuture<?> referencedBy(RestCall call) {
@@ -217,8 +241,11 @@ final class RestApi {
             request.setId(number(body, "id"));
         }
         return registry.registerSchema(call.caller, request.build())
-                .thenApply(registered ->
-                        SchemaJson.object().put("id", registered.getVersion().getId()));
+                .thenApply(RegisterSchemaResponse::getVersion)
+                // Clients that send metadata read the whole version. Older ones may refuse any field but the id.
+                .thenApply(version -> body.path("metadata").isEmpty()
+                        ? SchemaJson.object().put("id", version.getId())
+                        : json(version));
     }
 
     /** Returns -1 for an absent number, as clients send it. */

@@ -117,7 +117,30 @@ final class RestCall {
         };
     }
 
+    /** Returns whether the metadata has a property for each pair of the parameters key and value. */
+    boolean matchesMetadata(String metadataJson) {
+        List<String> keys = parameters.getOrDefault("key", List.of());
+        List<String> values = parameters.getOrDefault("value", List.of());
+        JsonNode properties =
+                JsonText.read(metadataJson.isEmpty() ? "{}" : metadataJson).path("properties");
+        return keys.stream()
+                .map(key -> properties.path(key).asText(null))
+                .toList()
+                .equals(values);
+    }
+
     JsonNode json() {
+        JsonNode json = parse();
+        if (!json.isObject()) {
+            throw invalid("the request's body must be a JSON object");
+        }
+        if (json.hasNonNull("references") && !json.get("references").isArray()) {
+            throw invalid("the field references must be an array of objects with a name, a subject and a version");
+        }
+        return json;
+    }
+
+    private JsonNode parse() {
         try {
             return JsonText.read(
                     StandardCharsets.UTF_8

@@ -52,6 +52,29 @@ class RestListenerTest {
     }
 
     @Test
+    void shouldReturnAVersionWithMetadataAndFindTheLatestByItsProperties() {
+        String metadata = "'metadata':{'properties':{'major':'1','team':'x'}}";
+        node.register("a", "'int'");
+        assertThat(node.call("POST /subjects/a/versions", body("'int'", metadata)))
+                .contains("'version':2", "'major':'1'");
+        node.call("POST /subjects/a/versions", body("'long'", metadata));
+        node.call("POST /subjects/a/versions", body("'long'", metadata.replace('1', '2')));
+
+        assertThat(node.call("GET /subjects/a/metadata?key=major&value=1&key=team&value=x"))
+                .contains("'version':3");
+        assertThat(node.call("GET /subjects/a/metadata?key=major&value=3")).startsWith("40403");
+        assertThat(node.call("GET /subjects/b/metadata?key=major&value=1")).startsWith("40401");
+    }
+
+    @Test
+    void shouldRefuseABodyOfTheWrongShape() {
+        assertThat(node.call("PUT /config", "'FULL'")).startsWith("400 ").contains("object");
+        assertThat(node.call("POST /subjects/a/versions", body("'int'", "'references':1")))
+                .startsWith("400 ")
+                .contains("array");
+    }
+
+    @Test
     void shouldRefuseAnOversizedRequest() {
         assertThat(node.register("a", " ".repeat(2 << 20))).startsWith("413 ").contains("2097152");
     }
