@@ -24,6 +24,8 @@ import io.varve.grpc.call.Replies;
 import io.varve.metadata.runtime.SteadyTimer;
 import io.varve.metadata.runtime.TaskWatch;
 import io.varve.proto.ErrorReasons;
+import io.varve.proto.v1.DecodeValuesResponse;
+import io.varve.proto.v1.DecodedValue;
 import io.varve.proto.v1.ErrorReason;
 import io.varve.proto.v1.LoginResponse;
 import io.varve.proto.v1.ReadRequest;
@@ -149,7 +151,30 @@ public final class ConsoleCalls implements AutoCloseable {
                     .withDescription("the console does not offer this method; use the varve command or the gRPC API")
                     .asRuntimeException();
         }
-        return run(method, json, from, authorization);
+        Message response = run(method, json, from, authorization);
+        return response instanceof DecodeValuesResponse decoded ? bounded(decoded) : response;
+    }
+
+    /** Escaping can make decoded text six times as large, so it has the limit of a read. The page asks for the rest. */
+    static DecodeValuesResponse bounded(DecodeValuesResponse all) {
+        DecodeValuesResponse.Builder kept = DecodeValuesResponse.newBuilder();
+        int characters = 0;
+        for (DecodedValue value : all.getValuesList()) {
+            int length = value.getJson().length();
+            if (length > READ_BYTES) {
+                String why = "the JSON has %d characters, and the console's limit is %d; use varve consume --decode"
+                        .formatted(length, READ_BYTES);
+                kept.addValues(value.toBuilder()
+                        .clearJson()
+                        .setError(ErrorReasons.error(ErrorReason.ERROR_REASON_INVALID_REQUEST, why)));
+            } else if (characters + length <= READ_BYTES) {
+                kept.addValues(value);
+                characters += length;
+            } else {
+                break;
+            }
+        }
+        return kept.build();
     }
 
     /** A token for a password, so that the page need not keep that. */

@@ -45,8 +45,9 @@ const bytesPreview = (base64, wanted) =>
 /** `name` is "key" or "value". `decoded` has the results so far, and is null if the user wants bytes. */
 export function preview(record, name, wanted, decoded) {
   if (!decoded || !hasSchemaId(record[name])) return bytesPreview(record[name], wanted[name]);
-  if (!decoded[name]) return h("pre", null, quiet("(decoding…)"));
-  const { json } = decoded[name];
+  // A match in the stored bytes does not wait for the registry.
+  if (!decoded[name] && !wanted[name]) return h("pre", null, quiet("(decoding…)"));
+  const json = decoded[name]?.json;
   const schema = schemaOf(decoded[name]);
   return json
     ? [h("pre", null, excerpt(json, wanted[name]) ?? excerpt(json, null)), schema]

@@ -109,7 +109,8 @@ async function difference(subject, fromVersion, toVersion) {
 }
 
 function compareForm({ subject, from }, shown, numbers) {
-  const chosen = { from: from ?? String(numbers.find((one) => one < shown) ?? shown), version: String(shown) };
+  const older = from ?? numbers.find((one) => one < shown);
+  const chosen = { from: String(older ?? shown), version: String(older ? shown : numbers[0]) };
   const options = numbers.map((one) => [one, one]);
   return form(
     { class: "row" },
@@ -130,7 +131,12 @@ export async function subjectPage(query) {
     call("DescribeSchemaConfig", { subject }),
     from ? difference(subject, parseWhole("version", from), shown) : oneVersion(subject, shown),
   ]);
-  const applying = (name) => [setting(effective[name]), own?.[name] !== effective[name] && quiet(" inherited")];
+  const applying = (name) => [
+    setting(effective[name])
+      .split(/(?<=_)/)
+      .map((part) => [part, h("wbr")]),
+    own?.[name] !== effective[name] && quiet(" inherited"),
+  ];
   const { rows, pager } = paged(versions, "subject", query);
   return [
     facts({

@@ -102,7 +102,8 @@ record SchemaPages(Browser browser, VarveServer nodes) {
         assertThat(decodeCalls("&from=offset&at=23", "plain", "(hex) 00 00 00 00 00 00 00 07"))
                 .isZero();
         assertThat(decodeCalls("", VALUE, "not decodable with schema", "(hex) 00 7f ff ff 01 02"))
-                .isOne();
+                .as("one call for each of the search's two reads, at most")
+                .isBetween(1, 2);
         looksRight("decoded-records");
         browser.script("URL.createObjectURL = blob => { window.saved = blob; throw new Error('not saved') }");
         assertThat(browser.click("Download shown").script("return saved.text()"))

@@ -41,14 +41,7 @@ class SecureConsoleIT {
             browser.type("\t" + SecureNode.PASSWORD + "\n").sees("User:ann", "not authorized to describe the cluster");
             assertThat(browser.press("Topics").sees("prices")).doesNotContain("salaries");
             browser.press("MQTT").sees("User:ann may not describe the cluster", "varve acl allow ann describe cluster");
-            for (String page : List.of("users", "roles", "ACLs", "quotas", "reassignments")) {
-                browser.open(console + "/#" + page.toLowerCase(Locale.ROOT))
-                        .sees("You do not have permission to see " + page, "varve acl allow ann describe");
-            }
-            browser.looksRight("denied");
-            browser.open(console + "/#schemas").sees("There are no subjects that you may describe");
-            browser.open(console + "/#subject?subject=salaries-value")
-                    .sees("varve acl allow ann describe subject:salaries-value");
+            explainsMissingPermissions(browser, console);
             browser.open(console + "/#records?topic=ann").sees("inside ann");
             assertThat(browser.open(console + "/#records?topic=prices").sees("✖", "may not read"))
                     .doesNotContain("inside");
@@ -96,6 +89,17 @@ class SecureConsoleIT {
             browser.looksRight("acls");
             showsRolesAndQuotasAsText(browser, node);
         }
+    }
+
+    private static void explainsMissingPermissions(Browser browser, String console) throws IOException {
+        for (String page : List.of("users", "roles", "ACLs", "quotas", "reassignments")) {
+            browser.open(console + "/#" + page.toLowerCase(Locale.ROOT))
+                    .sees("You do not have permission to see " + page, "varve acl allow ann describe");
+        }
+        browser.looksRight("denied");
+        browser.open(console + "/#schemas").sees("There are no subjects that you may describe");
+        browser.open(console + "/#subject?subject=salaries-value")
+                .sees("varve acl allow ann describe subject:salaries-value");
     }
 
     private static void showsRolesAndQuotasAsText(Browser browser, SecureNode node) throws IOException {
