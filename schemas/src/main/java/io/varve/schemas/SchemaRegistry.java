@@ -311,7 +311,8 @@ public final class SchemaRegistry implements SchemaOperations, SchemaIds, AutoCl
                             + SchemaLimits.REFERENCES,
                     "merge some of them");
         }
-        schema.getReferencesList()
+        schema.getReferencesList().stream()
+                .filter(reference -> !reference.getSubject().isEmpty()) // It is refused as invalid.
                 .forEach(reference -> caller.require(OPERATION_READ, RESOURCE_SUBJECT, reference.getSubject()));
     }
 

@@ -3,6 +3,7 @@ package io.varve.broker.data;
 
 import io.netty.buffer.ByteBuf;
 import io.varve.broker.error.BrokerException;
+import io.varve.broker.schema.RegistryTopic;
 import io.varve.broker.security.Caller;
 import io.varve.broker.transaction.TransactionAccess;
 import io.varve.broker.transaction.WriteAdmissions;
@@ -196,7 +197,7 @@ public final class Appender implements AutoCloseable {
     /** R2: of the cluster's own appends, only the registry's are conditional. Dead letters and redrives are not. */
     void requireWritable(TopicAccess topic, boolean isConditional) {
         if (topic.isOwnedByRegistry() && !(isConditional && topics.caller().isCluster())) {
-            PartitionWriter.requireNotOwned(topic.image());
+            RegistryTopic.requireNotOwned(topic.image());
         }
     }
 

@@ -5,7 +5,6 @@ import io.netty.buffer.ByteBufAllocator;
 import io.varve.broker.data.SchemaIdCheck.Failure;
 import io.varve.broker.error.BrokerException;
 import io.varve.broker.schema.SchemaIds;
-import io.varve.metadata.image.SchemaTopic;
 import io.varve.metadata.image.TopicImage;
 import io.varve.metadata.topic.TopicConfigCatalog;
 import io.varve.proto.v1.Error;
@@ -131,20 +130,6 @@ public final class PartitionWriter {
         return type.equals("uncompressed")
                 ? BatchCodec.NONE
                 : BatchCodec.byName(type).orElse(null);
-    }
-
-    /**
-     * R2: refuses to change the records of a topic that the schema registry owns.
-     *
-     * @throws BrokerException if it owns this topic
-     */
-    public static void requireNotOwned(TopicImage topic) {
-        if (SchemaTopic.isOwned(topic)) {
-            throw new BrokerException(
-                    ErrorReason.ERROR_REASON_POLICY_VIOLATION,
-                    "topic " + topic.name() + " belongs to the schema registry, which alone can change its records",
-                    "use varve schema or the registry's REST API");
-        }
     }
 
     /** Returns the size of the largest batch that this node accepts for a topic with this limit of its own. */

@@ -5,6 +5,7 @@ import io.varve.broker.error.BrokerException;
 import io.varve.broker.error.Futures;
 import io.varve.broker.peer.LeaderRouter.Effect;
 import io.varve.broker.peer.LeaderRouter.Route;
+import io.varve.broker.schema.RegistryTopic;
 import io.varve.broker.security.Caller;
 import io.varve.metadata.topic.TopicNames;
 import io.varve.proto.internal.v1.ForwardDeleteRecordsRequest;
@@ -70,7 +71,7 @@ public final class RecordDeletions {
                     ErrorReason.ERROR_REASON_INVALID_TOPIC_EXCEPTION,
                     "partition " + partition.name() + " belongs to an internal topic, whose records cannot be deleted");
         }
-        PartitionWriter.requireNotOwned(plane.lookup.topic(item.getTopic()));
+        RegistryTopic.requireNotOwned(plane.lookup.topic(item.getTopic()));
         if (item.getBeforeOffset() < Partition.HIGH_WATERMARK) {
             throw new BrokerException(
                     ErrorReason.ERROR_REASON_INVALID_REQUEST,

@@ -3,9 +3,9 @@ package io.varve.broker.transaction;
 
 import io.varve.broker.coordinator.InternalTopic;
 import io.varve.broker.coordinator.InternalTopicCreator;
-import io.varve.broker.data.PartitionWriter;
 import io.varve.broker.error.BrokerException;
 import io.varve.broker.error.Futures;
+import io.varve.broker.schema.RegistryTopic;
 import io.varve.broker.security.Caller;
 import io.varve.group.GroupCoordinator;
 import io.varve.group.GroupSettings;
@@ -209,7 +209,7 @@ public final class TransactionOperations {
                     ErrorReason.ERROR_REASON_TOPIC_AUTHORIZATION_FAILED,
                     "topic " + topic + " is internal, so clients cannot write to it");
         }
-        node.image.get().topic(topic).ifPresent(PartitionWriter::requireNotOwned); // It would get a marker.
+        node.image.get().topic(topic).ifPresent(RegistryTopic::requireNotOwned); // It would get a marker.
         return node.partitions.id(topic, partition);
     }
 

@@ -3,7 +3,6 @@ package io.varve.schemas.rest;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.google.common.primitives.Ints;
-import io.netty.handler.codec.http.QueryStringDecoder;
 import io.varve.broker.error.BrokerException;
 import io.varve.broker.security.Caller;
 import io.varve.proto.v1.ErrorReason;
@@ -35,16 +34,8 @@ final class RestCall {
     RestCall(Caller caller, HttpCall call, List<String> path, byte[] body) {
         this.caller = caller;
         this.path = path;
-        this.parameters = new QueryStringDecoder(call.rawQuery(), false).parameters();
+        this.parameters = call.parameters();
         this.body = body;
-    }
-
-    /** Splits the path before decoding it, because a subject may contain a slash. */
-    static List<String> segments(HttpCall call) {
-        return Stream.of(call.rawPath().split("/"))
-                .filter(segment -> !segment.isEmpty())
-                .map(segment -> QueryStringDecoder.decodeComponent(segment.replace("+", "%2B")))
-                .toList();
     }
 
     /** Returns the subject in the path, or the empty string if the path ends before it. */

@@ -99,7 +99,7 @@ public final class RestListener implements ClientListener {
                         "the request has more than " + SchemaLimits.REQUEST_BYTES
                                 + " bytes; move some of the schema's types to references");
             }
-            List<String> path = RestCall.segments(call);
+            List<String> path = call.segments();
             List<RestApi.Route> routes = api.routes(path);
             for (RestApi.Route route : routes) {
                 if (route.method().equals(call.method().equals("HEAD") ? "GET" : call.method())) {

@@ -3,10 +3,10 @@ package io.varve.broker.queue.admin;
 
 import io.varve.broker.admin.AdminErrors;
 import io.varve.broker.data.DataPlane;
-import io.varve.broker.data.PartitionWriter;
 import io.varve.broker.data.ReadSession;
 import io.varve.broker.error.BrokerException;
 import io.varve.broker.error.Futures;
+import io.varve.broker.schema.RegistryTopic;
 import io.varve.broker.security.Caller;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.TopicImage;
@@ -94,7 +94,7 @@ final class Redrive {
         this.deadLetters = topic(Operation.OPERATION_READ, name);
         this.target = request.getToTopic().isEmpty() ? null : topic(Operation.OPERATION_WRITE, request.getToTopic());
         if (target != null) {
-            PartitionWriter.requireNotOwned(target);
+            RegistryTopic.requireNotOwned(target);
         }
         response.setDeadLetterTopic(name);
     }

@@ -2,9 +2,13 @@
 package io.varve.transport.http;
 
 import io.netty.handler.codec.http.HttpRequest;
+import io.netty.handler.codec.http.QueryStringDecoder;
 import java.net.InetSocketAddress;
 import java.net.URI;
+import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.stream.Stream;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
@@ -34,14 +38,17 @@ public final class HttpCall {
         return Objects.requireNonNullElse(target.getPath(), "");
     }
 
-    /** Returns the path with its percent escapes. */
-    public String rawPath() {
-        return Objects.requireNonNullElse(target.getRawPath(), "");
+    /** Returns the non-empty segments of the path. It is split before it is decoded, so a segment may contain a slash. */
+    public List<String> segments() {
+        return Stream.of(Objects.requireNonNullElse(target.getRawPath(), "").split("/"))
+                .filter(segment -> !segment.isEmpty())
+                .map(segment -> QueryStringDecoder.decodeComponent(segment.replace("+", "%2B")))
+                .toList();
     }
 
-    /** Returns the query with its percent escapes; empty if there is none. */
-    public String rawQuery() {
-        return Objects.requireNonNullElse(target.getRawQuery(), "");
+    /** Returns the decoded parameters of the query. */
+    public Map<String, List<String>> parameters() {
+        return new QueryStringDecoder(target).parameters();
     }
 
     public @Nullable String query() {
