@@ -152,6 +152,13 @@ class AdoptionTest {
     }
 
     @Test
+    void shouldTakeKarapacesEmptyValueForATombstone() {
+        node.log.put("{'subject':'a','version':1,'magic':1,'keytype':'SCHEMA'}", "");
+
+        assertThat(choose(true, false).getVersions()).isZero();
+    }
+
+    @Test
     void shouldDeleteEverySpellingOfAKey() {
         put("a", "'seq':1,'node':0,", 7, SORTED);
         choose(true, false);

@@ -51,7 +51,7 @@ public final class Replay {
         try {
             apply(record);
         } catch (FormatException | BrokerException e) {
-            problem = record.hasValue() ? "cannot be used: " + e.getMessage() : null;
+            problem = hasValue(record) ? "cannot be used: " + e.getMessage() : null;
         }
         if (problem != null || !skipped.isEmpty()) {
             String key = ClientText.escaped(record.getKey().toStringUtf8(), KEY_CHARS_MAX)
@@ -65,7 +65,7 @@ public final class Replay {
     private void apply(StoredRecord record) {
         JsonNode keyJson = JsonText.read(record.getKey().toStringUtf8());
         RecordKey key = key(keyJson);
-        JsonNode value = record.hasValue() ? JsonText.read(record.getValue().toStringUtf8()) : null;
+        JsonNode value = hasValue(record) ? JsonText.read(record.getValue().toStringUtf8()) : null;
         if (value != null
                 && key.type() == RecordKey.Type.SCHEMA
                 && value.path("id").canConvertToInt()) {
@@ -93,6 +93,11 @@ public final class Replay {
             // Dropping soft-deleted versions without tombstones would let compaction bring them back.
             case CLEAR_SUBJECT -> {}
         }
+    }
+
+    /** Karapace writes an empty value for a tombstone (R7). */
+    private static boolean hasValue(StoredRecord record) {
+        return !record.getValue().isEmpty();
     }
 
     private static RecordKey key(JsonNode json) {
@@ -152,7 +157,7 @@ public final class Replay {
             PSet<ByteString> before = foreignKeys.getOrDefault(key, HashTreePSet.empty());
             ByteString spelling =
                     ByteString.copyFrom(record.getKey().toByteArray()); // It must not keep a whole batch alive.
-            PSet<ByteString> after = record.hasValue() ? before.plus(spelling) : before.minus(spelling);
+            PSet<ByteString> after = hasValue(record) ? before.plus(spelling) : before.minus(spelling);
             foreignKeys = after.isEmpty() ? foreignKeys.minus(key) : foreignKeys.plus(key, after);
             charge(after.size() - before.size(), spelling.size());
         }
