@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(60)
 class AdoptionTest {
     private static final String SORTED =
-            "{'fields': [{'default': null, 'name': 'x', 'type': 'int'}], 'name': 'R', 'type': 'record'}";
+            "{'fields': [{'default': null, 'name': 'x-1', 'type': 'int'}], 'name': 'R', 'type': 'record'}";
 
     @AutoClose
     private final TestRegistry node = new TestRegistry();
@@ -70,11 +70,11 @@ class AdoptionTest {
     }
 
     @Test
-    void shouldMatchAFollowedVersionDespiteItsLayoutAndItsInvalidDefault() {
+    void shouldMatchAFollowedVersionDespiteItsLayoutAndItsInvalidName() {
         choose(false, false);
 
         assertThat(node.register(
-                        "a", "{'type':'record','name':'R','fields':[{'name':'x','type':'int','default':null}]}"))
+                        "a", "{'type':'record','name':'R','fields':[{'name':'x-1','type':'int','default':null}]}"))
                 .isEqualTo("{'id':7}");
         assertThat(node.register("b", "'int'")).startsWith("42205").contains("varve schema adopt _schemas");
         assertThat(warnings()).containsExactly(SchemaWarning.SCHEMAS_READ_ONLY);

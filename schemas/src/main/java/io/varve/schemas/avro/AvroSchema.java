@@ -48,7 +48,7 @@ public final class AvroSchema implements ParsedSchema {
                 HEAP_BYTES,
                 0);
         var context = new Names(heap);
-        // Avro's own check of defaults can take exponential time.
+        // Many schemas in use have a default of the wrong type, and other registries accept them.
         var parser = new Schema.Parser(context).setValidateDefaults(false);
         for (String dependency : dependencies.values()) {
             // Unlike parse, this does not copy all earlier types again.
@@ -62,11 +62,10 @@ public final class AvroSchema implements ParsedSchema {
         if (source.isNew()) {
             // Printing moves each definition to its first use, which can nest it too deeply to be read again.
             JsonText.read(text, JSON_DEPTH);
-            var check = new NewTypeCheck();
             parser.getTypes().values().stream()
                     .filter(type -> !referenced.containsKey(type.getFullName()))
                     .map(context.resolver::getResolved)
-                    .forEach(check::check);
+                    .forEach(NewTypeCheck::check);
         }
     }
 

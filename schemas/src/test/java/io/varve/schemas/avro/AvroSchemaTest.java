@@ -18,7 +18,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** The JSON in these tests has apostrophes for quotes. */
 @Timeout(60)
@@ -60,10 +59,16 @@ class AvroSchemaTest {
         refused(() -> parse("'Missing'"), "Missing");
     }
 
-    @ParameterizedTest
-    @ValueSource(strings = {"{'name':'n','type':'int','default':null}", "{'name':'n-1','type':'int'}"})
-    void onlyANewSchemaNeedsValidNamesAndDefaults(String field) {
-        String text = json(record("R", field));
+    @Test
+    void aDefaultOfTheWrongTypeIsRefusedOnlyWhenItIsUsed() {
+        ParsedSchema schema = parse(record("R", "{'name':'n','type':['null','int'],'default':'null'}"));
+
+        refused(() -> schema.encode("{}", ""), "field 'n'");
+    }
+
+    @Test
+    void onlyANewSchemaNeedsValidNames() {
+        String text = json(record("R", field("n-1", "'int'")));
 
         refused(() -> parse(text), "record R");
         assertThat(AvroSchema.parse(new SchemaSource(text, Map.of(), false)).print(true))
