@@ -102,8 +102,7 @@ final class Requests implements AutoCloseable {
                     if (!error.getRetriable()
                             || error.getOutcome() == Outcome.OUTCOME_INDETERMINATE
                             || isLate.getAsBoolean()
-                            || threads.isShutdown()
-                            || tail.overflow() != null) {
+                            || threads.isShutdown()) {
                         throw new BrokerException(error);
                     }
                     return repeat(

@@ -5,6 +5,7 @@ import static io.varve.schemas.TestRegistry.body;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.varve.broker.error.BrokerException;
 import io.varve.broker.schema.SchemaWarning;
 import io.varve.broker.security.Caller;
 import io.varve.metadata.NewTopicSpec;
@@ -184,5 +185,10 @@ class AdoptionTest {
         assertThat(List.of(node.call("GET /subjects"), node.call("GET /schemas/ids/7")))
                 .allMatch(refusal -> refusal.matches("503 .*VARVE_MEMORY"));
         assertThat(warnings()).contains(SchemaWarning.SCHEMAS_NOT_LOADED);
+        assertThatThrownBy(() -> choose(false, false))
+                .cause()
+                .isInstanceOfSatisfying(
+                        BrokerException.class,
+                        refusal -> assertThat(refusal.error().getRetriable()).isFalse());
     }
 }

@@ -23,8 +23,10 @@ import org.slf4j.LoggerFactory;
 /** A node's copy of the registry. Each barrier brings it up to date (R3, R4). <i>Thread-safe</i>; no method blocks. */
 public final class LogTail {
     private static final Logger LOG = LoggerFactory.getLogger(LogTail.class);
-    /** The shortest time between two loads that a lag or a lack of memory causes. */
+    /** The shortest time between two loads that a lag causes. */
     private static final long RELOAD_MILLIS = 60_000;
+    /** The same for a lack of memory. Each attempt fills the heap for stored state. */
+    private static final long OVERFLOW_MILLIS = 600_000;
 
     /**
      * @param endOffset the offset after the last record that is applied
@@ -166,7 +168,7 @@ public final class LogTail {
             return CompletableFuture.completedFuture(copy);
         }
         BrokerException refusal = overflow;
-        if (refusal != null && lagMillis() < RELOAD_MILLIS) {
+        if (refusal != null && lagMillis() < OVERFLOW_MILLIS) {
             throw refusal;
         }
         return log.endOffset(topic).thenCompose(end -> {
@@ -235,7 +237,9 @@ public final class LogTail {
                                     loadableBytes),
                     "restart the node with a larger VARVE_MEMORY");
             LOG.error("{}; {}", refusal.getMessage(), refusal.error().getHint());
-            overflow = refusal;
+            // Clients would otherwise retry until their timeout, and hide the cause.
+            overflow = new BrokerException(
+                    refusal.error().toBuilder().setRetriable(false).build());
             publish(new Copy(topic, RegistryState.EMPTY, 0, false));
             throw refusal;
         }
