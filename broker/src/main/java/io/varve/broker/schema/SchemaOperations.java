@@ -53,7 +53,8 @@ public interface SchemaOperations {
 
     CompletableFuture<GetSchemaResponse> getSchema(Caller caller, GetSchemaRequest request);
 
-    CompletableFuture<ListReferencingSchemasResponse> listReferencingSchemas(Caller caller, ListReferencingSchemasRequest request);
+    CompletableFuture<ListReferencingSchemasResponse> listReferencingSchemas(
+            Caller caller, ListReferencingSchemasRequest request);
 
     CompletableFuture<LookupSchemaResponse> lookupSchema(Caller caller, LookupSchemaRequest request);
 
@@ -65,7 +66,8 @@ public interface SchemaOperations {
 
     CompletableFuture<DeleteSchemasResponse> deleteSchemas(Caller caller, DeleteSchemasRequest request);
 
-    CompletableFuture<DescribeSchemaConfigResponse> describeSchemaConfig(Caller caller, DescribeSchemaConfigRequest request);
+    CompletableFuture<DescribeSchemaConfigResponse> describeSchemaConfig(
+            Caller caller, DescribeSchemaConfigRequest request);
 
     CompletableFuture<AlterSchemaConfigResponse> alterSchemaConfig(Caller caller, AlterSchemaConfigRequest request);
 
@@ -73,7 +75,8 @@ public interface SchemaOperations {
 
     CompletableFuture<EncodeValuesResponse> encodeValues(Caller caller, EncodeValuesRequest request);
 
-    CompletableFuture<DescribeSchemaRegistryResponse> describeSchemaRegistry(Caller caller, DescribeSchemaRegistryRequest request);
+    CompletableFuture<DescribeSchemaRegistryResponse> describeSchemaRegistry(
+            Caller caller, DescribeSchemaRegistryRequest request);
 
     CompletableFuture<SetSchemaTopicResponse> setSchemaTopic(Caller caller, SetSchemaTopicRequest request);
 }
