@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli;
 
+import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
@@ -70,7 +71,8 @@ public final class InputFile {
     }
 
     private static byte[] bytes(InputStream in, String file, int maxBytes) throws IOException {
-        byte[] bytes = in.readNBytes(maxBytes + 1);
+        // Java 17's FileInputStream seeks in this method, which fails on a pipe. The wrapper only reads.
+        byte[] bytes = new DataInputStream(in).readNBytes(maxBytes + 1);
         if (bytes.length > maxBytes) {
             throw CommandFailure.usage(file + " is larger than " + Units.humanBytes(maxBytes), "check the file's name");
         }

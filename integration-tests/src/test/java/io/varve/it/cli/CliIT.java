@@ -103,7 +103,7 @@ class CliIT {
         inProcess.ok("schema", "create", topic, write(schema.getBytes(UTF_8)).toString());
 
         Varve.Ended checked =
-                inProcess.feed(schema.replace("long", "string").getBytes(UTF_8), "schema", "check", topic, "-");
+                varve.feed(schema.replace("long", "string").getBytes(UTF_8), "schema", "check", topic, "-");
         Varve.Ended produced = inProcess.feed(
                 "{\"amount\": 1}\r\n{\"amount\": true}\r\n".getBytes(UTF_8), "produce", topic, "--schema", topic);
         inProcess.ok("produce", topic, "--key-schema", topic + ":1", "-k", "{\"amount\": 2}", "plain");
