@@ -20,7 +20,8 @@ import org.apache.avro.generic.GenericRecordBuilder;
 public class SchemaEvolution {
     static final String TOPIC = "example-avro-orders";
     static final Schema FIRST = order().endRecord();
-    static final Schema SECOND = order().name("count").type().intType().intDefault(1).endRecord();
+    static final Schema SECOND =
+            order().name("count").type().intType().intDefault(1).endRecord();
     static final Schema BREAKING = order().requiredString("customer").endRecord();
 
     static SchemaBuilder.FieldAssembler<Schema> order() {
@@ -47,7 +48,8 @@ public class SchemaEvolution {
         var tea = new GenericRecordBuilder(SECOND).set("item", "tea").set("count", 3);
         var bread = new GenericRecordBuilder(BREAKING).set("item", "bread").set("customer", "ann");
         try (var producer = client.producer(Serde.string(), serde).build()) {
-            long start = producer.sendSync(ProducerRecord.of(TOPIC, honey.build())).offset();
+            long start =
+                    producer.sendSync(ProducerRecord.of(TOPIC, honey.build())).offset();
             producer.sendSync(ProducerRecord.of(TOPIC, tea.build()));
             try {
                 producer.sendSync(ProducerRecord.of(TOPIC, bread.build()));
