@@ -62,7 +62,7 @@ class SchemaRegistryTest {
         assertThat(node.register("b", "\uFEFF/* saved */" + text.replace(" ", " // on Windows\r\n"), field))
                 .isEqualTo("{'id':1}");
         assertThat(node.register("a", text + "\n", field, "'metadata':{'tags':null,'properties':{}}"))
-                .isEqualTo("{'id':1}");
+                .contains("'version':1,'id':1,");
         assertThat(node.log.records()).hasSize(2);
     }
 
@@ -72,7 +72,7 @@ class SchemaRegistryTest {
 
         assertThat(node.register("a", avro("x?"))).isEqualTo("{'id':2}");
         assertThat(node.register("a", avro("x?"), "'metadata':{'properties':{'team':'a'}}"))
-                .isEqualTo("{'id':3}");
+                .contains("'version':3,'id':3,");
         assertThat(node.register("a", avro("y?"), "'ruleSet':{'domainRules':[{'name':'r'}]}"))
                 .startsWith("42201")
                 .contains("rule set");
