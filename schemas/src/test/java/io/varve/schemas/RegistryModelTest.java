@@ -32,6 +32,8 @@ import java.util.Random;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -43,6 +45,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 class RegistryModelTest {
     private static final SchemaParser PARSER = new ParserCache(1 << 20).parser(() -> {});
     private static final long TOMBSTONE_MILLIS = 3_600_000;
+    private static final int ONCE_FAILED = 788;
 
     private final List<Runnable> pending = new ArrayList<>();
     private final List<CompletableFuture<?>> checks = new ArrayList<>();
@@ -85,7 +88,8 @@ class RegistryModelTest {
     }
 
     static IntStream seeds() {
-        return IntStream.range(0, Integer.getInteger("schemas.fuzz.seeds", 20));
+        return IntStream.concat(
+                IntStream.of(ONCE_FAILED), IntStream.range(0, Integer.getInteger("schemas.fuzz.seeds", 20)));
     }
 
     @ParameterizedTest
@@ -124,6 +128,25 @@ class RegistryModelTest {
         uncleanEpoch++;
 
         assertThat(nodes[0].state().versions().size()).isZero();
+    }
+
+    @Test
+    void shouldReadOnToARecordThatReplacedAnotherDuringTheBarrier() {
+        Consumer<String> put = subject ->
+                log.put("{'keytype':'SCHEMA','subject':'" + subject + "','version':1}", "{'id':1,'schema':'x'}");
+        Stream.of("a", "b", "c", "d").forEach(put);
+        CompletableFuture<LogTail.Copy> barrier = nodes[0].tail.barrier();
+        AtomicInteger calls = new AtomicInteger();
+        log.losesRequest = () -> {
+            if (calls.incrementAndGet() == 3) { // The barrier has its end offset, and has read nothing yet.
+                put.accept("a");
+                log.compact(false);
+            }
+            return false;
+        };
+        run(Integer.MAX_VALUE);
+
+        assertThat(barrier.join().state().versions().contains("a", 1)).isTrue();
     }
 
     private void act() {

@@ -214,7 +214,8 @@ public final class LogTail {
                 .thenComposeAsync(
                         page -> {
                             apply(topic, before, page);
-                            return readUpTo(topic, end);
+                            // R4: compaction may have removed a record in favour of one beyond the end.
+                            return readUpTo(topic, Math.max(end, page.getHighWatermark()));
                         },
                         executor);
     }
