@@ -829,11 +829,20 @@
       <id>slow</id>
       <properties>
         <unit.test.tags>slow</unit.test.tags>
-        <integration.test.tags>!quick</integration.test.tags>
+        <integration.test.tags>!quick &amp; !release</integration.test.tags>
         <packages.skip>false</packages.skip>
         <spotless.apply.skip>true</spotless.apply.skip>
         <enforcer.skip>true</enforcer.skip>
         <maven.javadoc.skip>true</maven.javadoc.skip>
+      </properties>
+    </profile>
+    <profile>
+      <!-- The tests of the release tier, which dev/check runs in parts. -->
+      <id>release</id>
+      <properties>
+        <unit.test.tags>release</unit.test.tags>
+        <integration.test.tags>release</integration.test.tags>
+        <packages.skip>false</packages.skip>
       </properties>
     </profile>
     <profile>

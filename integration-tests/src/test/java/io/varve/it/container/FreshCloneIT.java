@@ -13,6 +13,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledIf;
@@ -21,6 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** {@code docker compose up -d} in a checkout in which nothing has been built, on a base image with Java 17. */
 @EnabledIf(value = "io.varve.it.container.ContainerEngine#isThere", disabledReason = ContainerEngine.MISSING)
 @Timeout(1800)
+@Tag("release")
 class FreshCloneIT {
     /** The base image with this machine's JDK, Maven and local repository, so that the build fetches nothing. */
     private static final String CREATE_BUILDER = """

@@ -18,6 +18,7 @@ import java.util.Map;
 import org.awaitility.core.ThrowingRunnable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledIf;
@@ -29,6 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @EnabledIf(value = "io.varve.it.container.ContainerEngine#isThere", disabledReason = ContainerEngine.MISSING)
 @Timeout(600)
+@Tag("release")
 class HelmExternalIT {
     private static final String TYPE = System.getProperty("varve.it.external", "LoadBalancer");
     private static final String PASSWORD = "a long password";

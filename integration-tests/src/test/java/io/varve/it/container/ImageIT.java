@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledIf;
@@ -33,6 +34,7 @@ import org.testcontainers.containers.wait.strategy.Wait;
 /** The image by itself: one node without any settings but its port, and the command line. */
 @EnabledIf(value = "io.varve.it.container.ContainerEngine#isThere", disabledReason = ContainerEngine.MISSING)
 @Timeout(value = 5, unit = TimeUnit.MINUTES)
+@Tag("release")
 class ImageIT {
     private static final Duration START_TIMEOUT = Duration.ofMinutes(2);
     private static final int GRACE_SECONDS = 40;

@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledIf;
@@ -18,6 +19,7 @@ import org.testcontainers.utility.MountableFile;
 /** What the documentation says of packages, on a machine that has Java and nothing else. */
 @EnabledIf(value = "io.varve.it.container.ContainerEngine#isThere", disabledReason = ContainerEngine.MISSING)
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
+@Tag("release")
 class PackagesIT {
     /** Kept by a node of version 0.1.0 ({@code varve local up --nodes 1}), with the records 1 to 1000 in the topic old. */
     private static final String DATA = "data-0.1.0.tar.gz";
