@@ -106,11 +106,15 @@
     <surefire.version>3.6.1</surefire.version>
     <!-- Processes, not threads: some tests count what is open in all of theirs. Two where tests wait more than they work. -->
     <test.forks>1</test.forks>
-    <!-- The quick tier, as JUnit tag expressions. The profile "slow" selects all other tests. -->
-    <unit.test.tags>!slow</unit.test.tags>
+    <!-- The quick tier, as JUnit tag expressions. The profiles "ci" and "release" select the other tiers. -->
+    <unit.test.tags>!slow &amp; !release</unit.test.tags>
     <integration.test.tags>quick</integration.test.tags>
-    <!-- The archive, the Debian package and their bill of materials are built where they are tested or asked for. -->
+    <!-- The quick tier starts too few JVMs to repay the training of CDS archives. An empty value enables it. -->
+    <test.archives>/nonexistent</test.archives>
+    <!-- The archive, the Debian package, their bill of materials and Javadoc are built where they are tested or asked for. -->
     <packages.skip>true</packages.skip>
+    <maven.javadoc.skip>${packages.skip}</maven.javadoc.skip>
+    <buildhelper.skipAttach>${maven.javadoc.skip}</buildhelper.skipAttach>
     <!-- Without these options, Java 24 and later warn about the native code and the use of Unsafe in our libraries. -->
     <test.jvm.access>--add-opens=java.base/java.nio=ALL-UNNAMED --enable-native-access=ALL-UNNAMED -Dsun.misc.unsafe.memory.access=allow</test.jvm.access>
     <!-- Small heaps, for small machines; the leak detector keeps a stack trace for every buffer that is open. -->
@@ -724,9 +728,6 @@
           <compilerArgs>
             <!-- Else each start of a program makes a class for every way in which strings are put together. -->
             <arg>-XDstringConcat=inline</arg>
-            <arg>-XDcompilePolicy=simple</arg>
-            <arg>--should-stop=ifError=FLOW</arg>
-            <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/generated-(test-)?sources/.* -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:JSpecifyMode=false -XepOpt:NullAway:CustomInitializerAnnotations=org.openjdk.jmh.annotations.Setup -Xep:MissingSummary:OFF -Xep:EffectivelyPrivate:OFF ${errorprone.warnings}</arg>
           </compilerArgs>
           <annotationProcessorPaths>
             <path>
@@ -761,6 +762,10 @@
           <argLine>${test.jvm.args}</argLine>
           <forkCount>${test.forks}</forkCount>
           <groups>${unit.test.tags}</groups>
+          <systemPropertyVariables>
+            <!-- This loads PollingDefaults in the modules that depend on the tests of proto. -->
+            <junit.jupiter.extensions.autodetection.enabled>true</junit.jupiter.extensions.autodetection.enabled>
+          </systemPropertyVariables>
           <trimStackTrace>false</trimStackTrace>
           <redirectTestOutputToFile>true</redirectTestOutputToFile>
         </configuration>
@@ -784,15 +789,6 @@
             </licenseHeader>
           </java>
         </configuration>
-        <executions>
-          <execution>
-            <id>format</id>
-            <goals>
-              <goal>apply</goal>
-            </goals>
-            <phase>process-sources</phase>
-          </execution>
-        </executions>
       </plugin>
       <plugin>
         <artifactId>maven-enforcer-plugin</artifactId>
@@ -825,15 +821,54 @@
 
   <profiles>
     <profile>
-      <!-- ./mvnw verify -Pslow: exactly the tests that ./mvnw verify leaves out. The checks of the sources are not repeated. -->
+      <!-- Error Prone, NullAway and Javadoc's checks. dev/check lint runs them together with the other linters. -->
+      <id>lint</id>
+      <activation>
+        <property>
+          <name>env.CI</name>
+        </property>
+      </activation>
+      <properties>
+        <maven.javadoc.skip>false</maven.javadoc.skip>
+      </properties>
+      <build>
+        <plugins>
+          <plugin>
+            <artifactId>maven-compiler-plugin</artifactId>
+            <configuration>
+              <compilerArgs combine.children="append">
+                <arg>-XDcompilePolicy=simple</arg>
+                <arg>--should-stop=ifError=FLOW</arg>
+                <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/generated-(test-)?sources/.* -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:JSpecifyMode=false -XepOpt:NullAway:CustomInitializerAnnotations=org.openjdk.jmh.annotations.Setup -Xep:MissingSummary:OFF -Xep:EffectivelyPrivate:OFF ${errorprone.warnings}</arg>
+              </compilerArgs>
+            </configuration>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
+      <!-- The tests of the CI tier, which include the quick tier. -->
+      <id>ci</id>
+      <activation>
+        <property>
+          <name>env.CI</name>
+        </property>
+      </activation>
+      <properties>
+        <unit.test.tags>!release</unit.test.tags>
+        <integration.test.tags>!release</integration.test.tags>
+        <test.archives />
+        <packages.skip>false</packages.skip>
+      </properties>
+    </profile>
+    <profile>
+      <!-- Deprecated: all tests outside the quick tier. Use the profile "ci" and dev/check. -->
       <id>slow</id>
       <properties>
-        <unit.test.tags>slow</unit.test.tags>
-        <integration.test.tags>!quick &amp; !release</integration.test.tags>
+        <unit.test.tags>slow | release</unit.test.tags>
+        <integration.test.tags>!quick</integration.test.tags>
+        <test.archives />
         <packages.skip>false</packages.skip>
-        <spotless.apply.skip>true</spotless.apply.skip>
-        <enforcer.skip>true</enforcer.skip>
-        <maven.javadoc.skip>true</maven.javadoc.skip>
       </properties>
     </profile>
     <profile>
@@ -842,17 +877,13 @@
       <properties>
         <unit.test.tags>release</unit.test.tags>
         <integration.test.tags>release</integration.test.tags>
+        <test.archives />
         <packages.skip>false</packages.skip>
       </properties>
     </profile>
     <profile>
-      <!-- Error Prone also prints its warnings: always in CI, and elsewhere with -Pwarnings. -->
+      <!-- Error Prone also prints its warnings: -Plint,warnings. -->
       <id>warnings</id>
-      <activation>
-        <property>
-          <name>env.CI</name>
-        </property>
-      </activation>
       <properties>
         <errorprone.warnings />
       </properties>
@@ -878,11 +909,12 @@
       </activation>
       <properties>
         <integration.test.tags>any() | none()</integration.test.tags>
+        <test.archives />
         <packages.skip>false</packages.skip>
       </properties>
     </profile>
     <profile>
-      <!-- ./mvnw -Dquickly ...: compile only, without formatter, checks of the code and tests, while iterating. -->
+      <!-- ./mvnw -Dquickly ...: compile only, without checks and tests, while iterating. -->
       <id>quickly</id>
       <activation>
         <property>
@@ -892,7 +924,6 @@
       <properties>
         <skipTests>true</skipTests>
         <packages.skip>false</packages.skip>
-        <spotless.apply.skip>true</spotless.apply.skip>
         <enforcer.skip>true</enforcer.skip>
       </properties>
       <build>

@@ -233,6 +233,7 @@
             <varve.sources>${maven.multiModuleProjectDirectory}</varve.sources>
           </systemPropertyVariables>
           <environmentVariables>
+            <VARVE_ARCHIVES>${test.archives}</VARVE_ARCHIVES>
             <!-- Only images of our own: none of Testcontainers' helpers is pulled. The tests clean up themselves. -->
             <TESTCONTAINERS_RYUK_DISABLED>true</TESTCONTAINERS_RYUK_DISABLED>
             <TESTCONTAINERS_CHECKS_DISABLE>true</TESTCONTAINERS_CHECKS_DISABLE>

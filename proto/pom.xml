@@ -38,7 +38,7 @@
   <build>
     <plugins>
       <plugin>
-        <!-- The tests of other modules use GeneratedPage and Ports. -->
+        <!-- The tests of other modules use GeneratedPage, PollingDefaults and Ports. -->
         <artifactId>maven-jar-plugin</artifactId>
         <executions>
           <execution>

@@ -22,12 +22,14 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The arrows between modules, and the rules that keep the cores pure. */
+@Tag("slow")
 class ArchitectureTest {
     /** What a coordinator may see: the runtime, and the modules that the runtime sees. */
     private static final List<String> COORDINATOR = List.of("loop", "memory", "proto", "record", "coordinator");

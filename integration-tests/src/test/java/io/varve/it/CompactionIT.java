@@ -23,7 +23,6 @@ import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 @VarveCluster(settings = {"compaction.check.interval.ms=50", "tail.cache.bytes=0"})
@@ -41,7 +40,6 @@ class CompactionIT {
     }
 
     @Test
-    @Tag("quick")
     void shouldKeepTheLastValueOfEachKeyAndForgetWhatWasDeleted() {
         TopicPartition partition = create(NewTopic.of("compacted", 1)
                 .config("cleanup.policy", "compact")

@@ -8,11 +8,13 @@ import io.varve.it.process.NodeProcess;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** {@code -Dvarve.it.kills=50 -Dvarve.it.seed=N} for a long run. */
+@Tag("release")
 class KillDuringProduceIT {
     private static final int KILLS = Integer.getInteger("varve.it.kills", 5);
     private static final long SEED = Long.getLong("varve.it.seed", System.nanoTime());

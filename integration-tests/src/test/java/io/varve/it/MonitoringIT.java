@@ -27,6 +27,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -37,6 +38,7 @@ import org.junit.jupiter.api.io.TempDir;
         brokers = 3,
         settings = {"mirror.allow.bootstrap=true", "remote.url=file:///nonexistent"})
 @Timeout(400)
+@Tag("release")
 class MonitoringIT {
     private static final Path SOURCES = Path.of(System.getProperty("varve.sources"));
     private static final Path PROMETHEUS = SOURCES.resolve("deploy/prometheus");

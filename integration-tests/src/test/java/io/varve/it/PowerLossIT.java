@@ -10,11 +10,13 @@ import io.varve.it.process.NodeFiles;
 import java.io.IOException;
 import java.nio.file.Path;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** {@code -Dvarve.it.powerLosses=10 -Dvarve.it.seed=N} for a long run. */
+@Tag("release")
 class PowerLossIT {
     private static final int POWER_LOSSES = Integer.getInteger("varve.it.powerLosses", 2);
     private static final long SEED = Long.getLong("varve.it.seed", System.nanoTime());

@@ -17,10 +17,12 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A client of another language, with stubs generated from our .proto files. {@code dev/python-client install} provides what it needs. */
 @VarveCluster(topics = {"polyglot", "mails"})
+@Tag("release")
 class PythonClientIT {
     private static final Path SOURCES = Path.of(System.getProperty("varve.sources", ".."));
 

@@ -36,11 +36,13 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Clients that take and never read: what they cost is bounded, and nobody else pays. */
+@Tag("release")
 class SlowClientIT {
     /** Several times what the node may hold for one client, and more than its whole direct memory. */
     private static final long SENT_BYTES = 200L << 20;

@@ -33,10 +33,12 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.jar.JarFile;
 import org.junit.jupiter.api.RepeatedTest;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 @Timeout(300)
+@Tag("release")
 class TestKitIT {
     private static final TopicPartition ORDERS = TopicPartition.of("orders", 0);
     private static final Duration DEADLINE = Duration.ofSeconds(60);

@@ -40,12 +40,14 @@ import org.apache.ratis.thirdparty.io.grpc.netty.NettyChannelBuilder;
 import org.awaitility.core.ThrowingRunnable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** One of three voters, in this process, has its Raft directory on a disk that loses its power. */
 @Timeout(180)
+@Tag("release")
 class VoterPowerLossIT {
     private static final UUID CLUSTER = new UUID(7, 7);
     private static final int STRUCK = 3;

@@ -16,12 +16,14 @@ import java.util.function.Predicate;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Limits that nobody has to remember, because they are checked. There is no list of exemptions: what does not fit is
  * split, by pushing decisions up and loops down.
  */
+@Tag("slow")
 class TidyTest {
     private static final int MAX_FILE_LINES = 500;
     private static final int MAX_METHOD_LINES = 70;

@@ -8,12 +8,14 @@ import io.varve.it.process.NodeFiles;
 import io.varve.it.process.NodeProcess;
 import java.io.IOException;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A running cluster gets users and rules, step by step, as docs/security.md has it. */
 @Timeout(400)
+@Tag("release")
 class AccessIT {
     private static final int DENIED = 5;
 
@@ -26,8 +28,8 @@ class AccessIT {
         NodeProcess.format(files);
         try (NodeProcess node = NodeProcess.start(files)) {
             assertThat(node.isAlive()).isTrue();
-            Varve anybody = Varve.in(directory).with("VARVE_BOOTSTRAP", files.bootstrap());
-            Varve owner = Varve.in(directory).with("VARVE_OWNER", "data");
+            Varve anybody = Varve.in(directory).inProcess().with("VARVE_BOOTSTRAP", files.bootstrap());
+            Varve owner = Varve.in(directory).inProcess().with("VARVE_OWNER", files.dataDirectory().toString());
             anybody.ok("topic", "create", "orders");
             anybody.ok("topic", "create", "payments");
 

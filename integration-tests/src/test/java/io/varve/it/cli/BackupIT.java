@@ -14,10 +14,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Runs the export and the import of docs/operations/backup.md as they are written. */
+@Tag("release")
 class BackupIT {
     @RegisterExtension
     static final LocalCluster CLUSTER = new LocalCluster();

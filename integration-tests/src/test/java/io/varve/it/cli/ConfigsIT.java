@@ -17,10 +17,12 @@ import java.nio.file.Path;
 import java.time.Duration;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Three processes: configs that change while they run, and are still so after all were restarted. */
+@Tag("release")
 class ConfigsIT {
     private static final Duration DEADLINE = Duration.ofSeconds(30);
     private static final ObjectMapper JSON = new ObjectMapper();
@@ -35,7 +37,7 @@ class ConfigsIT {
     static void start() throws IOException {
         cluster = ClusterProcesses.format(directory, 3);
         cluster.startAll();
-        varve = Varve.in(directory).with("VARVE_BOOTSTRAP", cluster.bootstrap());
+        varve = Varve.in(directory).inProcess().with("VARVE_BOOTSTRAP", cluster.bootstrap());
     }
 
     @AfterAll

@@ -14,7 +14,6 @@ import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Isolated;
@@ -41,7 +40,6 @@ class DemoIT {
     }
 
     @Test
-    @Tag("quick")
     void shouldLoseNothingWhenALeaderAndAReaderAreKilledAndLeaveNothingBehind() throws Exception {
         Path input = Files.writeString(work.resolve("in.log"), "one\r\n\nthree\n");
 

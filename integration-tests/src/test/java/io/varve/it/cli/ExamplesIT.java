@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -18,6 +19,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Each prints what examples/README.md says. */
 @VarveCluster
 @Timeout(400)
+@Tag("release")
 class ExamplesIT {
     private static final Path EXAMPLES = Path.of(System.getProperty("varve.sources"), "examples");
 

@@ -21,10 +21,12 @@ import java.util.List;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Groups of consumers from the command line, and beside members of a Java program. */
+@Tag("release")
 class GroupsIT {
     @RegisterExtension
     static final LocalCluster CLUSTER = new LocalCluster();

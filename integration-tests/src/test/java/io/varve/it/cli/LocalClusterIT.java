@@ -16,10 +16,12 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Three nodes by {@code varve local}, the first of which is killed. */
+@Tag("release")
 class LocalClusterIT {
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final int UNHEALTHY = 10;

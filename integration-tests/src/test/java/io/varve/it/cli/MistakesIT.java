@@ -10,10 +10,12 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Every mistake ends within ten seconds, with one sentence that names the thing, a way out, and its exit code. */
+@Tag("release")
 class MistakesIT {
     /** Half of what a command is patient for: these are told at once, however busy the machine is. */
     private static final Duration SOON = Duration.ofSeconds(30);

@@ -7,10 +7,12 @@ import static org.awaitility.Awaitility.await;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** The commands of the guide to queues, on a real node. */
+@Tag("release")
 class QueuesIT {
     @RegisterExtension
     static final LocalCluster CLUSTER = new LocalCluster();

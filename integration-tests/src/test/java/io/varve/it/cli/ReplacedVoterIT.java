@@ -20,7 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** A voter loses its disk: one command, and the cluster can lose another one. */
 @Timeout(300)
-@Tag("quick")
+@Tag("release")
 class ReplacedVoterIT {
     private static final Duration LIMIT = Duration.ofSeconds(90);
 

@@ -7,12 +7,14 @@ import io.varve.it.process.NodeFiles;
 import io.varve.it.process.NodeProcess;
 import java.io.IOException;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The commands for roles, partition caps and deletion protection, as docs/security.md shows them. */
 @Timeout(180)
+@Tag("release")
 class RolesAndCapsIT {
     @Test
     void shouldManageRolesCapsAndProtectionFromTheCommandLine(@TempDir Path directory) throws IOException {

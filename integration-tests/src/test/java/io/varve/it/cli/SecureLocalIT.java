@@ -15,7 +15,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** {@code varve local up --secure}: TLS everywhere, and nobody comes in without the login that it has made. */
 @Timeout(300)
-@Tag("quick")
+@Tag("release")
 class SecureLocalIT {
     private static final int DENIED = 5;
 

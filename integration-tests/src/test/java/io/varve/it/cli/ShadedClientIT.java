@@ -16,6 +16,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import javax.tools.ToolProvider;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -23,6 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The client that the README recommends, in the program that it prints; and the examples beside it. */
 @Timeout(120)
+@Tag("release")
 class ShadedClientIT {
     private static final Path SOURCES = Path.of(System.getProperty("varve.sources"));
     private static final String SERDE = """

@@ -22,13 +22,11 @@ import java.util.Map;
 import java.util.regex.Pattern;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.common.serialization.StringDeserializer;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Two clusters of one node share a directory store. {@code dev/tiering-run} has three nodes, S3 and faults. */
-@Tag("quick")
 class TieringIT {
     private static final int KAFKA_PORT = Ports.run(1);
     private static final Duration TIMEOUT = Duration.ofMinutes(2);

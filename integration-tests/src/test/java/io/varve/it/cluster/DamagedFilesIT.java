@@ -23,6 +23,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -32,6 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
  * are left alone.
  */
 @Timeout(value = 300)
+@Tag("release")
 class DamagedFilesIT {
     private static final long SEED = Long.getLong("varve.it.seed", System.nanoTime());
     private static final SteadyLoad.Settings LOAD = new SteadyLoad.Settings(2, 600, 300);

@@ -14,12 +14,14 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Three nodes, and a disk whose file system becomes read-only under a leader: every write and every flush fails from one moment to the next. */
 @Timeout(420)
+@Tag("release")
 class FailedDiskIT {
     private static final long SEED = Long.getLong("varve.it.seed", System.nanoTime());
     private static final SteadyLoad.Settings LOAD = new SteadyLoad.Settings(2, 500, 300);

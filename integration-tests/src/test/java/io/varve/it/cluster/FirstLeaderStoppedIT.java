@@ -19,12 +19,14 @@ import org.apache.ratis.proto.RaftProtos.RaftPeerProto;
 import org.apache.ratis.server.raftlog.segmented.SegmentedRaftLogOutputStream;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The first start of a cluster on a machine that is so busy that the first leader is replaced before anybody hears of it. */
 @Timeout(300)
+@Tag("release")
 class FirstLeaderStoppedIT {
     private static final Duration DEADLINE = Duration.ofMinutes(2);
 

@@ -22,12 +22,14 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Three nodes on small disks, which fill one after the other. */
 @Timeout(420)
+@Tag("release")
 class FullDisksIT {
     private static final long SEED = Long.getLong("varve.it.seed", System.nanoTime());
     private static final SteadyLoad.Settings LOAD = new SteadyLoad.Settings(2, 500, 2000);

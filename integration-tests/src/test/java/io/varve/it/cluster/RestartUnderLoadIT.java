@@ -32,12 +32,14 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A node with the default memory catches up while Kafka's producers, with their defaults, send at full speed. */
 @Timeout(600)
+@Tag("release")
 class RestartUnderLoadIT {
     private static final String TOPIC = "flood";
     private static final int PARTITIONS = 120;

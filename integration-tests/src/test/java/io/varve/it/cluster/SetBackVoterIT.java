@@ -13,12 +13,14 @@ import java.nio.file.Path;
 import java.time.Duration;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A machine is restored from an older image of its disk, and comes back by itself; nothing is lost by it. */
 @Timeout(420)
+@Tag("release")
 class SetBackVoterIT {
     private static final long SEED = Long.getLong("varve.it.seed", System.nanoTime());
     private static final SteadyLoad.Settings LOAD = new SteadyLoad.Settings(2, 500, 300);

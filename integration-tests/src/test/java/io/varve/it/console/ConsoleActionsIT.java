@@ -28,12 +28,14 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.openqa.selenium.Keys;
 
 /** Runs each action by mouse on node 1 and by keyboard on node 2, so that one of the two has to forward it. */
 @Timeout(600)
+@Tag("release")
 class ConsoleActionsIT {
     private static final String MARKUP = "<img src=x onerror=alert(1)><b>ü</b>";
     private static final Duration WAIT = Duration.ofSeconds(90);

@@ -37,6 +37,7 @@ import org.openqa.selenium.Keys;
 @VarveCluster(brokers = 3)
 @Timeout(600)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+@Tag("release")
 class ConsoleIT {
     private static final String MARKUP = "<img src=x onerror=alert(1)><b>Grüße 日本</b>";
 
@@ -311,7 +312,6 @@ class ConsoleIT {
     }
 
     @Test
-    @Tag("quick")
     void shouldOnlyReadAndOnlyForItsOwnPage(VarveServer nodes) throws IOException {
         int port = nodes.http(1).getPort();
         String list = "POST /console/api/ListTopics";

@@ -24,6 +24,7 @@ import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
@@ -34,6 +35,7 @@ import org.openqa.selenium.Keys;
 @VarveCluster(brokers = 3)
 @Timeout(600)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Tag("release")
 class ConsoleRecordsIT {
     private static final Duration TIMEOUT = Duration.ofSeconds(90);
     private static final String MARKUP = "<img src=x onerror=alert(1)><b>Grüße 日本</b>";

@@ -24,6 +24,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** The chart before Kubernetes' own API server. {@link HelmUpgradeIT} runs its pods. */
 @Timeout(600)
+@Tag("release")
 class HelmChartIT {
     private static final String CHART =
             ComposeProject.SOURCES.resolve("deploy/helm/varve").toString();
@@ -112,7 +113,6 @@ class HelmChartIT {
     }
 
     @Test
-    @Tag("quick")
     void shouldHaveTheSameAlertsAsPrometheusWithoutKubernetes() {
         assertThat(Path.of(CHART, "files/alarms.yaml"))
                 .as("run: cp deploy/prometheus/alarms.yaml deploy/helm/varve/files")

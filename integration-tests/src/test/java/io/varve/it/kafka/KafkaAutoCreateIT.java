@@ -24,7 +24,6 @@ import org.apache.kafka.common.message.MetadataRequestData.MetadataRequestTopic;
 import org.apache.kafka.common.message.MetadataResponseData;
 import org.apache.kafka.common.protocol.Errors;
 import org.awaitility.Awaitility;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -33,7 +32,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** A node with {@code auto.create.topics.enable}. */
 @Timeout(120)
-@Tag("quick")
 class KafkaAutoCreateIT {
     private static final int PORT = Ports.run(1);
     private static final int NEWEST = 13;

@@ -39,12 +39,14 @@ import org.apache.kafka.streams.kstream.Materialized;
 import org.apache.kafka.streams.state.Stores;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The clients that people use for Kafka, over three nodes. {@code dev/kafka-clients} tries more of them, and more of each. */
 @Timeout(300)
+@Tag("release")
 class KafkaClientsIT {
     private static final Path PROGRAMS = Path.of(System.getProperty("varve.sources", ".."), "dev", "kafka");
     private static final String PYTHON = "/usr/bin/python3"; // Debian's, which sees Debian's packages

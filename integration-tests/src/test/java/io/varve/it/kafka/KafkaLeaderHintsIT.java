@@ -17,11 +17,13 @@ import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.AbstractResponse;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** A leader hint as a client receives it. {@code LeaderHintsTest} covers every version of Produce and Fetch. */
+@Tag("release")
 class KafkaLeaderHintsIT {
     private static final int PORT = Ports.run(1);
     private static final String TOPIC = "hinted";

@@ -34,12 +34,14 @@ import org.apache.kafka.common.errors.GroupAuthorizationException;
 import org.apache.kafka.common.errors.GroupIdNotFoundException;
 import org.apache.kafka.common.errors.GroupNotEmptyException;
 import org.apache.kafka.common.errors.TopicAuthorizationException;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Kafka's share consumer logs in and works on a queue, which Kafka's admin client manages. */
 @Timeout(180)
+@Tag("release")
 class KafkaShareConsumerIT {
     private static final String GROUP = "billing";
     private static final TopicPartition ORDERS = new TopicPartition("orders", 0);

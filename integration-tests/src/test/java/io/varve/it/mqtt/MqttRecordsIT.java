@@ -24,13 +24,11 @@ import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** An MQTT message is an ordinary record, on a node that has a listener and no other MQTT configuration. */
-@Tag("quick")
 @Timeout(180)
 class MqttRecordsIT {
     private static final Duration POLL = Duration.ofMillis(100);

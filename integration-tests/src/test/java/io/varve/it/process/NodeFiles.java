@@ -63,6 +63,19 @@ public record NodeFiles(
         return withListener("mqtt", port).withListener("mqtt-ws", port + 1);
     }
 
+    /** Adds the schema registry's REST listener, on a free port. */
+    public NodeFiles withSchemaRegistry() {
+        return withListener("schema-registry", Ports.run(1));
+    }
+
+    public String schemaRegistryUrl() {
+        return "http://" + LOOPBACK + ":" + portOf("schema-registry");
+    }
+
+    public String kafkaBootstrap() {
+        return LOOPBACK + ":" + portOf("kafka");
+    }
+
     public int mqttPort() {
         return portOf("mqtt");
     }

@@ -17,11 +17,13 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 @Timeout(400)
+@Tag("release")
 class SecureConsoleIT {
     @Test
     void shouldShowAUserWhatTheRulesAllowForAsLongAsTheLoginHolds(@TempDir Path directory) throws Exception {

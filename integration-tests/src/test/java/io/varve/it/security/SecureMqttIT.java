@@ -20,12 +20,14 @@ import javax.net.ssl.SSLSocket;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Devices at a node with {@code security: on}, where each user may use the topic names below {@code dev/USER}. */
 @Timeout(240)
+@Tag("release")
 class SecureMqttIT {
     private static SecureNode node;
 

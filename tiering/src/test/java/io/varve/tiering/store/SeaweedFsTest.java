@@ -45,7 +45,7 @@ class SeaweedFsTest extends ObjectStoreContract {
     static void startServer(@TempDir Path directory) throws Exception {
         assumeTrue(
                 new ProcessBuilder("sh", "-c", "command -v weed").start().waitFor() == 0,
-                "skipped: SeaweedFS's weed is not on the PATH; .ci/run installs it from conda-forge");
+                "skipped: SeaweedFS's weed is not on the PATH; dev/checks/tools.sh installs it from conda-forge");
         System.setProperty("aws.disableEc2Metadata", "true");
         ports = freePorts(8);
         endpoint = URI.create("http://127.0.0.1:" + ports[0]);

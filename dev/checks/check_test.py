@@ -1,0 +1,123 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Tests dev/check and test-report in a temporary repository."""
+
+import json
+import os
+import shutil
+import signal
+import subprocess
+import sys
+import tempfile
+import unittest
+from pathlib import Path
+
+DEV = Path(__file__).resolve().parents[1]
+
+
+class CheckTest(unittest.TestCase):
+    def setUp(self) -> None:
+        self.outside = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        self.home = self.outside / "checkout"
+        self.write("dev/checks/results.tsv", "header\n")
+        self.write("pom.xml", "<version>0.5.0-SNAPSHOT</version>")
+        self.write(".gitignore", ".varve\n")
+        for name in ("check", "checks/tools.sh", "checks/test-report"):
+            shutil.copy(DEV / name, self.home / "dev" / name)
+        self.git("init", "-q")
+
+    def write(self, name: str, text: str) -> None:
+        (self.home / name).parent.mkdir(parents=True, exist_ok=True)
+        (self.home / name).write_text(text)
+
+    def git(self, *arguments: str) -> None:
+        subprocess.check_call(["git", "-c", "user.name=test", "-c", "user.email=test", *arguments], cwd=self.home)
+
+    def commit(self) -> None:
+        self.git("add", "-A")
+        self.git("commit", "-qm", "change")
+
+    def job(self, name: str, command: str = "true", **keys: object) -> None:
+        smoke = f"echo {name} >> {self.outside}/ran; {command}"
+        keys = {"about": name, "smoke": smoke, "minutes": [1], "paths": [name]} | keys
+        self.write(f"dev/checks/{name}.toml", f"[{name}]\n" + "".join(f"{k}={json.dumps(v)}\n" for k, v in keys.items()))
+        self.commit()
+
+    def start(self, *arguments: str, program: str = "dev/check") -> subprocess.Popen[bytes]:
+        command = [sys.executable, self.home / program, *arguments]
+        return subprocess.Popen(command, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+
+    def check(self, *arguments: str) -> tuple[int, str]:
+        """Returns the exit status and the names of the jobs that ran."""
+        (self.outside / "ran").write_text("")
+        return self.start(*arguments).wait(), " ".join((self.outside / "ran").read_text().split())
+
+    def test_a_failure_stays_until_the_job_is_repeated_explicitly(self) -> None:
+        self.job("a", "false | cat; true")
+        self.job("b")
+        self.assertEqual(self.check("smoke"), (1, "a b"))
+        self.commit()
+        self.assertEqual(self.check("smoke"), (1, ""))
+        self.assertEqual(self.check("smoke", "a"), (1, "a"))
+        self.assertEqual(self.check("changed"), (1, "a"))
+
+    def test_an_interrupted_run_kills_its_processes_and_resumes(self) -> None:
+        pipe = self.outside / "pipe"
+        os.mkfifo(pipe)
+        self.job("a")
+        self.job("b", f"[ -p {pipe} ] || exit 0; setsid -fw sh -c 'exec > {pipe}; sleep 100; echo survived'")
+        process = self.start("smoke")
+        with pipe.open() as detached_process:
+            process.send_signal(signal.SIGTERM)
+            self.assertEqual((process.wait(), detached_process.read()), (3, ""))
+        pipe.unlink()
+        self.assertEqual(self.check("smoke"), (0, "b"))
+
+    def test_a_job_that_hangs_fails(self) -> None:
+        self.job("a", "sleep 100", timeout=0.005)
+        self.assertEqual(self.check("smoke")[0], 1)
+
+    def test_changed_follows_the_trigger_paths(self) -> None:
+        self.job("a")
+        self.job("b")
+        self.assertEqual(self.check("changed"), (0, "a b"))
+        self.write("b/new", "")
+        self.assertEqual(self.check("changed"), (0, "b"))
+        self.commit()
+        self.assertEqual(self.check("changed"), (0, "b"))
+        self.assertEqual(self.check("changed"), (0, ""))
+
+    def test_a_job_that_did_not_fit_goes_first_after_the_next_commit(self) -> None:
+        self.job("a")
+        self.job("b", minutes=[60])
+        self.assertEqual(self.check("smoke", "--minutes", "30"), (3, "a"))
+        self.job("c")
+        self.assertEqual(self.check("smoke"), (0, "b c a"))
+        self.job("d")
+        self.assertEqual(self.check("smoke", "--since", "HEAD~1"), (0, "d"))
+
+    def test_a_job_without_its_peer_gets_no_verdict(self) -> None:
+        self.job("a", needs=["VARVE_NO_SUCH_PEER"])
+        self.assertEqual(self.check("smoke"), (0, ""))
+        self.assertEqual((self.home / "dev/checks/results.tsv").read_text(), "header\n")
+
+    def test_a_release_runs_blocks_of_seeds_on_the_committed_sources(self) -> None:
+        self.job("a", full=f"[ ! -e uncommitted ]; echo >> {self.outside}/ran", blocks=2)
+        self.write("uncommitted", "")
+        self.assertEqual(self.check("release"), (0, "--from 5000000 --seeds 250 --from 5000250 --seeds 250"))
+        self.assertEqual(self.check("release"), (0, ""))
+
+    def test_the_report_fails_unless_every_expected_test_passed(self) -> None:
+        for outcome, expected, status in (
+            ("", "ATest", 0),
+            ("", "BTest", 1),
+            ("<failure/>", "ATest", 1),
+            ("<error/>", "ATest", 1),
+            ("<skipped/>", "ATest", 1),
+        ):
+            cases = f'<testcase classname="p.ATest"/><testcase classname="p.ATest">{outcome}</testcase>'
+            self.write("m/target/surefire-reports/TEST-a.xml", f'<testsuite time="1">{cases}</testsuite>')
+            self.assertEqual(self.start(expected, program="dev/checks/test-report").wait(), status, outcome)
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,173 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.it;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.varve.client.Delivery;
+import io.varve.client.Isolation;
+import io.varve.client.NewTopic;
+import io.varve.client.Producer;
+import io.varve.client.ProducerRecord;
+import io.varve.client.RecordMetadata;
+import io.varve.client.Serde;
+import io.varve.client.Start;
+import io.varve.client.TopicPartition;
+import io.varve.client.VarveClient;
+import io.varve.it.cluster.ClusterView;
+import io.varve.it.kafka.KafkaStrings;
+import io.varve.it.mqtt.Device;
+import io.varve.it.process.ClusterProcesses;
+import io.varve.proto.Ports;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestMethodOrder;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The only cluster of the quick tier. A new feature adds a method here. The last test kills a node. */
+@Tag("quick")
+@Timeout(180)
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+class SmokeIT {
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
+
+    private static ClusterProcesses nodes;
+    private static VarveClient client;
+    private static Producer<String, String> producer;
+
+    @BeforeAll
+    static void start(@TempDir Path directory) throws IOException {
+        nodes = ClusterProcesses.format(
+                directory, 3, (id, files) -> files.withKafka(Ports.run(1)).withMqtt().withSchemaRegistry());
+        nodes.startAll();
+        client = VarveClient.builder().bootstrap(nodes.bootstrap()).requestTimeout(TIMEOUT).build();
+        producer = client.producer(Serde.string(), Serde.string()).build();
+    }
+
+    @AfterAll
+    static void stop() throws IOException {
+        try (ClusterProcesses all = nodes) {
+            if (client != null) {
+                client.close();
+            }
+            assertThat(all.errorLines()).isEmpty();
+        }
+    }
+
+    @Test
+    void shouldKeepTheRecordsOfGrpcAndKafkaProducersInOneLog() throws Exception {
+        createTopic("mixed");
+
+        producer.sendSync(ProducerRecord.of("mixed", "grpc"));
+        long offset = KafkaStrings.send(nodes.files(2).kafkaBootstrap(), "mixed", "kafka");
+
+        assertThat(offset).isOne();
+        assertThat(readUntil("mixed", "kafka")).containsExactly("grpc", "kafka");
+    }
+
+    @Test
+    void shouldDeliverAnMqttMessageToADeviceOnAnotherNode() throws Exception {
+        try (Device display = Device.connect(Device.at(nodes.files(1).mqttPort(), "display"));
+                Device sensor = Device.connect(Device.at(nodes.files(2).mqttPort(), "sensor"))) {
+            display.subscribe("home/#");
+
+            sensor.publish("home/attic", "21.5");
+
+            assertThat(display.receive(1)).containsExactly("home/attic 21.5");
+        }
+    }
+
+    @Test
+    void shouldHideAnAbortedTransactionAndShowACommittedOne() {
+        createTopic("ledger");
+
+        try (var teller = client.producer(Serde.string(), Serde.string())
+                .transactionalId("teller")
+                .transactionTimeout(TIMEOUT)
+                .build()) {
+            try (var aborted = teller.begin()) {
+                aborted.send(ProducerRecord.of("ledger", "aborted")).join();
+            }
+            try (var committed = teller.begin()) {
+                committed.send(ProducerRecord.of("ledger", "committed"));
+                committed.commit();
+            }
+        }
+
+        assertThat(readUntil("ledger", "committed")).containsExactly("committed");
+    }
+
+    @Test
+    void shouldFinishAJobThatAWorkerAcknowledges() throws Exception {
+        createTopic("jobs");
+        producer.sendSync(ProducerRecord.of("jobs", "resize"));
+
+        try (var worker = client.queueConsumer(Serde.string(), Serde.string()).group("workers").topics("jobs").build()) {
+            Delivery<String, String> job = worker.receive(1, TIMEOUT).get(0);
+            assertThat(job.record().value()).isEqualTo("resize");
+            job.ack().join();
+        }
+
+        assertThat(client.admin().queues().describe("workers").join().lag()).hasValue(0);
+    }
+
+    @Test
+    void shouldGiveASchemaTheSameIdOnEveryNode() throws IOException {
+        int id = RestSchemas.register(nodes.files(1).schemaRegistryUrl(), "names-value", "string");
+
+        assertThat(RestSchemas.register(nodes.files(2).schemaRegistryUrl(), "ages-value", "int")).isNotEqualTo(id);
+        assertThat(RestSchemas.register(nodes.files(3).schemaRegistryUrl(), "cities-value", "string")).isEqualTo(id);
+    }
+
+    @Test
+    @Order(Integer.MAX_VALUE)
+    void shouldKeepEveryAcknowledgedRecordOnceAndInOrderWhenTheLeaderIsKilled() {
+        createTopic("orders");
+        ClusterView view = new ClusterView(client, "orders");
+        view.awaitInSync();
+        int leader = view.leaders().get(TopicPartition.of("orders", 0));
+        List<String> values = IntStream.range(0, 3_000).mapToObj(Integer::toString).toList();
+
+        List<CompletableFuture<RecordMetadata>> sent = new ArrayList<>();
+        for (String value : values) {
+            sent.add(producer.send(ProducerRecord.of("orders", value)));
+            if (sent.size() == 1_000) {
+                producer.flush();
+            } else if (sent.size() == 2_000) {
+                nodes.kill(leader);
+            }
+        }
+
+        assertThat(sent).extracting(future -> Long.toString(future.join().offset())).isEqualTo(values);
+        assertThat(readUntil("orders", "2999")).isEqualTo(values);
+    }
+
+    private static void createTopic(String name) {
+        client.admin().createTopic(NewTopic.of(name, 1, 3)).join();
+    }
+
+    private static List<String> readUntil(String topic, String lastValue) {
+        List<String> values = new ArrayList<>();
+        try (var consumer = client.consumer(Serde.string(), Serde.string())
+                .isolation(Isolation.READ_COMMITTED)
+                .startFrom(Start.EARLIEST)
+                .build()) {
+            consumer.assign(List.of(TopicPartition.of(topic, 0)));
+            while (!values.contains(lastValue)) {
+                consumer.poll(TIMEOUT).forEach(record -> values.add(record.value()));
+            }
+        }
+        return values;
+    }
+}
