@@ -1,6 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.it.soak;
 
+import static io.varve.it.soak.Resource.DIRECT;
+import static io.varve.it.soak.Resource.FILES;
+import static io.varve.it.soak.Resource.HEAP;
+import static io.varve.it.soak.Resource.THREADS;
+
 import io.varve.it.process.ClusterProcesses;
 import io.varve.it.process.Commands;
 import java.io.File;
@@ -12,22 +17,12 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.NavigableMap;
 import org.HdrHistogram.Histogram;
 
-/** Samples the workloads and the nodes' resources, and judges whether those levelled off. Confined to one thread. */
+/** Samples the workloads and the nodes' resources. Confined to one thread. */
 final class Monitor {
     private static final double MIB = 1 << 20;
     private static final long MAX_DISK_BYTES = 10_000_000_000L;
-    private static final double TOLERATED_GROWTH = 0.03;
-
-    /** @param noise the growth that is tolerated however small the value is */
-    private record Resource(String title, double noise) {}
-
-    private static final Resource HEAP = new Resource("live heap in MiB", 0.5);
-    private static final Resource DIRECT = new Resource("direct memory in MiB", 2);
-    private static final Resource THREADS = new Resource("threads", 2);
-    private static final Resource FILES = new Resource("open files", 10);
 
     private final ClusterProcesses nodes;
     private final Path store;
@@ -122,23 +117,6 @@ final class Monitor {
         }
     }
 
-    /** Compares the medians of the run's last two quarters, which the dips of restarts do not move. */
-    void printLevels(long seconds) {
-        for (Resource resource : List.of(HEAP, DIRECT, THREADS, FILES)) {
-            for (int id : nodes.ids()) {
-                NavigableMap<Long, Double> values = charts.series(resource.title(), name(id));
-                double before = median(values.subMap(seconds / 2, seconds * 3 / 4));
-                double after = median(values.subMap(seconds * 3 / 4, seconds + 1));
-                boolean level = after - before <= Math.max(resource.noise(), before * TOLERATED_GROWTH);
-                String verdict =
-                        Double.isNaN(after - before) ? "too few samples" : level ? "levelled off" : "STILL GROWING";
-                System.out.printf(
-                        "%-20s %s: %6.1f in the third quarter, %6.1f in the last: %s%n",
-                        resource.title(), name(id), before, after, verdict);
-            }
-        }
-    }
-
     private double cores(String series, long pid, long second, double seconds) {
         Duration total = ProcessHandle.of(pid)
                 .flatMap(process -> process.info().totalCpuDuration())
@@ -173,14 +151,6 @@ final class Monitor {
         return last == null ? Double.NaN : last.getValue();
     }
 
-    private static double median(Map<Long, Double> values) {
-        return values.values().stream()
-                .sorted()
-                .skip(values.size() / 2)
-                .findFirst()
-                .orElse(Double.NaN);
-    }
-
     /** Unlike {@link Files#walk}, this tolerates files that are deleted meanwhile. */
     private static long size(File file) {
         File[] children = file.listFiles();
@@ -189,7 +159,7 @@ final class Monitor {
                 : Arrays.stream(children).mapToLong(Monitor::size).sum();
     }
 
-    private static String name(int id) {
+    static String name(int id) {
         return "node " + id;
     }
 }

@@ -16,6 +16,7 @@ import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -161,7 +162,7 @@ public final class SoakRun {
                 workloads.violation("node " + id + " stopped with exit code " + code);
             }
         }
-        long due = second() + DOWN_SECONDS;
+        long due = second() + Math.min(DOWN_SECONDS, options.restartEvery().toSeconds());
         watchUntil(() -> second() >= due);
         nodes.launch(id, options.launcher());
         await("the ISRs did not fill", () -> nodes.process(id).isReady() && isInSync());
@@ -226,15 +227,15 @@ public final class SoakRun {
     }
 
     private boolean report() throws IOException {
-        List<String> violations = List.copyOf(workloads.violations());
+        List<String> violations = new ArrayList<>(workloads.violations());
+        nodes.errorLines().stream().limit(5).forEach(violations::add);
         System.out.println(workloads.summary());
         nodes.close();
         mirror.close();
-        monitor.printLevels(Math.min(second(), options.duration().toSeconds()));
+        List<String> names = nodes.ids().stream().map(Monitor::name).toList();
+        long seconds = Math.min(second(), options.duration().toSeconds());
+        violations.addAll(Resource.judge(charts, names, seconds, System.out::println));
         violations.forEach(violation -> System.out.println("error: " + violation));
-        List<String> errorLines = nodes.errorLines();
-        System.out.println("the nodes logged " + errorLines.size() + " errors");
-        errorLines.stream().limit(5).forEach(System.out::println);
         charts.write(options.directory(), second());
         if (violations.isEmpty()) {
             for (int id : nodes.ids()) {

@@ -1,0 +1,74 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.it.soak;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.function.Consumer;
+
+/** A resource of a node that must level off during a soak run. */
+enum Resource {
+    HEAP("live heap in MiB", 0.5),
+    DIRECT("direct memory in MiB", 2),
+    THREADS("threads", 2),
+    FILES("open files", 10);
+
+    /** Stored state and caches grow for half an hour, and only the second half of a run is judged. */
+    private static final Duration SHORTEST_JUDGED_RUN = Duration.ofHours(1);
+
+    private static final double TOLERATED_GROWTH = 0.03;
+
+    private final String title;
+
+    /** The growth that is tolerated however small the value is. */
+    private final double noise;
+
+    Resource(String title, double noise) {
+        this.title = title;
+        this.noise = noise;
+    }
+
+    String title() {
+        return title;
+    }
+
+    /**
+     * Compares the medians of the run's last two quarters, which the dips of restarts do not move.
+     *
+     * @return a violation for each resource of each node that still grows or was not measured
+     */
+    static List<String> judge(Charts charts, List<String> nodes, long seconds, Consumer<String> output) {
+        if (seconds < SHORTEST_JUDGED_RUN.toSeconds()) {
+            output.accept("the run is too short to judge whether resources level off; that takes %d minutes"
+                    .formatted(SHORTEST_JUDGED_RUN.toMinutes()));
+            return List.of();
+        }
+        List<String> violations = new ArrayList<>();
+        for (Resource resource : values()) {
+            for (String node : nodes) {
+                NavigableMap<Long, Double> samples = charts.series(resource.title, node);
+                double before = median(samples.subMap(seconds / 2, seconds * 3 / 4));
+                double after = median(samples.subMap(seconds * 3 / 4, seconds + 1));
+                boolean level = after - before <= Math.max(resource.noise, before * TOLERATED_GROWTH);
+                String verdict =
+                        level ? "levelled off" : Double.isNaN(after - before) ? "TOO FEW SAMPLES" : "STILL GROWING";
+                output.accept("%-20s %s: %6.1f in the third quarter, %6.1f in the last: %s"
+                        .formatted(resource.title, node, before, after, verdict));
+                if (!level) {
+                    violations.add(resource.title + " of " + node + ": " + verdict);
+                }
+            }
+        }
+        return violations;
+    }
+
+    private static double median(Map<Long, Double> samples) {
+        return samples.values().stream()
+                .sorted()
+                .skip(samples.size() / 2)
+                .findFirst()
+                .orElse(Double.NaN);
+    }
+}

@@ -1,0 +1,48 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.it.soak;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.IntToDoubleFunction;
+import org.junit.jupiter.api.Test;
+
+class ResourceTest {
+    private final List<String> output = new ArrayList<>();
+
+    @Test
+    void shouldFailAnHourInWhichAResourceKeepsGrowing() {
+        assertThat(judge(60, minute -> 72 + minute / 3.0))
+                .containsExactly("direct memory in MiB of node 1: STILL GROWING");
+    }
+
+    @Test
+    void shouldAcceptGrowthInTheFirstHalfAndTheDipOfARestart() {
+        assertThat(judge(60, minute -> minute == 40 ? 0 : 72 + Math.min(minute, 30)))
+                .isEmpty();
+    }
+
+    @Test
+    void shouldFailAnHourWhoseLastQuarterWasNotMeasured() {
+        assertThat(judge(60, minute -> minute < 45 ? 72 : Double.NaN))
+                .containsExactly("direct memory in MiB of node 1: TOO FEW SAMPLES");
+    }
+
+    @Test
+    void shouldSayThatAShorterRunIsNotJudged() {
+        assertThat(judge(59, minute -> 72 + minute)).isEmpty();
+        assertThat(output).singleElement().asString().contains("too short", "60 minutes");
+    }
+
+    private List<String> judge(int minutes, IntToDoubleFunction directMemory) {
+        Charts charts = new Charts();
+        for (int minute = 0; minute <= minutes; minute++) {
+            for (Resource resource : Resource.values()) {
+                double value = resource == Resource.DIRECT ? directMemory.applyAsDouble(minute) : 50;
+                charts.add(resource.title(), "node 1", 60L * minute, value);
+            }
+        }
+        return Resource.judge(charts, List.of("node 1"), 60L * minutes, output::add);
+    }
+}
