@@ -25,8 +25,8 @@ import java.util.concurrent.TimeUnit;
  * when a promise was broken. Started by {@code dev/failover-run}, which explains the arguments. Confined to one thread.
  */
 public final class FailoverRun {
-    private static final SteadyLoad.Settings LOAD = new SteadyLoad.Settings(
-            2, Integer.getInteger("varve.run.rate", 2000), Integer.getInteger("varve.run.valueBytes", 500));
+    private static final SteadyLoad.Settings LOAD =
+            new SteadyLoad.Settings(2, Runs.rate(2000), Integer.getInteger("varve.run.valueBytes", 500));
     private static final Duration SETTLING = Duration.ofSeconds(2);
     private static final Duration STOPPED_LEADER = Duration.ofSeconds(5);
     private static final Duration STOPPED_FOLLOWER = Duration.ofSeconds(60);

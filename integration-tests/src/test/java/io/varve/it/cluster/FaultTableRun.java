@@ -4,18 +4,13 @@ package io.varve.it.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.varve.cli.Console;
-import io.varve.cli.VarveCommand;
+import io.varve.it.cluster.Runs.Output;
 import io.varve.it.process.ClusterProcesses;
 import io.varve.it.process.Commands;
 import io.varve.it.process.LoopDisk;
 import io.varve.it.process.NodeFiles;
 import io.varve.proto.Ports;
-import java.io.ByteArrayInputStream;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.io.PrintStream;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -31,7 +26,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Causes one fault after the other on three real nodes. For each, it prints what {@code cluster health} and {@code why} say, checks that
- * and their exit codes, follows the hint, and checks that the cluster is healthy again. {@code dev/fault-table} starts it.
+ * and their exit codes, follows the hint, and checks that the cluster is healthy again. {@code dev/failover-run fault-table}
+ * starts it.
  */
 public final class FaultTableRun {
 
@@ -62,8 +58,6 @@ public final class FaultTableRun {
             @Nullable String partitionSays,
             Action follow) {}
 
-    private record Output(int exitCode, String text) {}
-
     private FaultTableRun(ClusterProcesses nodes, LoopbackNetwork network, LoopDisk thirdDisk, int kafkaPort) {
         this.nodes = nodes;
         this.network = network;
@@ -71,7 +65,7 @@ public final class FaultTableRun {
         this.kafkaPort = kafkaPort;
     }
 
-    /** @param faults the rows to run; none for all */
+    /** @param faults the rows to run, or {@code all} */
     public static void main(String[] faults) throws IOException {
         Path directory = Files.createTempDirectory("varve-fault-table");
         int kafkaPort = Ports.run(1);
@@ -182,6 +176,11 @@ public final class FaultTableRun {
     }
 
     private boolean run(List<String> faults) throws IOException {
+        List<String> known = rows().stream().map(Row::fault).toList();
+        if (!faults.equals(List.of("all")) && !known.containsAll(faults)) {
+            System.err.println("error: the faults must be all or some of " + known + ", not " + faults);
+            return false;
+        }
         nodes.startAll();
         succeed("topic", "create", "orders", "--assignment", "1,2,3");
         produce(String.join("\n", RECORDS));
@@ -189,7 +188,7 @@ public final class FaultTableRun {
                 .formatted("FAULT", "HEALTH", "WHY NODE", "WHY orders/0", "HINT THAT ENDED IT"));
         boolean well = true;
         for (Row row : rows()) {
-            if (well && (faults.isEmpty() || faults.contains(row.fault()))) {
+            if (well && (faults.contains("all") || faults.contains(row.fault()))) {
                 try {
                     table.append(check(row));
                 } catch (AssertionError | ConditionTimeoutException e) {
@@ -346,14 +345,6 @@ public final class FaultTableRun {
 
     /** Runs the command line in this process, against node 1. */
     private Output varveWith(String input, String... command) {
-        ByteArrayOutputStream text = new ByteArrayOutputStream();
-        Console console = new Console(
-                new ByteArrayInputStream(input.getBytes(StandardCharsets.UTF_8)),
-                text,
-                new PrintStream(text, true, StandardCharsets.UTF_8),
-                "",
-                Map.of("VARVE_BOOTSTRAP", nodes.files(1).bootstrap()));
-        int exitCode = VarveCommand.run(console, command);
-        return new Output(exitCode, text.toString(StandardCharsets.UTF_8));
+        return Runs.varve(nodes.files(1).bootstrap(), input, command);
     }
 }

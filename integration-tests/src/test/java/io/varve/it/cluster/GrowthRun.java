@@ -33,7 +33,7 @@ import java.util.stream.Collectors;
  * Confined to one thread.
  */
 public final class GrowthRun {
-    private static final SteadyLoad.Settings LOAD = new SteadyLoad.Settings(2, 2000, 500);
+    private static final SteadyLoad.Settings LOAD = new SteadyLoad.Settings(2, Runs.rate(2000), 500);
     private static final String GROUP = "billing";
     private static final int MEMBERS = 2;
     private static final int FOURTH = 4;
@@ -113,7 +113,7 @@ public final class GrowthRun {
         verdict.failures().forEach(failure -> findings.add(failure.toString()));
         findings.stream().limit(SHOWN).forEach(System.out::println);
         verdict.errorLines().stream().limit(SHOWN).forEach(System.out::println);
-        return findings.isEmpty();
+        return findings.isEmpty() && verdict.errorLines().isEmpty();
     }
 
     private List<Integer> ids() {

@@ -69,14 +69,14 @@ public final class LoadedCluster implements AutoCloseable {
             return this;
         }
 
-        /** For the person who started a run; returns how many promises were broken. */
+        /** Prints the findings and the errors of clients and nodes, and returns their number. */
         int print() {
             System.out.printf(
                     "%d records acknowledged; %d findings, %d errors that clients saw, %d error lines of nodes%n",
                     acknowledged, findings.size(), failures.size(), errorLines.size());
             Stream.of(findings, failures, errorLines)
                     .forEach(list -> list.stream().limit(SHOWN).forEach(System.out::println));
-            return findings.size() + failures.size();
+            return findings.size() + failures.size() + errorLines.size();
         }
     }
 

@@ -18,7 +18,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * One topic of many partitions on three nodes: how long until all have leaders and a record each, and how long until all have leaders again when a node
- * is killed. Exit code 1 when a send failed. Started by {@code dev/failover-run many-partitions ROUNDS [PARTITIONS]}. Confined to one thread.
+ * is killed. Exit code 1 when a send failed or a node logged an error.
+ * Started by {@code dev/failover-run many-partitions ROUNDS [PARTITIONS]}. Confined to one thread.
  */
 public final class ManyPartitionsRun {
     private static final int NODES = 3;
@@ -51,7 +52,7 @@ public final class ManyPartitionsRun {
                 failed = !run.failures.isEmpty();
                 run.failures.stream().limit(5).forEach(System.out::println);
             }
-            nodes.errorLines().forEach(System.out::println);
+            failed |= Runs.loggedErrors(nodes);
         }
         Runs.exit(directory, !failed);
     }

@@ -19,12 +19,12 @@ import java.util.function.IntPredicate;
 /**
  * Four nodes under a steady load. Again and again one gives its vote to another and is taken out for good, and a new one joins, each by the command that an
  * operator has for it; while it runs, one of the nodes is killed. Then the judgement on the whole history. Exit code 1 when a promise was broken, or a command
- * did not come to its end. Started by {@code dev/move-run members}. Confined to one thread.
+ * did not come to its end. Started by {@code dev/failover-run members}. Confined to one thread.
  */
 public final class MembershipRun {
     private static final int NODES = 4;
     /** Every round copies all that was written before it. */
-    private static final SteadyLoad.Settings LOAD = new SteadyLoad.Settings(2, 200, 500);
+    private static final SteadyLoad.Settings LOAD = new SteadyLoad.Settings(2, Runs.rate(200), 500);
     /** The command alone takes a second to start. */
     private static final int STEP_MS_MAX = 4000;
 

@@ -22,12 +22,12 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * Four nodes under a steady load, whose partitions move back and forth, while at any step of that one node is killed; then the judgement on the whole
- * history. Exit code 1 when a promise was broken, or a move neither ended nor could be given up. Started by {@code dev/move-run}, which explains the
- * arguments. Confined to one thread.
+ * history. Exit code 1 when a promise was broken, an unthrottled move did not end, or a throttled one could not be cancelled.
+ * Started by {@code dev/failover-run move}. Confined to one thread.
  */
 public final class MoveRun {
     private static final int NODES = 4;
-    private static final SteadyLoad.Settings LOAD = new SteadyLoad.Settings(2, 2000, 500);
+    private static final SteadyLoad.Settings LOAD = new SteadyLoad.Settings(2, Runs.rate(2000), 500);
     private static final int STEP_MS_MAX = 1500;
     private static final int DOWN_MS_MAX = 3000;
     private static final long SLOW_BYTES = 2_000_000; // in a second: more than is written
@@ -89,6 +89,9 @@ public final class MoveRun {
         List<TopicPartition> left = left(wanted);
         if (!left.isEmpty()) {
             giveUp(left);
+            if (limit == 0) {
+                throw new AssertionError("the unthrottled moves of " + left + " did not end within " + DEADLINE);
+            }
         }
         long took = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - begin);
         millis.add(took);

@@ -19,8 +19,8 @@ import java.util.concurrent.TimeUnit;
  * {@code dev/failover-run power-loss ROUNDS [SEED]}. Confined to one thread.
  */
 public final class PowerLossRun {
-    private static final SteadyLoad.Settings LOAD = new SteadyLoad.Settings(
-            2, Integer.getInteger("varve.run.rate", 1000), Integer.getInteger("varve.run.valueBytes", 500));
+    private static final SteadyLoad.Settings LOAD =
+            new SteadyLoad.Settings(2, Runs.rate(1000), Integer.getInteger("varve.run.valueBytes", 500));
     private static final int DISK_MIB = 4096;
     private static final int RUNNING_MS_MAX = 4000;
 
@@ -38,7 +38,7 @@ public final class PowerLossRun {
             passed = Runs.completes(() -> repeat(power, rounds, new Random(seed)));
             LoadedCluster.Verdict verdict = power.cluster().judge();
             System.out.println();
-            passed &= verdict.print() == 0 && verdict.errorLines().isEmpty();
+            passed &= verdict.print() == 0;
         }
         Runs.exit(directory, passed);
     }

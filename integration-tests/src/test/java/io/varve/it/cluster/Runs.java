@@ -1,17 +1,42 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.it.cluster;
 
+import io.varve.cli.Console;
+import io.varve.cli.VarveCommand;
 import io.varve.client.ItemResult;
 import io.varve.client.TopicPartition;
+import io.varve.it.process.ClusterProcesses;
 import io.varve.it.process.Directories;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.function.Executable;
 
 /** What the long runs that {@code dev/failover-run} starts have in common. */
-final class Runs {
+public final class Runs {
+    /** Whether {@code --smoke} was given: a run takes the same steps with less load and shorter measurements. */
+    public static final boolean SMOKE = Boolean.getBoolean("varve.run.smoke");
+
+    record Output(int exitCode, String text) {}
+
     private Runs() {}
+
+    /** Returns the records per second of a run's load, which {@code -Dvarve.run.rate} overrides. */
+    public static int rate(int atFullSize) {
+        return Integer.getInteger("varve.run.rate", SMOKE ? 100 : atFullSize);
+    }
+
+    /** Prints the errors that the nodes logged, such as a broken invariant, and returns whether there were any. */
+    public static boolean loggedErrors(ClusterProcesses nodes) throws IOException {
+        List<String> errors = nodes.errorLines();
+        errors.stream().limit(20).forEach(System.out::println);
+        return !errors.isEmpty();
+    }
 
     /** Returns the seed at this position of the arguments, or else a new one. */
     static long seed(String[] args, int position) {
@@ -19,7 +44,7 @@ final class Runs {
     }
 
     /** Returns whether the rounds came to their end. A failure is only printed, because the verdict is still worth having. */
-    static boolean completes(Executable rounds) {
+    public static boolean completes(Executable rounds) {
         try {
             rounds.execute();
             return true;
@@ -38,13 +63,27 @@ final class Runs {
         }
     }
 
+    /** Runs the command line in this process, which saves the start of a JVM. */
+    static Output varve(String bootstrap, String input, String... command) {
+        ByteArrayOutputStream text = new ByteArrayOutputStream();
+        Console console = new Console(
+                new ByteArrayInputStream(input.getBytes(StandardCharsets.UTF_8)),
+                text,
+                new PrintStream(text, true, StandardCharsets.UTF_8),
+                "",
+                Map.of("VARVE_BOOTSTRAP", bootstrap));
+        int exitCode = VarveCommand.run(console, command);
+        return new Output(exitCode, text.toString(StandardCharsets.UTF_8));
+    }
+
     /** Ends the process. The directory is kept after a failure, and with {@code -Dvarve.run.keep}. */
-    static void exit(Path directory, boolean passed) throws IOException {
+    public static void exit(Path directory, boolean passed) throws IOException {
         if (passed && !Boolean.getBoolean("varve.run.keep")) {
             Directories.delete(directory);
         } else {
             System.out.println("kept: " + directory);
         }
+        System.out.println(passed ? "PASSED" : "FAILED");
         System.exit(passed ? 0 : 1);
     }
 }

@@ -13,7 +13,6 @@ import io.varve.it.load.KafkaLogin;
 import io.varve.it.load.MixedGroups;
 import io.varve.it.load.SteadyLoad;
 import io.varve.it.process.ClusterProcesses;
-import io.varve.it.process.OperatorCommand;
 import io.varve.proto.Ports;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -35,7 +34,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class SecuringRun {
 
-    private static final SteadyLoad.Settings LOAD = new SteadyLoad.Settings(2, 500, 500);
+    private static final SteadyLoad.Settings LOAD = new SteadyLoad.Settings(2, Runs.rate(500), 500);
     private static final Duration DEADLINE = Duration.ofMinutes(2);
     private static final String PASSWORD = "of this run";
 
@@ -226,7 +225,9 @@ public final class SecuringRun {
     }
 
     private void step(String what) throws IOException {
-        restart(anyNode(), true);
+        if (!Runs.SMOKE) { // Each rolling restart has a kill too.
+            restart(anyNode(), true);
+        }
         tell(what);
     }
 
@@ -245,17 +246,14 @@ public final class SecuringRun {
         clients().awaitAcknowledged(LOAD.recordsPerSecond());
     }
 
-    private String asOwner(String line) throws IOException {
+    private String asOwner(String line) {
         return varve(line + " --owner " + nodes.files(1).dataDirectory());
     }
 
-    private String varve(String line) throws IOException {
-        try (OperatorCommand command = OperatorCommand.start(
-                "", Files.createTempFile(directory, "command", ".log"), List.of(line.split(" ", -1)))) {
-            await().atMost(DEADLINE).until(() -> !command.isRunning());
-            assertThat(command.exitCode()).as("%s: %s", line, command.output()).isZero();
-            return command.output().replaceAll("(?m)^waiting for .*\\R", "");
-        }
+    private static String varve(String line) {
+        Runs.Output output = Runs.varve("", "", line.split(" ", -1));
+        assertThat(output.exitCode()).as("%s: %s", line, output.text()).isZero();
+        return output.text().replaceAll("(?m)^waiting for .*\\R", "");
     }
 
     private void tell(String what) {

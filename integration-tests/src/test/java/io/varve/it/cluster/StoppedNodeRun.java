@@ -15,15 +15,16 @@ import java.util.List;
 
 /**
  * Four nodes and two topics under load: one has no replica on node 4, of the other each partition has. How long the first one's records take, with node 4
- * stopped (SIGSTOP) and running, in turns. Exit code 1 when a send failed. Started by {@code dev/failover-run stop-other ROUNDS}. Confined to one thread.
+ * stopped (SIGSTOP) and running, in turns. Exit code 1 when a send failed or a node logged an error.
+ * Started by {@code dev/failover-run stop-other ROUNDS}. Confined to one thread.
  */
 public final class StoppedNodeRun {
     private static final int NODES = 4;
     private static final int VICTIM = 4;
-    private static final Duration WINDOW = Duration.ofSeconds(15);
+    private static final Duration WINDOW = Duration.ofSeconds(Runs.SMOKE ? 4 : 15);
     private static final Duration SETTLING = Duration.ofSeconds(3);
-    private static final Duration WARM_UP = Duration.ofSeconds(40);
-    private static final SteadyLoad.Settings LOAD = new SteadyLoad.Settings(1, 500, 500);
+    private static final Duration WARM_UP = Duration.ofSeconds(Runs.SMOKE ? 2 : 40);
+    private static final SteadyLoad.Settings LOAD = new SteadyLoad.Settings(1, Runs.rate(500), 500);
     private static final List<List<Integer>> APART = List.of(List.of(1, 2, 3), List.of(2, 3, 1), List.of(3, 1, 2));
     private static final List<List<Integer>> TOUCHED = List.of(List.of(4, 1, 2), List.of(1, 4, 3), List.of(2, 3, 4));
 
@@ -64,6 +65,7 @@ public final class StoppedNodeRun {
                 System.out.println(
                         apart.acknowledged() + touched.acknowledged() + " records acknowledged, failures " + failed);
             }
+            failed |= Runs.loggedErrors(nodes);
         }
         Runs.exit(directory, !failed);
     }

@@ -27,19 +27,19 @@ import java.util.stream.IntStream;
 
 /**
  * 200 partitions with much in them move to other nodes, no faster than told: how long the records of others take beside that, against before. Exit code 1
- * when a send failed. Started by {@code dev/move-run throttled}, which explains the arguments. Confined to one thread.
+ * when a send failed or a node logged an error. Started by {@code dev/failover-run move-throttled}. Confined to one thread.
  */
 public final class ThrottledMoveRun {
     private static final int NODES = 4;
-    private static final int PARTITIONS = 200;
+    private static final int PARTITIONS = Runs.SMOKE ? 8 : 200;
     private static final int RECORD_BYTES = 100_000;
     private static final long GIB = 1L << 30;
     private static final long MB = 1_000_000;
-    private static final Duration WINDOW = Duration.ofSeconds(15);
-    private static final Duration WARM_UP = Duration.ofSeconds(20);
+    private static final Duration WINDOW = Duration.ofSeconds(Runs.SMOKE ? 3 : 15);
+    private static final Duration WARM_UP = Duration.ofSeconds(Runs.SMOKE ? 2 : 20);
     private static final Duration DEADLINE = Duration.ofMinutes(5);
     private static final Duration TICK = Duration.ofMillis(200);
-    private static final SteadyLoad.Settings LOAD = new SteadyLoad.Settings(1, 2000, 500);
+    private static final SteadyLoad.Settings LOAD = new SteadyLoad.Settings(1, Runs.rate(2000), 500);
     private static final List<List<Integer>> CLIENTS = List.of(List.of(1, 2, 3), List.of(2, 3, 4), List.of(3, 4, 1));
 
     private final ClusterView bulk;
@@ -74,7 +74,7 @@ public final class ThrottledMoveRun {
                     load.failures().stream().limit(5).forEach(System.out::println);
                 }
             }
-            nodes.errorLines().forEach(System.out::println);
+            failed |= Runs.loggedErrors(nodes);
         }
         Runs.exit(directory, !failed);
     }

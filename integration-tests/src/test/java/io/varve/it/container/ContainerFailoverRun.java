@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.varve.client.NewTopic;
 import io.varve.client.VarveClient;
 import io.varve.it.cluster.ClusterView;
+import io.varve.it.cluster.Runs;
 import io.varve.it.load.SteadyLoad;
 import java.io.IOException;
 import java.time.Duration;
@@ -16,13 +17,13 @@ import org.testcontainers.DockerClientFactory;
 
 /**
  * Measures how long writes pause when the container of a partition leader, or of the controller, is killed. The exit code is 1
- * if a send failed or a running node was fenced. {@code dev/failover-run containers N} starts it. Confined to one thread.
+ * if a send failed or, except at smoke size, a running node was fenced.
+ * {@code dev/failover-run containers N} starts it. Confined to one thread.
  */
 public final class ContainerFailoverRun {
     private static final String TOPIC = "events";
     private static final int PARTITIONS = 6;
-    private static final SteadyLoad.Settings LOAD =
-            new SteadyLoad.Settings(2, Integer.getInteger("varve.run.rate", 2000), 500);
+    private static final SteadyLoad.Settings LOAD = new SteadyLoad.Settings(2, Runs.rate(2000), 500);
 
     /** A node logs this when it learns that it was fenced, which a killed one never does. */
     private static final String FENCED = "is fenced: the controller missed";
@@ -82,7 +83,8 @@ public final class ContainerFailoverRun {
         System.out.printf(
                 "%d records acknowledged, %d sends failed, %d fencings of running nodes%n",
                 load.acknowledged(), load.failures().size(), fencings);
-        return load.failures().isEmpty() && fencings == 0;
+        // A fencing means that heartbeats were late, and a smoke run judges no latency.
+        return load.failures().isEmpty() && (fencings == 0 || Runs.SMOKE);
     }
 
     /** Returns the longest pause between two acknowledgements of any partition, in milliseconds. */

@@ -12,6 +12,7 @@ import io.varve.client.Start;
 import io.varve.client.TopicPartition;
 import io.varve.client.VarveClient;
 import io.varve.it.cluster.ClusterView;
+import io.varve.it.cluster.Runs;
 import io.varve.it.history.ConsumedRecord;
 import io.varve.it.history.PartitionHistory;
 import io.varve.it.load.ReadBack;
@@ -35,6 +36,7 @@ import org.awaitility.core.ConditionFactory;
 public final class ContainerRecoveryRun {
     private static final String TOPIC = "events";
     private static final String GROUP = "billing";
+    private static final int RATE = Runs.rate(1000);
     private static final List<TopicPartition> PARTITIONS = IntStream.range(0, 6)
             .mapToObj(partition -> TopicPartition.of(TOPIC, partition))
             .toList();
@@ -80,11 +82,11 @@ public final class ContainerRecoveryRun {
         try (VarveClient client = cluster.client()) {
             client.admin().createTopic(NewTopic.of(TOPIC, PARTITIONS.size(), 3)).join();
             SteadyLoad load =
-                    new SteadyLoad(client, TOPIC, PARTITIONS.size(), new SteadyLoad.Settings(2, 1000, 200), 1);
+                    new SteadyLoad(client, TOPIC, PARTITIONS.size(), new SteadyLoad.Settings(2, RATE, 200), 1);
             Thread member = new Thread(() -> consume(client), "group member");
             member.setDaemon(true);
             member.start();
-            eventually().until(() -> load.acknowledged() > 10_000 && committed.size() == PARTITIONS.size());
+            eventually().until(() -> load.acknowledged() > 10L * RATE && committed.size() == PARTITIONS.size());
             new ClusterView(client, TOPIC).awaitInSync();
             expect(load);
             if (scenario != Scenario.LOST) {
@@ -92,7 +94,7 @@ public final class ContainerRecoveryRun {
                 long before = load.acknowledged();
                 client.admin().createTopic(NewTopic.of("missed", 1, 2)).join();
                 compose.varve("varve-2", "partition", "elect-preferred", "--all");
-                eventually().until(() -> load.acknowledged() > before + 3_000);
+                eventually().until(() -> load.acknowledged() > before + 3L * RATE);
             }
             compose.run("kill", "varve-2", "varve-3");
             if (scenario == Scenario.LOST) {

@@ -14,6 +14,7 @@ import io.varve.client.VarveClient;
 import io.varve.client.VarveException;
 import io.varve.group.GroupSettings;
 import io.varve.it.cluster.ClusterView;
+import io.varve.it.cluster.Runs;
 import io.varve.it.process.ClusterProcesses;
 import io.varve.it.process.Directories;
 import io.varve.it.process.Pauses;
@@ -35,18 +36,19 @@ import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * How long groups take: a join, a clean leave, a death; 100 members on 1,000 partitions; commits of 50 groups at once; and a takeover of the coordinator with few and
- * with many groups in its log. Prints, and judges nothing. Started by {@code dev/failover-run group-figures 20}.
+ * with many groups in its log. It judges no time, and fails when a group does not settle, a commit fails, or a node logs an error.
+ * Started by {@code dev/failover-run group-figures 20}.
  */
 public final class FiguresRun {
     private static final String TOPIC = "events";
     private static final int PARTITIONS = 12;
-    private static final int WIDE_PARTITIONS = 1000;
-    private static final int CROWD = 100;
-    private static final int COMMITTERS = 50;
-    private static final int MANY_GROUPS = 10_000;
+    private static final int WIDE_PARTITIONS = Runs.SMOKE ? 20 : 1000;
+    private static final int CROWD = Runs.SMOKE ? 4 : 100;
+    private static final int COMMITTERS = Runs.SMOKE ? 5 : 50;
+    private static final int MANY_GROUPS = Runs.SMOKE ? 50 : 10_000;
     private static final int FEW = 5;
     private static final String JOINS = "joins";
-    private static final Duration COMMITTING = Duration.ofSeconds(10);
+    private static final Duration COMMITTING = Duration.ofSeconds(Runs.SMOKE ? 1 : 10);
     private static final Duration POLL = Duration.ofMillis(50);
     private static final Duration DEADLINE = Duration.ofSeconds(60);
 
@@ -62,6 +64,12 @@ public final class FiguresRun {
 
     public static void main(String[] args) throws Exception {
         Path directory = Files.createTempDirectory("varve-group-");
+        AtomicBoolean threadFailed = new AtomicBoolean();
+        Thread.setDefaultUncaughtExceptionHandler((thread, failure) -> {
+            threadFailed.set(true);
+            failure.printStackTrace();
+        });
+        boolean passed;
         try (ClusterProcesses nodes = ClusterProcesses.format(directory, 3)) {
             nodes.startAll();
             try (VarveClient client = VarveClient.builder()
@@ -70,11 +78,11 @@ public final class FiguresRun {
                     .build()) {
                 FiguresRun run = new FiguresRun(nodes, client, Integer.parseInt(args[0]));
                 new ClusterView(client, TOPIC).awaitAlive(3);
-                run.all(args.length > 1 ? args[1] : "");
+                passed = Runs.completes(() -> run.all(args.length > 1 ? args[1] : ""));
             }
+            passed &= !Runs.loggedErrors(nodes) && !threadFailed.get();
         }
-        Directories.delete(directory);
-        System.exit(0);
+        Runs.exit(directory, passed);
     }
 
     private void all(String only) throws Exception {
@@ -92,8 +100,8 @@ public final class FiguresRun {
             commits();
         }
         if (only.isEmpty() || only.equals("takeover")) {
-            takeover("takeover, 10 groups", 10);
-            takeover("takeover, 10,000 groups", MANY_GROUPS);
+            takeover(10);
+            takeover(MANY_GROUPS);
         }
     }
 
@@ -368,7 +376,7 @@ public final class FiguresRun {
 
     // ---- takeover
 
-    private void takeover(String what, int groups) throws IOException {
+    private void takeover(int groups) throws IOException {
         List<String> all = ofOneCoordinator(groups);
         all.parallelStream().forEach(group -> commit(group, 1));
         List<Long> waits = new ArrayList<>();
@@ -394,7 +402,7 @@ public final class FiguresRun {
             nodes.startAll();
             new ClusterView(client, TOPIC).awaitInSync();
         }
-        print(what + ": a commit waits", waits);
+        print("takeover, " + groups + " groups: a commit waits", waits);
     }
 
     private static void print(String what, List<Long> nanos) {

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.varve.client.Start;
 import io.varve.client.TopicPartition;
 import io.varve.it.cluster.LoadedCluster;
+import io.varve.it.cluster.Runs;
 import io.varve.it.load.SteadyLoad;
 import io.varve.it.process.Pauses;
 import java.io.IOException;
@@ -23,12 +24,13 @@ import java.util.concurrent.CompletionException;
 
 /**
  * Three nodes, 2,000 records/s, a group of members in processes of their own, and for so many minutes everything that may become of them: members join,
- * leave, are killed and hang, and the node that looks after the group is killed. Exit code 1 when a promise was broken. Started by {@code dev/group-run}.
+ * leave, are killed and hang, and the node that looks after the group is killed. Exit code 1 when a promise was broken. Started by {@code dev/failover-run group}.
  */
 public final class GroupRun {
     private static final String GROUP = "billing";
-    private static final int MEMBERS = 4;
-    private static final Duration BETWEEN = Duration.ofSeconds(5);
+    private static final int MEMBERS = Runs.SMOKE ? 2 : 4;
+    private static final SteadyLoad.Settings LOAD = new SteadyLoad.Settings(2, Runs.rate(2000), 200);
+    private static final Duration BETWEEN = Duration.ofSeconds(Runs.SMOKE ? 2 : 5);
     private static final Duration HANG = Duration.ofSeconds(20); // longer than a session
     private static final Duration DRAIN = Duration.ofSeconds(60);
     private static final int SHOWN = 20;
@@ -54,10 +56,10 @@ public final class GroupRun {
         System.out.printf("the coordinator is killed %d times, seed %d, in %s%n", kills, seed, directory);
         System.setProperty("varve.run.partitions", System.getProperty("varve.run.partitions", "12"));
         boolean kept;
-        try (LoadedCluster cluster = LoadedCluster.start(directory, new SteadyLoad.Settings(2, 2000, 200), seed)) {
+        try (LoadedCluster cluster = LoadedCluster.start(directory, LOAD, seed)) {
             kept = new GroupRun(cluster, directory, new Random(seed)).run(kills);
         }
-        System.exit(kept ? 0 : 1);
+        Runs.exit(directory, kept);
     }
 
     private boolean run(int kills) throws IOException {
@@ -137,9 +139,6 @@ public final class GroupRun {
 
     private void killCoordinator(int number) throws IOException {
         int node = coordinator();
-        if (node == 0) {
-            return;
-        }
         System.out.printf("%3d  node %d, the coordinator, is killed; members: %s%n", number, node, events);
         cluster.nodes().kill(node);
         count("coordinators killed");
@@ -150,9 +149,7 @@ public final class GroupRun {
         return await("a coordinator")
                 .atMost(DRAIN)
                 .ignoreException(CompletionException.class)
-                .until(() -> groups.describe(GROUP).join(), Objects::nonNull)
-                .listing()
-                .coordinator();
+                .until(() -> groups.describe(GROUP).join().listing().coordinator(), node -> node > 0);
     }
 
     /** Ends the load, lets the group finish, and looks at everything that was written down. */
@@ -173,6 +170,7 @@ public final class GroupRun {
                 Duration.ofMillis(100),
                 () -> watch.positions().equals(ends));
         List<String> findings = new ArrayList<>(watch.findings());
+        cluster.load().failures().forEach(failure -> findings.add("a send failed: " + failure));
         if (!watch.positions().equals(ends)) {
             findings.add("the group stands at " + watch.positions() + ", the topic ends at " + ends);
         }
@@ -203,8 +201,8 @@ public final class GroupRun {
                 "%d findings, %d errors that members saw%n",
                 findings.size(), verdict.errors().size());
         findings.stream().limit(SHOWN).forEach(System.out::println);
+        // These are no findings: the commits of a member that hung must fail.
         verdict.errors().stream().limit(SHOWN).forEach(System.out::println);
-        cluster.nodes().errorLines().stream().limit(SHOWN).forEach(System.out::println);
-        return findings.isEmpty();
+        return !Runs.loggedErrors(cluster.nodes()) && findings.isEmpty();
     }
 }
