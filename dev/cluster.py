@@ -10,6 +10,7 @@ then formats three nodes, and answers each line of its input with a line that ha
   stop [ID...]     ends them with SIGTERM, and fails if that takes more than 90 s
   freeze           suspends all with SIGSTOP
   check            fails, as every command does, if a node has exited that was neither killed nor stopped
+  errors           fails if a node has logged an error
   servers NAME     returns the addresses of the listener grpc, kafka or mqtt
 
 When its input ends, or on SIGTERM, it kills the nodes."""
@@ -224,12 +225,20 @@ class VarveCluster(Cluster):
         for node in self.processes:
             self.wait(node, lambda node=node: self.get(node, f"/health/ready{query}"))
 
+    def report_errors(self) -> None:
+        """Exits if a node has logged an error. A broken invariant stops only one replica, so no client may notice."""
+        for log in sorted(self.directory.glob("node-*/node.log")):
+            if errors := [line for line in log.read_text(errors="replace").splitlines() if " ERROR " in line]:
+                sys.exit(f"{log} has {len(errors)} errors; the first is: {errors[0]}")
+
 
 def execute(cluster: VarveCluster, command: str, *arguments: str) -> str:
     cluster.check()
     match command:
         case "check":
             pass
+        case "errors":
+            cluster.report_errors()
         case "start" | "kill":
             getattr(cluster, command)(*map(int, arguments))
         case "stop":

@@ -255,11 +255,6 @@ class Varve(VarveCluster):
     def mirror(self, *words: str, succeeds: bool | None = True, shown: bool = True) -> str:
         return self.shell(shlex.join(["varve", "mirror", *words]), succeeds=succeeds, shown=shown)
 
-    def report_errors(self) -> None:
-        logs = [(self.directory / f"node-{node}/node.log").read_text(errors="replace") for node in self.nodes]
-        errors = [line for log in logs for line in log.splitlines() if " ERROR " in line]
-        self.run.say("\n".join([f"the nodes of {self.name} logged {len(errors)} errors", *errors[:5]]))
-
 
 class MirrorMaker(Cluster):
     """MirrorMaker 2's connectors in a standalone Connect worker, whose JVM stays warm between copies."""

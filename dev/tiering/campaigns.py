@@ -95,10 +95,10 @@ def kill_nodes_and_store(run: Run, options: argparse.Namespace) -> None:
             await_uploads(run, varve, *TOPICS)
             run.say("the uploads have caught up")
 
-    await_offsets(run, varve, "end", 10 * LOCAL_KIB)
+    await_offsets(run, varve, "end", options.fill * LOCAL_KIB)
     run.say(f"{run.ask('write-stop', varve.bootstrap)} records were acknowledged during {options.kills} kills")
     await_uploads(run, varve, *TOPICS)
-    await_offsets(run, varve, "local", 8 * LOCAL_KIB)
+    await_offsets(run, varve, "local", (options.fill - 2) * LOCAL_KIB)
     for topic in TOPICS:
         verify(run, varve, topic)
     varve.shell("varve topic describe orders")

@@ -76,6 +76,7 @@ class TieredVarve(Varve):
     def wipe(self) -> None:
         """Kills the nodes and deletes their directories. Their logs move to `directory`/wiped-N.log."""
         self.kill()
+        self.report_errors()
         for node in self.nodes:
             (self.directory / f"node-{node}/node.log").rename(self.directory / f"wiped-{node}.log")
             shutil.rmtree(self.directory / f"node-{node}")
@@ -87,7 +88,7 @@ class SeaweedFS(Cluster):
     def __init__(self, run: Run) -> None:
         path = f"{os.environ['PATH']}:{Path.home()}/.cache/varve/seaweedfs/bin"
         weed = shutil.which("weed", path=path)
-        require(weed, "SeaweedFS is not installed; .ci/run shows how to get it from conda-forge")
+        require(weed, "SeaweedFS is not installed; dev/checks/tools.sh shows how to get it from conda-forge")
         home, first = run.directory / "seaweedfs", run.ports(1)
         home.mkdir()
         credentials = [{"accessKey": ACCESS_KEY, "secretKey": SECRET_KEY}]
