@@ -38,7 +38,6 @@ import net.jpountz.lz4.LZ4Factory;
  * single DIRECTORY KIB            one leader, flushed; one KiB at a time, and the answer stands for its delivery
  * paced DIRECTORY KIB PER-SECOND  one leader, flushed; a block is what has become due
  * consume DIRECTORY KIB           a file in the page cache, by sendfile, with checksum and one copy
- * loop DIRECTORY MIB BLOCK-BYTES flushed|written   no cluster: one thread writes blocks to a file; prints MiB/s
  * </pre>
  */
 final class BareCluster {
@@ -62,25 +61,7 @@ final class BareCluster {
             case "single" -> single(leader(directory, true), kib);
             case "paced" -> paced(leader(directory, true), kib, 1_000_000_000 / Long.parseLong(args[3]));
             case "consume" -> consume(directory, kib / 1024);
-            case "loop" ->
-                loop(directory, Long.parseLong(args[2]) << 20, Integer.parseInt(args[3]), args[4].equals("flushed"));
             default -> throw new IllegalArgumentException(args[0]);
-        }
-    }
-
-    private static void loop(Path directory, long bytes, int blockBytes, boolean flush) throws IOException {
-        ByteBuffer block = block(blockBytes);
-        long blocks = bytes / blockBytes;
-        try (FileChannel file = file(directory)) {
-            long began = System.nanoTime();
-            for (long i = 0; i < blocks; i++) {
-                write(file, block.clear());
-                if (flush) {
-                    file.force(false);
-                }
-            }
-            System.out.printf(
-                    Locale.ROOT, "%.1f%n", blocks * 1e9 * blockBytes / (1 << 20) / (System.nanoTime() - began));
         }
     }
 

@@ -27,7 +27,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 
 /**
- * The workloads of dev/bench/queue-backlog: {@code QueueBacklog delayed|retrying|limit RECORDS VARVE BOOTSTRAP PID PID PID}.
+ * The queue workloads of dev/bench/scale: {@code QueueBacklog delayed|retrying|limit RECORDS VARVE BOOTSTRAP PID PID PID}.
  * All records wait at the same time. Neighbours have different due times, so each is a run of its own, which is the
  * most that a record can cost. A workload fails unless every record arrives once it is due.
  */
