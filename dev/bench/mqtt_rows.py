@@ -67,7 +67,11 @@ class Trial:
         answer = process.stdout.readline().decode().strip()
         if not answer.startswith("{"):
             raise RuntimeError(answer.removeprefix("error: ") or "the load generator exited")
-        return json.loads(answer)
+        figures = json.loads(answer)
+        missing, absent = figures.get("missing", 0), figures.get("absent", 0)
+        if isinstance(self.server, Varve) and (missing or absent):
+            raise RuntimeError(f"{missing} deliveries are missing, and {absent} sessions were lost")
+        return figures
 
     def prepare(self, warmup_seconds: float) -> None:
         self.connect(self.clients)

@@ -10,6 +10,7 @@ from collections.abc import Iterable
 from pathlib import Path
 from typing import NamedTuple
 
+from peer_results import IS_SMOKE
 from peer_systems import TICK
 
 # The end of a segment stays cached, because the next append would otherwise have to read it.
@@ -84,7 +85,7 @@ def thread_shares(before: dict[int, Cpu], after: dict[int, Cpu], names: dict[int
 def await_quiet(timeout: float) -> None:
     """Waits until less than half a core is busy, so that a run does not pay for the previous one."""
     deadline = time.monotonic() + timeout
-    while time.monotonic() < deadline:
+    while not IS_SMOKE and time.monotonic() < deadline:
         before = busy_seconds()
         time.sleep(0.2)
         if busy_seconds() - before < 0.1:

@@ -3,11 +3,15 @@
 
 import contextlib
 import json
+import os
 import signal
 import sys
 import time
 from collections.abc import Iterator
 from typing import TextIO
+
+# dev/checks/smoke-bench sets this. The figures then mean nothing, so the machine is not prepared for them.
+IS_SMOKE = bool(os.environ.get("VARVE_BENCH_SMOKE"))
 
 
 def say(text: str) -> None:

@@ -3,6 +3,7 @@
 
 import functools
 import json
+import math
 from collections.abc import Callable, Iterable
 from typing import Protocol
 
@@ -16,7 +17,6 @@ NODE_WARM_UP_SECONDS = 45
 WARM_UP_RECORDS, RECORDS = 1_000_000, 2_000_000
 # The input of the row `streams`: large batches, so that writing it takes little time.
 INPUT = {
-    "records": WARM_UP_RECORDS + RECORDS,
     "warmup": 0,
     "size": 100,
     "keys": 100_000,
@@ -29,6 +29,7 @@ INPUT = {
 class Bench(Protocol):
     clients: list[KafkaClient]
     directory: str
+    scale: float
 
     def topic(self, client: KafkaClient, row: dict[str, int]) -> str: ...
     def put(self, row: str, client: str, number: int, figures: dict[str, float]) -> None: ...
@@ -53,26 +54,28 @@ def check_and_delete(client: KafkaClient, topic: str, records: float) -> None:
 
 
 def commit(bench: Bench, name: str, numbers: Iterable[int], seconds: int) -> None:
+    times = [math.ceil(each * bench.scale) for each in (WARM_UP_SECONDS, seconds)]
     for number in numbers:
         for client in bench.clients:
             topic = bench.topic(client, {})
-            result = generate(bench, client, "commit", [topic, PRODUCERS[name], WARM_UP_SECONDS, seconds])
+            result = generate(bench, client, "commit", [topic, PRODUCERS[name], *times])
             check_and_delete(client, topic, result["records"])
-            figures = {figure: result[figure] for figure in ("per_second", "p50", "p99")}
+            figures = {figure: result[figure] for figure in ("per_second", "p50", "p99") if figure in result}
             figures["per_transaction"] = 1000 * result["node_seconds"] / result["transactions"]
             bench.put(name, client.label, number, figures)
 
 
 def copy(bench: Bench, numbers: Iterable[int]) -> None:
+    counts = [math.ceil(each * bench.scale) for each in (WARM_UP_RECORDS, RECORDS)]
     inputs = {}
     for client in bench.clients:
         inputs[client] = bench.topic(client, {})
         # Kafka's client writes every input, so that all copies read batches of the same size.
-        KafkaClient.produce(client, inputs[client], INPUT)
+        KafkaClient.produce(client, inputs[client], INPUT | {"records": sum(counts)})
     for number in numbers:
         for client in bench.clients:
             output = bench.topic(client, {})
-            arguments = [inputs[client], output, WARM_UP_RECORDS, RECORDS, f"{bench.directory}/streams"]
+            arguments = [inputs[client], output, *counts, f"{bench.directory}/streams"]
             result = generate(bench, client, "copy", arguments)
             check_and_delete(client, output, result["records"])
             nodes = result["node_seconds"] / (result["records"] * INPUT["size"] / 1e9)

@@ -10,7 +10,7 @@ import fcntl
 import mmap
 import os
 
-from peer_results import say
+from peer_results import IS_SMOKE, say
 
 BLOCK_BYTES = 2 << 20
 PIPE_BYTES = 1 << 20  # the most that an unprivileged process may have in one pipe
@@ -26,6 +26,8 @@ def free_bytes() -> int:
 def warm_memory() -> contextlib.ExitStack:
     """Touches the free memory, and frees all but one page of each block. The effect ends when the result is closed."""
     pipes = contextlib.ExitStack()
+    if IS_SMOKE:
+        return pipes
     region_bytes = PIPE_BYTES // mmap.PAGESIZE * BLOCK_BYTES
     regions = max(0, min(MAX_PIPES, (free_bytes() - UNTOUCHED_BYTES) // region_bytes))
     say(f"touching {regions * region_bytes >> 20} MiB of free memory")

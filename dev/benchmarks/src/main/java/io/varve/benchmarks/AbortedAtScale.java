@@ -38,7 +38,7 @@ import java.util.function.BiConsumer;
 /**
  * Measures one partition with many aborted transactions (T18): its heap, the time until it leads again, and the time of a fetch. The partition runs on
  * real files, without a network or a coordinator. Each transaction has one record of 100 bytes and its own producer epoch, as Kafka 4 clients write
- * them. See {@code dev/bench/aborted}.
+ * them. See {@code dev/bench/scale}.
  */
 public final class AbortedAtScale {
     private static final LogId LOG = new LogId(new UUID(3, 3), 0);
@@ -157,6 +157,9 @@ public final class AbortedAtScale {
                 nanos[i] = System.nanoTime() - began;
                 aborted += listed;
             }
+        }
+        if (isolation == ReadIsolation.COMMITTED && aborted == 0) {
+            throw new IllegalStateException("no fetch with read_committed listed an aborted transaction");
         }
         Arrays.sort(nanos);
         String what = "  fetch of up to 1 MiB, read_" + isolation.name().toLowerCase(Locale.ROOT);

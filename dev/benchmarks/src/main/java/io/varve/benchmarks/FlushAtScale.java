@@ -15,6 +15,7 @@ import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Many logs, each with one batch on its way to the disk all the time: how many become durable, how long each waits, and what it costs. The arguments are
@@ -28,6 +29,7 @@ public final class FlushAtScale {
     private final long[] waits = new long[SAMPLES];
     private final AtomicInteger waitCount = new AtomicInteger();
     private volatile boolean ending; // volatile: read by I/O threads
+    private volatile @Nullable LogException failure;
 
     private FlushAtScale() {}
 
@@ -77,7 +79,7 @@ public final class FlushAtScale {
 
         @Override
         public void onFailure(LogException cause, long writtenEndOffset, long flushedEndOffset) {
-            throw new IllegalStateException(cause);
+            failure = cause;
         }
     }
 
@@ -97,6 +99,9 @@ public final class FlushAtScale {
             long began = System.nanoTime();
             waitCount.set(0);
             TimeUnit.SECONDS.sleep(seconds);
+            if (failure != null) {
+                throw new IllegalStateException("a log has failed", failure);
+            }
             double elapsed = (System.nanoTime() - began) / 1e9;
             long batches = acknowledged.sum() - batchesBefore;
             double cpuSeconds = (cpuNanos() - cpuBefore) / 1e9;

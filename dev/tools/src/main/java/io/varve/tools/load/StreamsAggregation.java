@@ -35,6 +35,7 @@ final class StreamsAggregation {
     private static final String BATCH_BYTES = "262144";
     private static final int VALUE_BYTES = 100;
     private static final long STALL_MILLIS = 30_000;
+    private static final long POLL_MILLIS = 100;
 
     private final AtomicLong processed = new AtomicLong();
     private final CountDownLatch running = new CountDownLatch(1);
@@ -117,12 +118,15 @@ final class StreamsAggregation {
             }
             writer.flush();
         }
-        for (long before = -1; processed.get() < records; Thread.sleep(STALL_MILLIS)) {
+        for (long before = -1; processed.get() < records; ) {
             if (processed.get() == before) {
                 throw new IllegalStateException(
                         "Kafka Streams has stalled after " + before + " of " + records + " records");
             }
             before = processed.get();
+            for (long waited = 0; waited < STALL_MILLIS && processed.get() < records; waited += POLL_MILLIS) {
+                Thread.sleep(POLL_MILLIS);
+            }
         }
         return Map.of("records", records);
     }
