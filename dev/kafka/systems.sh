@@ -26,7 +26,7 @@ certify_kafka() {
   cat "$work/kafka.key" "$work/kafka.crt" > "$work/kafka.pem"
 }
 
-start_kafka() {
+start_kafka() { # NAME=VALUE...: further settings
   local listener=listener.name.sasl_ssl module=org.apache.kafka.common.security
   servers=localhost:$((port + 500)) secure_servers=localhost:$((port + 502)) ca=$work/kafka-ca.crt
   password=p$(openssl rand -hex 16)
@@ -37,7 +37,7 @@ start_kafka() {
     ssl.keystore.type=PEM "ssl.keystore.location=$work/kafka.pem" sasl.enabled.mechanisms=PLAIN,SCRAM-SHA-256,SCRAM-SHA-512 \
     "$listener.plain.sasl.jaas.config=$module.plain.PlainLoginModule required user_admin=\"$password\";" \
     "$listener.scram-sha-"{256,512}".sasl.jaas.config=$module.scram.ScramLoginModule required;" \
-    auto.create.topics.enable=true offsets.topic.num.partitions=1 > "$work/kafka.log" 2>&1 &
+    auto.create.topics.enable=true offsets.topic.num.partitions=1 "$@" > "$work/kafka.log" 2>&1 &
   kafka_pid=$!
   if ! soon 300 kafka_has_started_or_failed || ! kafka_is_running; then
     failed=1
