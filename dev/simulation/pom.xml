@@ -15,8 +15,6 @@
   <properties>
     <!-- Thousands of virtual seconds pass in a test: it needs the optimizing compiler, and no stack trace per buffer. -->
     <test.jvm.args>-Xmx512m -XX:MaxDirectMemorySize=256m -XX:+UseSerialGC -Dvarve.chunk.poison=true ${test.jvm.access}</test.jvm.args>
-    <varve.simulation.seeds>100</varve.simulation.seeds>
-    <varve.simulation.seconds>60</varve.simulation.seconds>
   </properties>
 
   <dependencies>
@@ -162,18 +160,4 @@
       <scope>test</scope>
     </dependency>
   </dependencies>
-
-  <build>
-    <plugins>
-      <plugin>
-        <artifactId>maven-surefire-plugin</artifactId>
-        <configuration>
-          <systemPropertyVariables>
-            <varve.simulation.seeds>${varve.simulation.seeds}</varve.simulation.seeds>
-            <varve.simulation.seconds>${varve.simulation.seconds}</varve.simulation.seconds>
-          </systemPropertyVariables>
-        </configuration>
-      </plugin>
-    </plugins>
-  </build>
 </project>

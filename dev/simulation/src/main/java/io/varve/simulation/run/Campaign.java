@@ -12,7 +12,7 @@ import java.util.function.Consumer;
 import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
-/** Many seeds, one after the other, until one fails. Every 50th runs twice, and must do the same both times. */
+/** Many seeds, one after the other, until one fails. The first and every 50th run twice, and must do the same both times. */
 final class Campaign {
     private static final int TWICE_EVERY = 50;
 
@@ -51,7 +51,7 @@ final class Campaign {
         AtomicLong next = new AtomicLong(first);
         List<Thread> workers = new ArrayList<>();
         for (int i = 0; i < threads; i++) {
-            Thread worker = new Thread(() -> work(next, first + count, done), "seeds-" + i);
+            Thread worker = new Thread(() -> work(next, first, first + count, done), "seeds-" + i);
             workers.add(worker);
             worker.start();
         }
@@ -61,11 +61,11 @@ final class Campaign {
         return failed.get();
     }
 
-    private void work(AtomicLong next, long end, Consumer<Tally> done) {
+    private void work(AtomicLong next, long first, long end, Consumer<Tally> done) {
         long seed = next.getAndIncrement();
         while (seed < end && (onFailure != null || failed.get() == null)) {
             FaultPlan plan = FaultPlanner.plan(seed, shapes.apply(seed));
-            SeedResult result = runOne(plan);
+            SeedResult result = seed == first || seed % TWICE_EVERY == 0 ? runTwice(plan) : guarded(plan);
             tally.add(result.stats());
             SeedResult.Failure failure = result.failure();
             if (failure != null) {
@@ -80,9 +80,9 @@ final class Campaign {
         }
     }
 
-    private SeedResult runOne(FaultPlan plan) {
+    private SeedResult runTwice(FaultPlan plan) {
         SeedResult once = guarded(plan);
-        if (!once.isOk() || plan.seed() % TWICE_EVERY != 0) {
+        if (!once.isOk()) {
             return once;
         }
         SeedResult twice = guarded(plan);

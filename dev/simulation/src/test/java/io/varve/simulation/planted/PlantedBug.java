@@ -12,6 +12,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -71,16 +73,24 @@ record PlantedBug(String name, Finder finder, List<UnifiedDiffFile> changes) {
                         .getFiles());
     }
 
-    /** Compiles copies of what it changes. First on the class path, these classes stand in for those of the code as it is. */
-    void plant(Path classes) throws IOException, PatchFailedException {
-        List<JavaFileObject> sources = new ArrayList<>();
+    /** Returns the patched text of each file that the bug changes. */
+    Map<Path, String> patchedSources() throws IOException, PatchFailedException {
+        Map<Path, String> sources = new TreeMap<>();
         for (UnifiedDiffFile change : changes) {
             Path file = REPOSITORY.resolve(change.getToFile());
-            String text = String.join("\n", change.getPatch().applyFuzzy(Files.readAllLines(file), 1));
-            sources.add(new SimpleJavaFileObject(file.toUri(), JavaFileObject.Kind.SOURCE) {
+            sources.put(file, String.join("\n", change.getPatch().applyFuzzy(Files.readAllLines(file), 1)));
+        }
+        return sources;
+    }
+
+    /** Compiles the patched sources. First on the class path, these classes replace the original ones. */
+    void plant(Path classes) throws IOException, PatchFailedException {
+        List<JavaFileObject> sources = new ArrayList<>();
+        for (Map.Entry<Path, String> source : patchedSources().entrySet()) {
+            sources.add(new SimpleJavaFileObject(source.getKey().toUri(), JavaFileObject.Kind.SOURCE) {
                 @Override
                 public CharSequence getCharContent(boolean ignoreEncodingErrors) {
-                    return text;
+                    return source.getValue();
                 }
             });
         }

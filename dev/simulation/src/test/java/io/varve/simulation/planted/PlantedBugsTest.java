@@ -5,14 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.github.difflib.patch.PatchFailedException;
 import java.io.IOException;
-import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** That somebody notices them takes minutes, and is {@code dev/planted-bugs}' business. */
+/** Only applies the patches. {@code dev/planted-bugs} compiles them, and proves that each bug is detected. */
 @Tag("slow")
 class PlantedBugsTest {
     static List<PlantedBug> bugs() throws IOException {
@@ -21,12 +21,18 @@ class PlantedBugsTest {
 
     @ParameterizedTest
     @MethodSource("bugs")
-    void shouldStillFitTheCodeAndNameWhoNotices(PlantedBug bug, @TempDir Path classes)
-            throws IOException, PatchFailedException {
-        bug.plant(classes);
-        assertThat(classes).isNotEmptyDirectory();
-        if (bug.finder() instanceof PlantedBug.Finder.Schedule schedule) {
-            assertThat(OneSchedule.exists(schedule.test())).as(schedule.test()).isTrue();
+    void shouldApplyToTheSources(PlantedBug bug) throws IOException, PatchFailedException {
+        assertThat(bug.patchedSources()).isNotEmpty();
+    }
+
+    @Test
+    void shouldNameOnlyTestsThatExist() throws IOException {
+        List<String> tests = new ArrayList<>();
+        for (PlantedBug bug : bugs()) {
+            if (bug.finder() instanceof PlantedBug.Finder.Schedule schedule) {
+                tests.add(schedule.test());
+            }
         }
+        assertThat(OneSchedule.existing(tests)).containsAll(tests).doesNotHaveDuplicates();
     }
 }

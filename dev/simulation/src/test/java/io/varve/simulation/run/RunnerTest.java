@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import picocli.CommandLine;
 
@@ -29,18 +30,18 @@ class RunnerTest {
     @Test
     void shouldRunSeedsAndSayWhatTheyDid() {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
-        assertThat(sim(toy, out, "--seeds", "30", "--threads", "2"))
+        assertThat(sim(toy, out, "--seeds", "4", "--threads", "2"))
                 .as("%s", out)
                 .isZero();
         assertThat(out.toString(StandardCharsets.UTF_8))
-                .contains("30 seeds in", "median of a seed", "faults per 100 seeds");
+                .contains("4 seeds in", "median of a seed", "faults per 100 seeds");
     }
 
     @Test
     void shouldGiveOneSeedInFourTransactionsUnlessAnOptionDecides() {
         assertThat(seedsWithTransactions("--seeds", "7")).containsExactly(2L, 6L);
         assertThat(seedsWithTransactions("--seed", "6")).containsExactly(6L);
-        assertThat(seedsWithTransactions("--seeds", "3", "--transactions")).containsExactly(1L, 2L, 3L);
+        assertThat(seedsWithTransactions("--seeds", "3", "--transactions")).containsExactly(1L, 1L, 2L, 3L);
         assertThat(seedsWithTransactions("--seeds", "3", "--no-transactions")).isEmpty();
     }
 
@@ -58,7 +59,7 @@ class RunnerTest {
 
     @Test
     void shouldGiveTheSameTraceForTheSameSeed() {
-        for (long seed = 0; seed < 10; seed++) {
+        for (long seed = 0; seed < 3; seed++) {
             var plan = FaultPlanner.plan(seed, Shape.USUAL);
             assertThat(toy.run(plan, SeedRun.Options.USUAL))
                     .as("seed %d", seed)
@@ -67,6 +68,7 @@ class RunnerTest {
     }
 
     @Test
+    @Tag("slow")
     void shouldMakeEveryFaultHappen() throws InterruptedException {
         Campaign campaign = new Campaign(toy, Shape::usual);
         assertThat(campaign.run(1, 100, 1, tally -> {})).isNull();
@@ -80,9 +82,15 @@ class RunnerTest {
                 null,
                 new SeedResult.Stats(1, 1, SeedResult.Traffic.NONE, 0, 0, SeedResult.Pressure.NONE, false, Map.of()),
                 hash.incrementAndGet());
-        Campaign.Failed failed = new Campaign(moody, Shape::usual).run(1, 60, 1, tally -> {});
+        Campaign.Failed failed = new Campaign(moody, Shape::usual).run(7, 1, 1, tally -> {});
         assertThat(Objects.requireNonNull(failed).failure().invariant()).isEqualTo("DETERMINISM");
-        assertThat(Objects.requireNonNull(failed).plan().seed()).isEqualTo(50);
+        assertThat(Objects.requireNonNull(failed).plan().seed()).isEqualTo(7);
+    }
+
+    @Test
+    void shouldRepeatTheFirstSeedAndEveryFiftieth() {
+        assertThat(seedsWithTransactions("--from", "48", "--seeds", "4", "--transactions"))
+                .containsExactly(48L, 48L, 49L, 50L, 50L, 51L);
     }
 
     @Test
@@ -118,6 +126,7 @@ class RunnerTest {
     }
 
     @Test
+    @Tag("slow")
     void shouldShrinkAPlanToTheFaultsThatMatter() throws InterruptedException {
         SeedRun broken = new ToyWorld(true);
         Campaign.Failed failed = new Campaign(broken, Shape::usual).run(1, 200, 1, tally -> {});

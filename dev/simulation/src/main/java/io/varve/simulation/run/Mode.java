@@ -1,0 +1,27 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.simulation.run;
+
+import io.varve.simulation.engine.Shape;
+
+/** The kinds of campaigns. */
+enum Mode {
+    DEFAULT,
+    TRANSACTIONS,
+    QUEUES,
+    MQTT,
+    HEALING,
+    MIRRORING,
+    TIERING;
+
+    Shape shape(long seed) {
+        return switch (this) {
+            case DEFAULT -> Shape.usual(seed);
+            case TRANSACTIONS -> Shape.usual(seed).withTransactions(true);
+            case QUEUES -> Shape.usual(seed).withQueues(true);
+            case MQTT -> Shape.MQTT;
+            case HEALING -> Shape.HEALING;
+            case MIRRORING -> Shape.MIRRORING;
+            case TIERING -> Shape.TIERING;
+        };
+    }
+}
