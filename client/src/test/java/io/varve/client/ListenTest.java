@@ -9,6 +9,7 @@ import io.varve.client.errors.InvalidGroupIdException;
 import io.varve.proto.v1.ErrorReason;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -37,6 +38,13 @@ class ListenTest extends GroupFixture {
         producer.flush();
     }
 
+    /** Whether a subscription has dropped the queued records of a revoked partition and waits for its listener. */
+    private static boolean isRevocationWaiting() {
+        return Thread.getAllStackTraces().values().stream()
+                .flatMap(Arrays::stream)
+                .anyMatch(frame -> frame.getMethodName().equals("awaitListeners"));
+    }
+
     private void awaitCommitted(TopicPartition partition, long offset) {
         await().untilAsserted(
                         () -> assertThat(coordinator.committed("g", partition)).isEqualTo(offset));
@@ -57,7 +65,7 @@ class ListenTest extends GroupFixture {
                         SOON.orderedBy(Order.KEY))) {
             awaitCommitted(T0, 1_000);
             awaitCommitted(T1, 10);
-            assertThat(s.stats()).isEqualTo(new SubscriptionStats(1_010, 0, 0, 0, 0));
+            await().untilAsserted(() -> assertThat(s.stats()).isEqualTo(new SubscriptionStats(1_010, 0, 0, 0, 0)));
         }
         assertThat(byKey).hasSize(10);
         assertThat(byKey.get("0k3"))
@@ -82,7 +90,7 @@ class ListenTest extends GroupFixture {
                         SOON.orderedBy(Order.NONE))) {
             await().until(() -> others.get() == 4);
             awaitCommitted(T0, 1);
-            assertThat(s.stats().inFlight()).isEqualTo(1);
+            await().untilAsserted(() -> assertThat(s.stats().inFlight()).isEqualTo(1));
             assertThat(s.drain(Duration.ofMillis(20))).isFalse();
             second.countDown();
             awaitCommitted(T0, 5);
@@ -133,7 +141,7 @@ class ListenTest extends GroupFixture {
                         SOON.onError(retry))) {
             awaitCommitted(T1, 2);
             assertThat(seen).containsExactly("bad", "bad", "bad", "good");
-            assertThat(s.stats()).isEqualTo(new SubscriptionStats(1, 2, 1, 0, 0));
+            await().untilAsserted(() -> assertThat(s.stats()).isEqualTo(new SubscriptionStats(1, 2, 1, 0, 0)));
         }
         try (Consumer<String, String> letters = consumer().build()) {
             letters.assign(List.of(TopicPartition.of("t.dlq", 0)));
@@ -183,7 +191,7 @@ class ListenTest extends GroupFixture {
                         r -> {},
                         SOON.onError(Retry.exponential(5, Duration.ofMinutes(1)).thenSkip()))) {
             awaitCommitted(T0, 3);
-            assertThat(s.stats()).isEqualTo(new SubscriptionStats(2, 0, 0, 1, 0));
+            await().untilAsserted(() -> assertThat(s.stats()).isEqualTo(new SubscriptionStats(2, 0, 0, 1, 0)));
         }
     }
 
@@ -239,7 +247,7 @@ class ListenTest extends GroupFixture {
                         SOON)) {
             await().until(() -> begun.getCount() == 0);
             try (Subscription second = consumer().listen("t", r -> seen.add("second " + r.value()), SOON)) {
-                await().until(() -> coordinator.members("g").size() == 2);
+                await().until(() -> coordinator.members("g").size() == 2 && isRevocationWaiting());
                 assertThat(seen).isEmpty();
                 finish.countDown();
                 awaitCommitted(T1, 3);

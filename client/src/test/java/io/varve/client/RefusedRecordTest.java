@@ -85,7 +85,8 @@ class RefusedRecordTest extends NodeFixture {
             assertThat(p.sendSync(later.deliverAt(Instant.ofEpochMilli(77))).offset())
                     .isZero();
             node.cluster.allowDelays(topic);
-            await().untilAsserted(() -> assertThat(p.sendSync(later).offset()).isOne());
+            await().ignoreException(InvalidRecordException.class)
+                    .untilAsserted(() -> assertThat(p.sendSync(later).offset()).isOne());
         }
         assertThat(later.deliverAt(Instant.ofEpochMilli(77)).headers())
                 .containsExactly(Header.of("varve.deliver.at", "77"));
@@ -128,7 +129,8 @@ class RefusedRecordTest extends NodeFixture {
             }
             p.sendSync(ProducerRecord.of("t", "", "an empty key is one"));
             node.cluster.compact("t", false);
-            await().untilAsserted(() -> p.sendSync(ProducerRecord.of("t", "v")));
+            await().ignoreException(InvalidRecordException.class)
+                    .untilAsserted(() -> p.sendSync(ProducerRecord.of("t", "v")));
             node.cluster.compact("t", true);
             await().untilAsserted(() -> assertThatThrownBy(() -> p.sendSync(ProducerRecord.of("t", "v")))
                     .isInstanceOf(InvalidRecordException.class));

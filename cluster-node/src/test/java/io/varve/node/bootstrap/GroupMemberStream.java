@@ -51,8 +51,8 @@ final class GroupMemberStream implements StreamObserver<SessionResponse> {
                 return;
             }
             owned = heartbeat.getAssignment();
+            beat(); // A test that sees the assignment may leave at once, and the stream is not thread-safe.
         }
-        beat();
     }
 
     void beat() {

@@ -87,14 +87,14 @@ class MetadataStreamTest {
             });
             await().until(() -> stream.image().index() == 2);
             both(3);
-            await().until(() -> stream.image().index() == 3);
+            await().until(() -> stream.image().index() == 3 && heard.contains("delta 3"));
             assertThat(SnapshotCodec.crc(stream.image())).isEqualTo(SnapshotCodec.crc(first.image()));
             assertThat(heard.get(heard.size() - 1)).isEqualTo("delta 3");
 
             firstListener.close();
             second.controller(2, 4);
 
-            await().until(() -> stream.image().index() == 4);
+            await().until(() -> stream.image().index() == 4 && heard.contains("delta 4"));
             assertThat(heard.get(heard.size() - 1)).isEqualTo("delta 4");
         }
     }

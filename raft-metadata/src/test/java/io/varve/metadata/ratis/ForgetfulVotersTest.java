@@ -158,6 +158,9 @@ class ForgetfulVotersTest {
             group.start(victim);
             group.voter(group.leader()).create("more");
             group.awaitTopicEverywhere("more");
+            // A follower can apply an entry before the leader has its acknowledgement, so another round follows.
+            group.voter(group.leader()).create("newest");
+            group.awaitTopicEverywhere("newest");
             group.kill(victim);
             Files.move(root, directory.resolve("newer"));
             Files.move(directory.resolve("image"), root);

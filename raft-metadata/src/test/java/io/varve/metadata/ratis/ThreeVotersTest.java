@@ -123,7 +123,7 @@ class ThreeVotersTest {
         voters.add(back);
         await().atMost(Duration.ofSeconds(20))
                 .until(() -> back.quorum.image().topic("more").isPresent());
-        assertThat(back.resets.get()).isGreaterThan(1);
+        await().untilAsserted(() -> assertThat(back.resets.get()).isGreaterThan(1));
         whoeverLeads(voter -> voter.create("most"));
         await().atMost(Duration.ofSeconds(20))
                 .until(() -> back.quorum.image().topic("most").isPresent());

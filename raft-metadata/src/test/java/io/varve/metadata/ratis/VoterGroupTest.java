@@ -251,6 +251,8 @@ class VoterGroupTest {
             group.voter(group.leader()).create("orders");
             group.awaitTopicEverywhere("orders");
             int victim = group.followers().get(0);
+            long applied = group.voter(victim).quorum.image().index();
+            await().atMost(LIMIT).until(() -> hasEntryAfter(group.settings(victim), applied));
             group.kill(victim);
             tearLastEntry(group.settings(victim));
             group.voter(group.leader()).create("meanwhile");
@@ -266,6 +268,16 @@ class VoterGroupTest {
                     .until(() -> group.running.values().stream()
                             .allMatch(v -> v.quorum.image().index() >= index && !v.fatal.isDone()));
         }
+    }
+
+    private static boolean hasEntryAfter(RaftSettings settings, long index) throws IOException {
+        for (var file : files(settings, "current", "log_inprogress_\\d+")) {
+            long first = Long.parseLong(file.getFileName().toString().replace("log_inprogress_", ""));
+            if (new SegmentScan(file, first, RatisProperties.MAX_ENTRY_BYTES).nextIndex() > index + 1) {
+                return true;
+            }
+        }
+        return false;
     }
 
     /** A byte of the entry behind the last command: only says how far the log was committed. */
