@@ -30,6 +30,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -38,6 +39,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Imports from a mock registry, in which {@code a/b c} refers to {@code money}, and both are soft-deleted. */
 @Timeout(60)
+@Tag("slow")
 class SchemaImportTest {
     private static final SchemaVersion MONEY =
             version("money", 9, Schema.newBuilder().setText("m"));

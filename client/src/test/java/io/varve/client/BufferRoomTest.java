@@ -21,6 +21,7 @@ import org.junit.jupiter.api.Timeout;
 
 /** What a send does when the buffer memory is taken. */
 @Timeout(50)
+@Tag("slow")
 class BufferRoomTest extends NodeFixture {
     private static final ProducerRecord<String, String> RECORD = ProducerRecord.of("t", "x".repeat(100));
 
@@ -181,7 +182,6 @@ class BufferRoomTest extends NodeFixture {
     }
 
     @Test
-    @Tag("slow")
     void shouldEndTheWaitOfAThreadThatIsInterruptedAndLeaveItsFlag() throws Exception {
         node.createTopic("t", 1);
         node.onProduce(b -> Fault.DISK_FULL);

@@ -33,6 +33,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -405,6 +406,7 @@ class ConsumerTest extends NodeFixture {
     }
 
     @Test
+    @Tag("slow")
     void shouldReadWithMoreConsumersThanANodeTakesCallsOnOneConnection() {
         fill(0, 1, 1);
         List<Consumer<String, String>> consumers =

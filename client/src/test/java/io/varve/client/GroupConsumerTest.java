@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -173,6 +174,7 @@ class GroupConsumerTest extends GroupFixture {
     }
 
     @Test
+    @Tag("slow")
     void shouldReadOnWhileCommitsOfWhatWentAwayAreHeldUp() {
         send(0, "a");
         send(1, "b");
@@ -311,6 +313,7 @@ class GroupConsumerTest extends GroupFixture {
     }
 
     @Test
+    @Tag("slow")
     void shouldRepeatAnAutomaticCommitThatFailedThoughNothingMoves() {
         send(0, "a");
         try (Consumer<String, String> c = consumer().autoCommit(true).build()) {

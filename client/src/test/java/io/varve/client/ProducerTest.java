@@ -24,6 +24,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -88,6 +89,7 @@ class ProducerTest extends NodeFixture {
     }
 
     @Test
+    @Tag("slow")
     void shouldStoreOnceAndInOrderWhateverTheNodeDoes() {
         node.createTopic("t", 4);
         long seed = 42;

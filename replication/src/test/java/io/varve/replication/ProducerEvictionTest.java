@@ -23,6 +23,7 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -56,6 +57,7 @@ class ProducerEvictionTest implements LoopClock {
     }
 
     @Test
+    @Tag("slow")
     void shouldReplayMoreProducersThanFitAndKeepTheNewest() throws InterruptedException {
         int producers = 20_000;
         ReplicaHouse crashing = house();

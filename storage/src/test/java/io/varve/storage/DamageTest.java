@@ -18,6 +18,7 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -155,6 +156,7 @@ class DamageTest extends LogFixture {
     }
 
     @Test
+    @Tag("slow")
     void shouldAnswerTheSameWhateverIsLeftOfTheIndexes() throws Exception {
         List<Path> indexes = new ArrayList<>(filesNamed("index"));
         assertThat(indexes).hasSizeGreaterThanOrEqualTo(4); // the last segment's entries are still in memory

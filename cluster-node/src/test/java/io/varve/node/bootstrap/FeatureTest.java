@@ -11,11 +11,13 @@ import io.varve.proto.v1.ReadRequest;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 @Timeout(120)
+@Tag("slow")
 class FeatureTest {
     private TallyFeature tally;
     private FeatureContext context;

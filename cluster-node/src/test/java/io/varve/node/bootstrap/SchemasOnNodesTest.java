@@ -8,6 +8,7 @@ import io.varve.proto.v1.RegisterSchemaRequest;
 import io.varve.proto.v1.Schema;
 import io.varve.proto.v1.SchemaServiceGrpc;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -15,6 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The schema registry on three nodes in one process. */
 @Timeout(180)
+@Tag("slow")
 class SchemasOnNodesTest {
     @AutoClose
     private final VoterCluster cluster = new VoterCluster();

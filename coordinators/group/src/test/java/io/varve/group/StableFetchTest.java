@@ -8,6 +8,7 @@ import io.varve.proto.v1.ErrorReason;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -46,6 +47,7 @@ class StableFetchTest extends OffsetsFixture {
     /** An offset that stayed pending would keep every consumer from starting its partition. */
     @ParameterizedTest(name = "seed {0}")
     @ValueSource(longs = {1, 2, 3})
+    @Tag("slow")
     void shouldBecomeStableAfterAnyOrderOfWritesRollbacksAndLoads(long seed) {
         Random random = new Random(seed);
         for (int step = 1; step <= 300; step++) {

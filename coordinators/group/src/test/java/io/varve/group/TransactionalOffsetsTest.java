@@ -21,6 +21,7 @@ import org.apache.kafka.common.message.TxnOffsetCommitRequestData.TxnOffsetCommi
 import org.apache.kafka.common.message.TxnOffsetCommitRequestData.TxnOffsetCommitRequestTopic;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Offsets in transactions (T10 to T12, T14, T21, T22). */
@@ -86,6 +87,7 @@ class TransactionalOffsetsTest extends OffsetsFixture {
     }
 
     @Test
+    @Tag("slow")
     void shouldAskAgainIfTheProducerOfThatMarkerHasBeenForgotten() {
         var commit = commit(PRODUCER, 0, 10);
         for (int i = 0; i < 5000; i++) {
@@ -233,6 +235,7 @@ class TransactionalOffsetsTest extends OffsetsFixture {
     }
 
     @Test
+    @Tag("slow")
     void shouldNotGiveARecreatedTopicTheOffsetsOfItsPredecessor() {
         open(PRODUCER, 0, 10);
         end(PRODUCER, 1, true);

@@ -6,10 +6,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Devices change nodes while frames are lost, appends fail, leaders move and nodes crash. {@code -Dmqtt.seeds} sets the number of seeds. */
+@Tag("slow")
 class FaultsTest {
     static IntStream seeds() {
         return IntStream.rangeClosed(1, Integer.getInteger("mqtt.seeds", 10));

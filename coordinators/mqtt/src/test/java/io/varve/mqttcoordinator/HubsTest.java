@@ -11,6 +11,7 @@ import io.varve.mqttcoordinator.route.Route;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -86,6 +87,7 @@ class HubsTest {
     }
 
     @Test
+    @Tag("slow")
     void shouldKeepTwelveHundredSubscriptionsThroughAFailover() {
         List<String> names = IntStream.range(0, 1200)
                 .mapToObj(i -> "zigbee2mqtt/living room/device " + i + "/availability")

@@ -11,11 +11,13 @@ import io.varve.proto.coordinator.v1.MqttRecord;
 import io.varve.record.LogRecord;
 import java.util.List;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A session has more subscriptions than fit into one record, or into one batch. */
+@Tag("slow")
 class SubscriptionPagesTest {
     private final TestCluster cluster = new TestCluster(1);
     private final TestDevice publisher = new TestDevice(cluster, "publisher").connectTo(0);

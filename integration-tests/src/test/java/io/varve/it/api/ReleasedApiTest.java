@@ -14,12 +14,14 @@ import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Programs that were written against the released client and test kit still compile and link. The file holds the API of the latest release. When a release is
  * cut, {@code -Dupdate-released-api} adds what is new to it.
  */
+@Tag("slow")
 public class ReleasedApiTest {
     private static final Path RELEASED = Path.of("src/test/resources/released-api.txt");
 

@@ -15,10 +15,12 @@ import java.util.TreeSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import picocli.CommandLine.Model.CommandSpec;
 
 /** Generates the command reference from the annotations of the commands. */
+@Tag("slow")
 class CliReferenceTest {
     private static final String INTRODUCTION = """
             # Command reference

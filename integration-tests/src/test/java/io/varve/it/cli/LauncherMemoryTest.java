@@ -10,6 +10,7 @@ import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -18,6 +19,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The memory that the launcher gives a node. Its {@code java} prints its options, and its {@code cat} reads an invented machine's files. */
+@Tag("slow")
 class LauncherMemoryTest {
     private static final Path LAUNCHER =
             Path.of("../distribution/src/main/dist/bin/varve").toAbsolutePath();

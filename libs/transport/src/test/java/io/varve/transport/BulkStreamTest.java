@@ -34,6 +34,7 @@ import java.util.UUID;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.zip.CRC32C;
 import org.awaitility.core.ConditionTimeoutException;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -172,6 +173,7 @@ class BulkStreamTest {
     }
 
     @Test
+    @Tag("slow")
     void shouldLeaveNothingOpenWhenTheClientCancelsMidStream() throws Exception {
         for (int seed = 0; seed < 40; seed++) {
             Random random = new Random(seed);

@@ -16,6 +16,7 @@ import org.apache.kafka.common.quota.ClientQuotaEntity;
 import org.apache.kafka.common.quota.ClientQuotaFilter;
 import org.apache.kafka.common.quota.ClientQuotaFilterComponent;
 import org.apache.kafka.common.requests.AbstractResponse;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -95,6 +96,7 @@ class ClientQuotasTest {
     }
 
     @Test
+    @Tag("slow")
     void shouldLetAnOldVersionRunIntoDebtButNotEscapeOnANewConnection() throws Exception {
         set(TEST_CLIENT, "controller_mutation_rate", 0.01);
 

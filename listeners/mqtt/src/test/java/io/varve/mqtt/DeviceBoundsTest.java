@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -94,6 +95,7 @@ class DeviceBoundsTest {
     @CsvSource(
             quoteCharacter = '"',
             value = {"32['a' 0001], 64", "30['a'], 3000", "62[0001], 64", "82[0001 'a' 00], 1", "A2[0001 'a'], 1"})
+    @Tag("slow")
     void shouldStopReadingWhileRequestsAreUnanswered(String packet, int most) {
         TestClient client = node.connect(CONNECT_3);
         node.session().hold(true);

@@ -28,9 +28,11 @@ import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.ListGroupsResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.utils.ByteUtils;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** X25: no response can exhaust the heap, escape as an exception or leave memory claimed. */
+@Tag("slow")
 class SourceLimitsTest extends SourceFixture {
     private static final int SEEDS = Integer.getInteger("mirror.fuzz.seeds", 200);
     private static final List<ApiKeys> FUZZED = List.of(

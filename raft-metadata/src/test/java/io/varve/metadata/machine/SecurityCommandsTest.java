@@ -34,6 +34,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Random;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class SecurityCommandsTest {
@@ -176,6 +177,7 @@ class SecurityCommandsTest {
     }
 
     @Test
+    @Tag("slow")
     void shouldArriveAtTheSameBytesThroughASnapshotAtAnyPoint() throws Exception {
         for (int seed = 0; seed < SEEDS; seed++) {
             var random = new Random(seed);

@@ -19,12 +19,14 @@ import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.statemachine.impl.BaseStateMachine;
 import org.apache.ratis.util.ProtoUtils;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A leader whose stream broke sends again, with what has come since, while its follower still writes the first request. */
 @Timeout(120)
+@Tag("slow")
 class OverlappingAppendsTest {
     private static final long TERM = 1_000;
     private static final int ROUNDS = 50;

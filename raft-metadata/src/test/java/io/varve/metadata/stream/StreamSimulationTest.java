@@ -4,9 +4,11 @@ package io.varve.metadata.stream;
 import static io.varve.metadata.stream.StreamWorld.MS;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Followers of lagging, restarting voters over streams that lose and disorder, from many seeds. */
+@Tag("slow")
 class StreamSimulationTest {
 
     private static final int SEEDS = 60;

@@ -25,8 +25,10 @@ import java.util.Random;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("slow")
 class JsonSchemaFuzzTest {
     private static final int SEEDS = Integer.getInteger("schemas.fuzz.seeds", 200);
     private static final SchemaRegistry ORACLE = SchemaRegistry.withDefaultDialect(SpecificationVersion.DRAFT_7);

@@ -19,10 +19,12 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The port over real partitions and the real coordinators of groups and queues. */
+@Tag("slow")
 class BrokerBackupPortTest {
     private static final NamedPartition ORDERS = new NamedPartition(TestDataPlane.NAME, 0);
 

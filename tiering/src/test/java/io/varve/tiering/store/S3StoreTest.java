@@ -98,6 +98,7 @@ class S3StoreTest {
     }
 
     @Test
+    @Tag("slow")
     void shouldNotRepeatAFailedRequest() {
         refuse(503, "SlowDown");
 

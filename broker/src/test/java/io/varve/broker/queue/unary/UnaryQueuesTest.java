@@ -46,6 +46,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.ToLongFunction;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -285,6 +286,7 @@ class UnaryQueuesTest {
     }
 
     @Test
+    @Tag("slow")
     void shouldNotWaitForASilentLeaderOnceItIsReplaced() throws Exception {
         append(TestBatch.of(1, 10));
         var accept = AcknowledgeRequest.newBuilder()

@@ -211,6 +211,7 @@ class ProduceStreamTest extends DataServerFixture {
     }
 
     @Test
+    @Tag("slow")
     void shouldShareTheNodesBudgetAmongStreams() {
         setup.produceBudgetBytes = 1 << 20;
         start();

@@ -28,6 +28,7 @@ import java.util.Collections;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -286,6 +287,7 @@ class RecordServiceTest {
 
     /** Behind a batch that takes long to decode comes one that takes no time, and both are delivered at once. */
     @Test
+    @Tag("slow")
     void shouldBeginAtTheOffsetThatWasAskedForWhicheverDeliveryIsDecodedFirst() {
 
         stub.append(appendOf("v")

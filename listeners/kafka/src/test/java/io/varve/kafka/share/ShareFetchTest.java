@@ -45,6 +45,7 @@ import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.Record;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -329,6 +330,7 @@ class ShareFetchTest {
     }
 
     @Test
+    @Tag("slow")
     void shouldRefuseASessionAboveTheLimitUntilAnotherIsClosed() throws IOException {
         for (int i = 0; i < ShareSessions.SESSIONS_MAX; i++) {
             var opening = first.fetch().setMemberId("m" + i).setShareSessionEpoch(0);
@@ -342,6 +344,7 @@ class ShareFetchTest {
     }
 
     @Test
+    @Tag("slow")
     void shouldRefuseASessionWhileTheOthersHaveTooManyPartitions() throws IOException {
         for (int i = 0; i < ShareSessions.PARTITIONS_MAX / ShareRequestParser.PARTITIONS_MAX; i++) {
             assertThat(first.error(largest().setMemberId("m" + i))).isEqualTo(Errors.NONE);
