@@ -39,7 +39,9 @@ class CheckTest(unittest.TestCase):
     def job(self, name: str, command: str = "true", **keys: object) -> None:
         smoke = f"echo {name} >> {self.outside}/ran; {command}"
         keys = {"about": name, "smoke": smoke, "minutes": [1], "paths": [name]} | keys
-        self.write(f"dev/checks/{name}.toml", f"[{name}]\n" + "".join(f"{k}={json.dumps(v)}\n" for k, v in keys.items()))
+        self.write(
+            f"dev/checks/{name}.toml", f"[{name}]\n" + "".join(f"{k}={json.dumps(v)}\n" for k, v in keys.items())
+        )
         self.commit()
 
     def start(self, *arguments: str, program: str = "dev/check") -> subprocess.Popen[bytes]:
