@@ -85,6 +85,9 @@ public final class FakeNode implements AutoCloseable {
     public volatile int producesSeen;
     public volatile int addsSeen;
 
+    /** The past epoch in which the node still answers subscriptions as the leader; 0 for none. */
+    public volatile int deposedEpoch;
+
     /** Node 1, alone. */
     public static FakeNode start() {
         return start(0);
@@ -190,6 +193,14 @@ public final class FakeNode implements AutoCloseable {
     public void lag() {
         synchronized (cluster) {
             lagging = cluster.metadata();
+        }
+    }
+
+    /** Ends {@link #lag}. */
+    public void catchUp() {
+        synchronized (cluster) {
+            lagging = null;
+            metadataChanged();
         }
     }
 

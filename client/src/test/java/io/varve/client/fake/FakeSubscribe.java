@@ -71,7 +71,12 @@ final class FakeSubscribe implements StreamObserver<SubscribeRequest> {
             send(add.getSubscription(), log, redirect, new byte[0]);
             return;
         }
-        if (log.leader != node.id && log.follower != node.id) {
+        int epoch = node.deposedEpoch == 0 ? log.leaderEpoch : node.deposedEpoch;
+        if (add.getCurrentLeaderEpoch() > epoch) {
+            end(add.getSubscription(), ErrorReason.ERROR_REASON_UNKNOWN_LEADER_EPOCH, "the epoch is " + epoch);
+            return;
+        }
+        if (node.deposedEpoch == 0 && log.leader != node.id && log.follower != node.id) {
             send(add.getSubscription(), log, node.cluster.notLeader(topic, add.getPartition()), new byte[0]);
             return;
         }
@@ -81,7 +86,7 @@ final class FakeSubscribe implements StreamObserver<SubscribeRequest> {
             send(add.getSubscription(), log, missing, new byte[0]);
             return;
         }
-        long end = log.endOfEpoch(add.getLastReadEpoch());
+        long end = log.endOfEpoch(Math.min(epoch, add.getLastReadEpoch()));
         if (end < add.getOffset()) {
             Error truncated =
                     ErrorReasons.error(ErrorReason.ERROR_REASON_LOG_TRUNCATED, "epoch ends at " + end).toBuilder()

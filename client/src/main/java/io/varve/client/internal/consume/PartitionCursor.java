@@ -42,6 +42,9 @@ final class PartitionCursor {
     /** Of the last record before {@link #fetchOffset}; 0 for none. What the next node is asked to confirm (P32). */
     int lastFetchedEpoch;
 
+    /** Unlike {@link #lastFetchedEpoch}, it outlasts skipped batches. */
+    KnownEpoch knownEpoch = new KnownEpoch(0);
+
     /** Of which topic the positions are: one of the same name may come after it. Null before the first subscription. */
     @Nullable
     ByteString topicId;
@@ -105,11 +108,17 @@ final class PartitionCursor {
     }
 
     void resolved(long offset) {
+        resolved(offset, 0);
+    }
+
+    /** @param leaderEpoch of the record before the offset; 0 for none */
+    void resolved(long offset, int leaderEpoch) {
         unresolved = null;
         position = offset;
         fetchOffset = offset;
-        lastReadEpoch = 0;
-        lastFetchedEpoch = 0;
+        lastReadEpoch = leaderEpoch;
+        lastFetchedEpoch = leaderEpoch;
+        knownEpoch = new KnownEpoch(leaderEpoch);
     }
 
     /** There is news of who leads: pauses of earlier failures count no longer. */

@@ -82,9 +82,7 @@ final class PositionFinder {
         OffsetAndMetadata position = found.get(cursor.partition);
         cursor.askGroup = false;
         if (position != null) {
-            cursor.resolved(position.offset());
-            cursor.lastReadEpoch = position.leaderEpoch();
-            cursor.lastFetchedEpoch = position.leaderEpoch();
+            cursor.resolved(position.offset(), position.leaderEpoch());
         }
     }
 

@@ -41,6 +41,9 @@ import org.slf4j.LoggerFactory;
 final class Subscriptions implements SubscribeCall.Events, Cluster.News {
     private static final Logger log = LoggerFactory.getLogger(Subscriptions.class);
 
+    /** How long a leader may refuse a position's epoch before it counts as foreign: about twice the default lease. */
+    private static final long EPOCH_WAIT_NANOS = 5_000_000_000L;
+
     private final ClientContext context;
     private final ConsumerSettings settings;
     private final PositionFinder positions;
@@ -221,6 +224,7 @@ final class Subscriptions implements SubscribeCall.Events, Cluster.News {
             }
         }
         if (message.error() == null) {
+            cursor.knownEpoch.accepted();
             cursor.skipTo(message.nextOffset());
         }
     }
@@ -268,6 +272,9 @@ final class Subscriptions implements SubscribeCall.Events, Cluster.News {
                 newStorageError = Optional.of(error.message());
                 log.warn("{}; the consumer keeps retrying", error.message());
             }
+            if (error.reason().equals("UNKNOWN_LEADER_EPOCH")) {
+                epochRefused(cursor, node, now);
+            }
             context.cluster().learnFrom(error);
             int leader = leader(cursor);
             if (leader != 0 && leader != node) {
@@ -277,6 +284,16 @@ final class Subscriptions implements SubscribeCall.Events, Cluster.News {
             }
         } else {
             cursor.fail(error, false);
+        }
+    }
+
+    /** P32: this node's metadata may be stale, so the refresh asks the other nodes first. */
+    private void epochRefused(PartitionCursor cursor, int node, long now) {
+        long timeoutNanos = context.settings().requestTimeout().toNanos();
+        cursor.knownEpoch.refused(now, Math.min(EPOCH_WAIT_NANOS, timeoutNanos / 2));
+        NodeAddress address = context.cluster().address(node);
+        if (address != null) {
+            context.cluster().silent(address);
         }
     }
 
@@ -383,7 +400,7 @@ final class Subscriptions implements SubscribeCall.Events, Cluster.News {
                         .setPartition(cursor.partition.partition())
                         .setOffset(cursor.fetchOffset)
                         .setLastReadEpoch(cursor.lastFetchedEpoch)
-                        .setCurrentLeaderEpoch(partition.getLeaderEpoch())
+                        .setCurrentLeaderEpoch(cursor.knownEpoch.choose(partition.getLeaderEpoch())) // P32
                         .setIsolation(
                                 settings.readsCommitted()
                                         ? Isolation.ISOLATION_READ_COMMITTED
