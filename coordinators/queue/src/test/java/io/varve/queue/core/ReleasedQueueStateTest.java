@@ -13,15 +13,13 @@ import java.util.Base64;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
-/** The stored state has 40 records, of which one becomes due every 100 ms. After 300 ms, offsets 0 and 2 were accepted, and offset 1 was released. */
+/** Each stored state has 40 records, of which one becomes due every 100 ms. */
 class ReleasedQueueStateTest extends CoreFixture {
 
+    /** After 300 ms, offsets 0 and 2 were accepted, and offset 1 was released. */
     @Test
-    void shouldResumeTheDelayedRecordsOfTheLastReleaseAndExtendTheirPageWithABitmap() throws IOException {
-        mode = new QueueSettings.Mode(false, true, false, false);
-        start();
-        queue.appendDelayed(LongStream.rangeClosed(1, 40).map(n -> 100 * n).toArray());
-        loadState();
+    void shouldResumeTheDelayedRecordsOfVersionOneAndExtendTheirPageWithABitmap() throws IOException {
+        loadState("state-a360af65.txt");
 
         var worker = failOver();
         assertThat(worker.takeFor(550)).containsExactly(1L, 3L, 4L);
@@ -32,8 +30,23 @@ class ReleasedQueueStateTest extends CoreFixture {
                 .isEqualTo(LongStream.range(5, 40).boxed().toList());
     }
 
-    private void loadState() throws IOException {
-        for (String line : Files.readAllLines(Path.of("src/test/resources/state-a360af65.txt"))) {
+    /** After 550 ms, offsets 0 and 2 to 4 were accepted, which the bitmap records, and offset 1 was released. */
+    @Test
+    void shouldDeliverNoRecordThatABitmapOfVersionTwoMarksAsDone() throws IOException {
+        loadState("state-72f723fc.txt");
+        assertThat(queue.pages).containsOnlyKeys(-1L, 0L);
+
+        var worker = failOver();
+        assertThat(worker.takeFor(650)).containsExactly(1L, 5L);
+        assertThat(worker.takeFor(4_000))
+                .isEqualTo(LongStream.range(6, 40).boxed().toList());
+    }
+
+    private void loadState(String file) throws IOException {
+        mode = new QueueSettings.Mode(false, true, false, false);
+        start();
+        queue.appendDelayed(LongStream.rangeClosed(1, 40).map(n -> 100 * n).toArray());
+        for (String line : Files.readAllLines(Path.of("src/test/resources", file))) {
             if (!line.startsWith("#")) {
                 StateRecord record = StateRecord.decode(0, field(line, 0), field(line, 1));
                 if (record instanceof StateRecord.Page page) {
