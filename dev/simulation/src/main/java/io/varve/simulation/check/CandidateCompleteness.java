@@ -47,7 +47,7 @@ final class CandidateCompleteness extends Invariant {
         if (partition.isHeldBy(replica.log)
                 || partition.deleted
                 || partition.committed.endOffset()
-                        <= partition.resetOffset // O5: each candidate would find it in the bucket.
+                        <= partition.resetOffset() // O5: each candidate would find it in the bucket.
                 || replica.awaitsRecovery
                 || !partition.isMember(replica.node)
                 || !evidence.isCurrent(replica.node)) {

@@ -62,12 +62,22 @@ public final class Checker implements WorldEvents, ClientEvents {
 
     /** Whether acknowledged records of a {@code written} partition were given up, as they may be. */
     public boolean forgave() {
-        return evidence.partitions().stream().anyMatch(PartitionTruth::wasForgiven);
+        return evidence.partitions().stream().anyMatch(one -> !one.losses().isEmpty());
     }
 
     /** Batches of which a producer was told that they are stored. */
     public long acknowledgedBatches() {
         return evidence.ledger.acknowledged();
+    }
+
+    /** Returns how much the log checks have checked and exempted. */
+    public Map<String, Long> logCounts() {
+        return evidence.logCounts();
+    }
+
+    /** Whether the partition is exempt from liveness, because its only complete copy is damaged (P34). */
+    public boolean hasOnlyDamagedCopy(LogId id) {
+        return liveness.hasOnlyDamagedCopy(evidence.partition(id));
     }
 
     /** Returns how often each kind of event of transactions occurred. */
@@ -96,6 +106,7 @@ public final class Checker implements WorldEvents, ClientEvents {
     /** The last look, at everything and every file. */
     public void finish() {
         invariants.forEach(i -> i.full(EVERYTHING));
+        liveness.countExemptions();
         queues.finish();
     }
 
@@ -122,9 +133,7 @@ public final class Checker implements WorldEvents, ClientEvents {
     @Override
     public void truncated(int node, LogId id, long newEndOffset) {
         ReplicaMirror replica = evidence.replica(node, id);
-        for (Invariant i : invariants) {
-            i.truncating(replica, newEndOffset);
-        }
+        invariants.forEach(i -> i.truncating(replica, newEndOffset));
         replica.cutTo(newEndOffset);
     }
 
@@ -187,14 +196,10 @@ public final class Checker implements WorldEvents, ClientEvents {
             replica.unreportedLossOffset = before.baseAt(same);
         }
         if (durable && same < before.size()) {
-            for (Invariant i : invariants) {
-                i.shortened(replica, before, same);
-            }
+            invariants.forEach(i -> i.shortened(replica, before, same));
         }
         replica.endsAt(replica.log.endOffset());
-        for (Invariant i : invariants) {
-            i.recovered(replica, found);
-        }
+        invariants.forEach(i -> i.recovered(replica, found));
     }
 
     @Override
@@ -206,9 +211,7 @@ public final class Checker implements WorldEvents, ClientEvents {
     public void removed(int node, LogId id) {
         ReplicaMirror replica = evidence.replica(node, id);
         replica.removed();
-        for (Invariant i : invariants) {
-            i.removed(replica);
-        }
+        invariants.forEach(i -> i.removed(replica));
     }
 
     /** A log that the process makes anew is one that it found nothing of. */
@@ -276,9 +279,7 @@ public final class Checker implements WorldEvents, ClientEvents {
                 partition.deletedAtIndex = now.index();
             }
         }
-        for (Invariant i : invariants) {
-            i.committed(now);
-        }
+        invariants.forEach(i -> i.committed(now));
         evidence.queues.imageCommitted(now);
     }
 
@@ -303,9 +304,7 @@ public final class Checker implements WorldEvents, ClientEvents {
         for (ReplicaMirror replica : partition.replicas.values()) {
             replica.leftAfterLoss |= !partition.isMember(replica.node);
         }
-        for (Invariant i : invariants) {
-            i.changed(partition, now);
-        }
+        invariants.forEach(i -> i.changed(partition, now));
     }
 
     private void forgive(PartitionTruth partition) {
@@ -336,9 +335,7 @@ public final class Checker implements WorldEvents, ClientEvents {
 
     @Override
     public void latestServed(int node, LogId id, int leaderEpoch, long offset) {
-        for (Invariant i : invariants) {
-            i.latestServed(evidence.partition(id), node, leaderEpoch, offset);
-        }
+        invariants.forEach(i -> i.latestServed(evidence.partition(id), node, leaderEpoch, offset));
     }
 
     @Override
@@ -381,9 +378,7 @@ public final class Checker implements WorldEvents, ClientEvents {
         replica.seeEnds(view);
         if (view.isLeading() && view.leaderEpoch() > replica.ledEpoch) {
             replica.ledEpoch = view.leaderEpoch();
-            for (Invariant i : invariants) {
-                i.elected(replica, view);
-            }
+            invariants.forEach(i -> i.elected(replica, view));
         }
         // Who led may have committed something just now, whatever has become of its log or its role since.
         boolean leads = view.isLeading() || (replica.wasLeading && view.leaderEpoch() == replica.leaderEpoch);
@@ -438,9 +433,7 @@ public final class Checker implements WorldEvents, ClientEvents {
     public void stepped() {
         steps++;
         if (steps % FULL_EVERY == 0) {
-            for (Invariant i : invariants) {
-                i.full(steps / FULL_EVERY);
-            }
+            invariants.forEach(i -> i.full(steps / FULL_EVERY));
         }
     }
 
@@ -464,9 +457,7 @@ public final class Checker implements WorldEvents, ClientEvents {
         Ledger.Values values =
                 evidence.ledger.told(producer, firstValue, definite ? Ledger.Told.REFUSED : Ledger.Told.UNKNOWN);
         if (values != null && definite) {
-            for (Invariant i : invariants) {
-                i.refused(values, topic, partition);
-            }
+            invariants.forEach(i -> i.refused(values, topic, partition));
         }
     }
 

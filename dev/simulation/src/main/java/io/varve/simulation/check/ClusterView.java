@@ -22,6 +22,11 @@ public interface ClusterView {
         return false;
     }
 
+    /** Whether the node runs, and a flipped bit keeps it from reading a batch of this log. */
+    default boolean isDamaged(int node, LogId id) {
+        return false;
+    }
+
     default long wallMillis(int node) {
         return 0;
     }

@@ -9,6 +9,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /** Everything that the invariants share. */
@@ -22,6 +23,7 @@ final class Evidence {
     final UserLogs userLogs = new UserLogs(this);
     private final Map<LogId, PartitionTruth> partitions = new LinkedHashMap<>();
     private final List<Violation> violations = new ArrayList<>();
+    private final Map<String, Long> logCounts = new TreeMap<>();
 
     Evidence(ClusterView cluster) {
         this.cluster = cluster;
@@ -52,6 +54,17 @@ final class Evidence {
         MetadataImage image = cluster.committed();
         long epoch = cluster.brokerEpoch(node);
         return epoch >= 0 && image.broker(node).map(b -> b.epoch() == epoch).orElse(false);
+    }
+
+    /** Adds to a counter of the log checks. */
+    void count(String what, long amount) {
+        logCounts.merge(what, amount, Long::sum);
+    }
+
+    Map<String, Long> logCounts() {
+        Map<String, Long> all = new TreeMap<>(logCounts);
+        partitions().forEach(one -> one.losses().forEach(loss -> all.merge("permitted losses", 1L, Long::sum)));
+        return all;
     }
 
     void report(String invariant, @Nullable LogId id, String text) {

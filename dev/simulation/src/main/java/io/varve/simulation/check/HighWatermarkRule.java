@@ -21,7 +21,7 @@ final class HighWatermarkRule extends Invariant {
     void advanced(ReplicaMirror leader, ReplicaView view, int fromIndex) {
         PartitionTruth partition = leader.partition;
         long highWatermark = view.highWatermark();
-        if (!view.isLeading() || highWatermark <= partition.resetOffset) { // O5: those records are in the bucket.
+        if (!view.isLeading() || highWatermark <= partition.resetOffset()) { // O5: those records are in the bucket.
             return;
         }
         if (partition.uncleanEpoch() == view.leaderEpoch() && highWatermark <= leader.highWatermark) {

@@ -3,24 +3,28 @@ package io.varve.simulation.check;
 
 import io.varve.storage.LogId;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.Map;
-import java.util.Set;
+import java.util.Objects;
 
 /**
- * What an idempotent producer sent is committed in the order of its sequences, without a gap, and no record
- * twice.
+ * What an idempotent producer sent is committed in the order of its sequences, without a gap, and no record twice. A
+ * reset to the remote end forgets the batches below it (O5), so a producer may then begin at sequence 0 and repeat them.
  */
 final class Idempotence extends Invariant {
-    private record Place(LogId id, long producer) {}
-
-    private static final class Progress {
-        short epoch = -1;
-        int nextSequence;
+    private record Progress(int epoch, int nextSequence, long lastOffset) {
+        static final Progress NONE = new Progress(-1, 0, -1);
     }
 
-    private final Map<Place, Progress> progress = new HashMap<>();
-    private final Map<Place, Set<Long>> values = new HashMap<>();
+    private record Values(int producer, long firstValue) {}
+
+    /** What the first committed batches of one partition contain. */
+    private static final class Prefix {
+        final Map<Long, Progress> byProducerId = new HashMap<>();
+        final Map<Values, Long> offsets = new HashMap<>();
+        int batches;
+    }
+
+    private final Map<LogId, Prefix> prefixes = new HashMap<>();
 
     Idempotence(Evidence evidence) {
         super("I16", evidence);
@@ -28,40 +32,41 @@ final class Idempotence extends Invariant {
 
     @Override
     void advanced(ReplicaMirror leader, ReplicaView view, int fromIndex) {
-        for (int i = fromIndex; i < leader.partition.committed.size(); i++) {
-            add(leader.partition, leader.partition.committed.at(i));
+        PartitionTruth partition = leader.partition;
+        Prefix prefix = prefixes.computeIfAbsent(partition.id, id -> new Prefix());
+        for (; prefix.batches < partition.committed.size(); prefix.batches++) {
+            BatchSeen batch = partition.committed.at(prefix.batches);
+            Ledger.Sent sent = evidence.ledger.batch(batch.batchId());
+            if (sent != null && sent.sending().isIdempotent()) {
+                Sending sending = sent.sending();
+                if (prefix.batches >= fromIndex) { // The others were checked when they were first committed.
+                    check(partition, prefix, batch, sending);
+                }
+                int next = (sending.baseSequence() + sending.count()) & Integer.MAX_VALUE;
+                prefix.byProducerId.put(
+                        sending.producerId(), new Progress(sending.producerEpoch(), next, batch.baseOffset()));
+                prefix.offsets.put(new Values(sending.producer(), sending.firstValue()), batch.baseOffset());
+            }
         }
     }
 
     @Override
     void forgiven(PartitionTruth partition) {
-        progress.keySet().removeIf(place -> place.id().equals(partition.id));
-        values.keySet().removeIf(place -> place.id().equals(partition.id));
-        for (int i = 0; i < partition.committed.size(); i++) {
-            add(partition, partition.committed.at(i));
-        }
+        prefixes.remove(partition.id);
     }
 
-    private void add(PartitionTruth partition, BatchSeen batch) {
-        Ledger.Sent sent = evidence.ledger.batch(batch.batchId());
-        if (sent == null || !sent.sending().isIdempotent() || partition.resetOffset > 0) {
-            return; // A reset to the remote end forgets all producers (O5).
-        }
-        Sending sending = sent.sending();
-        Progress now = progress.computeIfAbsent(new Place(partition.id, sending.producerId()), place -> new Progress());
-        boolean next = sending.producerEpoch() == now.epoch
-                ? sending.baseSequence() == now.nextSequence
-                : sending.producerEpoch() > now.epoch && sending.baseSequence() == 0;
-        if (!next) {
+    private void check(PartitionTruth partition, Prefix prefix, BatchSeen batch, Sending sending) {
+        long forgottenBelow = Objects.requireNonNull(partition.resets.floor(batch.baseOffset()));
+        Progress last = prefix.byProducerId.getOrDefault(sending.producerId(), Progress.NONE);
+        boolean continues = sending.producerEpoch() == last.epoch && sending.baseSequence() == last.nextSequence;
+        boolean mayBegin = sending.producerEpoch() > last.epoch || last.lastOffset < forgottenBelow;
+        if (!continues && !(mayBegin && sending.baseSequence() == 0)) {
             fail(
                     partition.id,
-                    sending + " is committed at " + batch + "; expected was sequence " + now.nextSequence + " of epoch "
-                            + now.epoch);
+                    sending + " is committed at " + batch + "; expected was sequence " + last.nextSequence
+                            + " of epoch " + last.epoch);
         }
-        now.epoch = sending.producerEpoch();
-        now.nextSequence = (sending.baseSequence() + sending.count()) & Integer.MAX_VALUE;
-        if (!values.computeIfAbsent(new Place(partition.id, sending.producer()), place -> new HashSet<>())
-                .add(sending.firstValue())) {
+        if (prefix.offsets.getOrDefault(new Values(sending.producer(), sending.firstValue()), -1L) >= forgottenBelow) {
             fail(partition.id, "the records of " + sending + " are committed twice, again at " + batch);
         }
     }

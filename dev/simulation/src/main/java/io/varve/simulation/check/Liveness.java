@@ -35,7 +35,7 @@ final class Liveness {
             leftovers(partition, p.replicas(), "its replicas are " + p.replicas(), missing);
             if (!p.hasLeader()) {
                 missing.add(new Violation("L1", partition.id, "nobody leads: " + p));
-            } else {
+            } else if (!hasOnlyDamagedCopy(partition)) {
                 inSync(partition, p, image, missing);
                 equalLogs(partition, p, missing);
                 settled(partition, p, image, missing);
@@ -55,6 +55,23 @@ final class Liveness {
             missing.add(new Violation("L4", null, unfinished + " batches were sent and neither stored nor failed"));
         }
         return missing;
+    }
+
+    /** P34: an unclean election has left only one replica in sync, and no follower can copy past damage in its log. */
+    boolean hasOnlyDamagedCopy(PartitionTruth partition) {
+        PartitionImage p = partition.image;
+        return p != null
+                && partition.uncleanEpoch() > 0
+                && p.isr().equals(List.of(p.leader()))
+                && evidence.cluster.isDamaged(p.leader(), partition.id);
+    }
+
+    void countExemptions() {
+        for (PartitionTruth partition : evidence.partitions()) {
+            if (!partition.deleted) {
+                evidence.count("partition recoveries " + (hasOnlyDamagedCopy(partition) ? "exempted" : "checked"), 1);
+            }
+        }
     }
 
     /** Whether every partition has a leader, and all its replicas in the ISR. */

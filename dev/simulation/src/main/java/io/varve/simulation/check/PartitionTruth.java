@@ -7,10 +7,15 @@ import io.varve.storage.Durability;
 import io.varve.storage.LogId;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableSet;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -48,8 +53,8 @@ final class PartitionTruth {
     /** Up to where a leader ever dropped records. */
     long decidedStart;
 
-    /** The highest remote end to which a leader has reset its log, with an empty producer state (O5); 0 if none has. */
-    long resetOffset;
+    /** The remote ends to which leaders have reset their logs (O5), and 0. A producer state was empty at each. */
+    final NavigableSet<Long> resets = new TreeSet<>(Set.of(0L));
 
     /** Whether its replicas really compact it, which only those of an observed log do. */
     boolean isCompacted;
@@ -65,6 +70,9 @@ final class PartitionTruth {
     /** From which offset on members have lost what they had acknowledged, by node, until they are in sync again. */
     private final Map<Integer, Long> lost = new TreeMap<>();
 
+    /** The nodes of {@link #lost} whose loss an unclean election has already accounted for. */
+    private final Set<Integer> accounted = new HashSet<>();
+
     private final Map<Integer, Integer> arrivals = new TreeMap<>();
     private final Map<Integer, Integer> departedAt = new TreeMap<>();
 
@@ -74,8 +82,7 @@ final class PartitionTruth {
     /** Records from here on are forgiven if an unclean election says so. */
     private long exemptFrom = NEVER;
 
-    /** The lowest offset that was ever forgiven. */
-    private long forgivenFrom = NEVER;
+    private final List<Loss> losses = new ArrayList<>();
 
     /** The newest unclean election, 0 for none. */
     private int uncleanEpoch;
@@ -127,6 +134,11 @@ final class PartitionTruth {
         return isMember(node) || (image != null && image.lastKnownElr().contains(node));
     }
 
+    /** The highest of {@link #resets}. */
+    long resetOffset() {
+        return resets.last();
+    }
+
     int uncleanEpoch() {
         return uncleanEpoch;
     }
@@ -150,6 +162,7 @@ final class PartitionTruth {
     void memberLost(int node, long fromOffset) {
         if (image == null || image.replicas().contains(node)) {
             lost.merge(node, fromOffset, Math::min);
+            accounted.remove(node);
             recount();
         }
     }
@@ -243,6 +256,8 @@ final class PartitionTruth {
         }
         if (now.isr().size() >= min) {
             promised = min;
+            // Enough replicas have the elected log, so what the others lost before the election permits nothing more.
+            lost.keySet().removeIf(node -> accounted.contains(node) && !isMember(node));
         }
         recount();
     }
@@ -263,6 +278,7 @@ final class PartitionTruth {
             lost.clear();
         }
         String wrong = givenUp(kept);
+        accounted.addAll(lost.keySet());
         if (image != null) {
             promise(image);
         }
@@ -287,7 +303,7 @@ final class PartitionTruth {
         int same = chosen.commonWith(committed);
         long from = committed.baseAt(same);
         // Records below a reset are in the bucket, from which the new leader gets them again (O5).
-        String wrong = Math.max(from, resetOffset) >= exemptFrom || committed.endOffset() <= resetOffset
+        String wrong = Math.max(from, resetOffset()) >= exemptFrom || committed.endOffset() <= resetOffset()
                 ? null
                 : difference(chosen) + "; "
                         + (exemptFrom == NEVER ? "nothing" : "nothing below " + exemptFrom)
@@ -297,18 +313,35 @@ final class PartitionTruth {
     }
 
     void giveUpFrom(long offset) {
-        forgivenFrom = Math.min(forgivenFrom, offset);
+        List<BatchSeen> batches = new ArrayList<>();
+        for (int i = committed.countBelow(offset); i < committed.size(); i++) {
+            batches.add(committed.at(i));
+        }
+        losses.add(new Loss(offset, committed.endOffset(), uncleanEpoch, batches));
         committed.cutTo(offset);
     }
 
-    /** Whether records at this offset of epochs before the newest unclean election were given up at some time. */
+    /** Returns the permitted losses, oldest first. */
+    List<Loss> losses() {
+        return losses;
+    }
+
+    Stream<BatchSeen> lostBatches() {
+        return losses.stream().flatMap(loss -> loss.batches().stream());
+    }
+
+    boolean wasLost(long batchId) {
+        return lostBatches().anyMatch(batch -> batch.batchId() == batchId);
+    }
+
+    /** Whether one permitted loss covers both this offset and this epoch. */
     boolean wasForgiven(long offset, int leaderEpoch) {
-        return offset >= forgivenFrom && leaderEpoch < uncleanEpoch;
+        return losses.stream().anyMatch(loss -> loss.covers(offset, leaderEpoch));
     }
 
     /** Whether anything of this partition was ever given up. */
     boolean wasForgiven() {
-        return forgivenFrom != NEVER;
+        return !losses.isEmpty();
     }
 
     /** How many must be in sync, in that partition epoch. */

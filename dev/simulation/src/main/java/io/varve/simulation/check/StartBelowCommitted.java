@@ -19,8 +19,8 @@ final class StartBelowCommitted extends Invariant {
                     "node " + replica.node + ": the log begins at " + start + ", leaders dropped only what is below "
                             + partition.decidedStart);
         } else if (start > partition.committed.endOffset()
-                && start > partition.resetOffset
-                && !partition.wasForgiven()) {
+                && start > partition.resetOffset()
+                && !partition.wasForgiven(start - 1, replica.log.lastEpoch())) {
             fail(
                     partition.id,
                     "node " + replica.node + ": the log begins at " + start + ", committed is only what is below "

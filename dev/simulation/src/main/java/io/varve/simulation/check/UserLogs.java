@@ -82,7 +82,7 @@ public final class UserLogs extends Invariant {
 
     /** The remote records are committed again, unless another replica was elected meanwhile, which has yet to find them. */
     private void reset(int node, PartitionTruth partition, MirrorLog past) {
-        partition.resetOffset = Math.max(partition.resetOffset, past.endOffset());
+        partition.resets.add(past.endOffset());
         partition.decidedStart = Math.max(partition.decidedStart, past.endOffset());
         if (partition.isMember(node)) {
             if (!partition.isHeldBy(past)) { // The observer has checked that a marker was lost.

@@ -37,8 +37,8 @@ final class LocalLog {
     /** The highest log start that a leader has chosen. */
     long startOffset;
 
-    /** Whether an unclean election has given up committed batches. */
-    boolean wasCut;
+    /** The highest end offset that a permitted loss has given up. */
+    private long lostEndOffset;
 
     /** Whether a demotion has completed, after which only a link may append. */
     boolean isSealed;
@@ -56,6 +56,11 @@ final class LocalLog {
 
     long endOffset() {
         return batches.isEmpty() ? 0 : batches.get(batches.size() - 1).endOffset();
+    }
+
+    /** Returns the end of the offsets that are committed, or were until a permitted loss. */
+    long highestEndOffset() {
+        return Math.max(endOffset(), lostEndOffset);
     }
 
     Period periodOf(int leaderEpoch) {
@@ -89,7 +94,7 @@ final class LocalLog {
     void cutTo(long endOffset) {
         List<Batch> kept =
                 batches.stream().filter(batch -> batch.endOffset() <= endOffset).toList();
-        wasCut |= kept.size() < batches.size();
+        lostEndOffset = highestEndOffset();
         batches.clear();
         open.clear();
         aborted.clear();

@@ -349,7 +349,7 @@ public final class MirrorChecks implements UserLogs.Observer {
         LocalLog local = log(new LogId(stored.topicId(), position.partition()));
         SourceLog copied = Objects.requireNonNull(local.source());
         String subject = "gets offset " + stored.offset() + " for group " + position.group();
-        if (stored.offset() > Math.min(original.offset(), local.endOffset()) && !local.wasCut) {
+        if (stored.offset() > Math.min(original.offset(), local.highestEndOffset())) {
             fail(
                     "I59",
                     local,
@@ -389,7 +389,7 @@ public final class MirrorChecks implements UserLogs.Observer {
         List<LocalLog> locals = logsOf(topic);
         int partition = copied.partitions().indexOf(output.log());
         if (partition < 0
-                || locals.stream().anyMatch(local -> local.wasPaused || local.wasCut)
+                || locals.stream().anyMatch(local -> local.wasPaused)
                 || output.log().wasTruncated()) {
             return false;
         }
@@ -397,7 +397,7 @@ public final class MirrorChecks implements UserLogs.Observer {
         return output.entry().original.endOffset() > output.log().startOffset()
                 && (marker == null
                         || partition >= locals.size()
-                        || locals.get(partition).endOffset() < marker.original.endOffset());
+                        || locals.get(partition).highestEndOffset() < marker.original.endOffset());
     }
 
     // ---- the end of a run

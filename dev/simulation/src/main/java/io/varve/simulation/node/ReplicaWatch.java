@@ -212,7 +212,7 @@ final class ReplicaWatch implements ReplicaProbe {
         }
     }
 
-    private static boolean isReadable(PartitionLog log) {
+    static boolean isReadable(PartitionLog log) {
         try {
             return log.damage().isEmpty() && LogReading.written(log, HEAP) != null;
         } catch (LogException e) {

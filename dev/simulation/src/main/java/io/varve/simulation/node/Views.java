@@ -51,6 +51,11 @@ final class Views implements ClusterView {
     }
 
     @Override
+    public boolean isDamaged(int node, LogId id) {
+        return replica(node, id) instanceof View view && view.rots && !ReplicaWatch.isReadable(view.hosted.log());
+    }
+
+    @Override
     public long wallMillis(int node) {
         return Objects.requireNonNull(hosts.get(node)).process().clock().wallMillis();
     }
