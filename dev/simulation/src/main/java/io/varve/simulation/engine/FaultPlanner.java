@@ -86,8 +86,6 @@ public final class FaultPlanner {
             List<Fault> faults = planner.draw();
             if (shape.tiering() && seed % 3 == 0) {
                 planner.addBlackouts(faults);
-                // A blackout leaves records on one node only, and no follower can catch up past damage in them (P34).
-                faults.removeIf(fault -> fault.what() == FaultClass.BIT_ROT);
             }
             Set<FaultClass> leftOut = shape.healing() ? NOT_WITH_HEALING : NOT_WITH_MIRRORING;
             faults.removeIf(fault -> leftOut.contains(fault.what()));

@@ -15,6 +15,8 @@ public final class NodeClock {
     private long baseVirtualNanos;
     private int ratePerMille = TRUE_RATE;
     private long wallOffsetMillis;
+    private long lowestOffsetMillis;
+    private long highestOffsetMillis;
 
     /**
      * @param startNanos what the monotonic clock shows now: any number, so that nobody compares those of two machines
@@ -25,6 +27,8 @@ public final class NodeClock {
         this.baseNanos = startNanos;
         this.baseVirtualNanos = scheduler.now();
         this.wallOffsetMillis = startMillis;
+        this.lowestOffsetMillis = startMillis;
+        this.highestOffsetMillis = startMillis;
     }
 
     /** The monotonic clock. */
@@ -47,6 +51,18 @@ public final class NodeClock {
     /** Sets the wall clock forward, or back. */
     public void jumpWall(long millis) {
         wallOffsetMillis += millis;
+        lowestOffsetMillis = Math.min(lowestOffsetMillis, wallOffsetMillis);
+        highestOffsetMillis = Math.max(highestOffsetMillis, wallOffsetMillis);
+    }
+
+    /** What the wall clock would show if it had stayed as far behind as it has ever been. */
+    public long earliestWallMillis() {
+        return lowestOffsetMillis + scheduler.now() / NANOS_PER_MILLI;
+    }
+
+    /** What the wall clock would show if it had stayed as far ahead as it has ever been. */
+    public long latestWallMillis() {
+        return highestOffsetMillis + scheduler.now() / NANOS_PER_MILLI;
     }
 
     /**

@@ -21,7 +21,9 @@ import io.varve.simulation.client.ProducerSetup;
 import io.varve.simulation.client.SimOperator;
 import io.varve.simulation.client.SimProducer;
 import io.varve.simulation.engine.FaultClass;
+import io.varve.simulation.engine.NodeClock;
 import io.varve.simulation.engine.SimRandom;
+import io.varve.simulation.tiering.Conflicts;
 import io.varve.simulation.tiering.TierChecks;
 import io.varve.simulation.tiering.TierReader;
 import io.varve.simulation.tiering.TierWriter;
@@ -36,7 +38,6 @@ import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
-import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
 /**
@@ -63,6 +64,7 @@ final class TieringTraffic {
     private final TierChecks checks;
     private final TierWriter writer;
     private final TierReader reader;
+    private final Conflicts conflicts;
     private final SimProducer producer;
     private final Map<String, SortedMap<String, String>> configs = new TreeMap<>();
     private final SortedMap<String, RemotePrefix> foreign = new TreeMap<>();
@@ -80,15 +82,13 @@ final class TieringTraffic {
         this.random = world.random().stream("tiering");
         this.replicas = new SimReplicas(world, nodes, random.stream("replicas"));
         this.recoversQuorum = world.plan().classes().contains(FaultClass.QUORUM_LOSS);
-        boolean jumps = world.plan().classes().contains(FaultClass.WALL_JUMP);
-        var clocks = new TierChecks.Clocks(
-                world.scheduler(),
-                world::trueWallMillis,
-                () -> (jumps ? LongStream.of(0, Long.MAX_VALUE) : nodes.stream().mapToLong(world::wallMillis))
-                        .summaryStatistics());
+        Map<Integer, NodeClock> nodeClocks = new TreeMap<>();
+        nodes.forEach(node -> nodeClocks.put(node, world.host(node).process().clock()));
+        var clocks = new TierChecks.Clocks(world.scheduler(), world::trueWallMillis, nodeClocks);
         this.checks = new TierChecks(world.checker(), clocks, random.stream("store"), world.plan());
         this.writer = new TierWriter(checks, replicas, world.scheduler(), random.stream("writer"));
         this.reader = new TierReader(checks, replicas, world.scheduler(), random.stream("reader"));
+        this.conflicts = new Conflicts(checks, replicas, writer, operator);
         var setup = new ProducerSetup(
                 0, ProducerKind.IDEMPOTENT, EVENTS, nodes, 700 * MILLI, 5, 4_000 * MILLI, 1_000 * MILLI);
         this.producer = new SimProducer(world.newClient(), setup, world.checker());
@@ -144,6 +144,7 @@ final class TieringTraffic {
             world.scheduler()
                     .after(faultsLeftNanos(), "only the store hangs", () -> watchOutage(checks.independentEnds()));
         }
+        world.scheduler().after(faultsLeftNanos(), "the operator looks for conflicts", this::resolveConflicts);
         int goal = random.nextInt(10);
         if (goal == 0 && !recoversQuorum) {
             configsOf(EVENTS).remove(TieringConfigs.ENABLE);
@@ -380,6 +381,13 @@ final class TieringTraffic {
 
     private void finish() {
         step = "";
+    }
+
+    private void resolveConflicts() {
+        if (isDone()) {
+            conflicts.resolve();
+        }
+        world.scheduler().after(500 * MILLI, "the operator looks for conflicts", this::resolveConflicts);
     }
 
     /** I56: the cluster must recover from its other faults, and commit records, while the store still hangs. */

@@ -19,6 +19,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -34,6 +35,7 @@ final class BucketChecks implements Bucket.Watcher {
     private final Map<String, Backup> versions = new HashMap<>(); // by partition prefix and sequence number
     private final Map<String, List<Batch>> decoded = new HashMap<>(); // by the key of a data object
     private final Set<String> everHidden = new HashSet<>();
+    private final Set<String> emptied = new HashSet<>(); // partition prefixes, until they have a manifest again
     private final Set<RemotePrefix> owned = new HashSet<>();
     private final Set<RemotePrefix> foreign = new HashSet<>();
     private final Map<RemotePrefix, Removal> removals = new TreeMap<>();
@@ -95,7 +97,7 @@ final class BucketChecks implements Bucket.Watcher {
             return;
         }
         Bucket.Content before = checks.bucket.find(key);
-        String directory = key.substring(0, key.lastIndexOf('/') + 1);
+        String directory = directoryOf(key);
         try {
             if (key.equals(Keys.manifest(directory))) {
                 int partition = Integer.parseInt(key.substring(key.indexOf('/') + 1, key.lastIndexOf('/')));
@@ -116,7 +118,7 @@ final class BucketChecks implements Bucket.Watcher {
         if (prefix == null) {
             return;
         }
-        String directory = key.substring(0, key.lastIndexOf('/') + 1);
+        String directory = directoryOf(key);
         Backup backup = backups.get(directory);
         if (isDue(prefix)) {
             purging.add(prefix);
@@ -159,6 +161,8 @@ final class BucketChecks implements Bucket.Watcher {
         Backup now = new Backup(log, manifest, history, batches, keys);
         if (source != null) {
             checks.restores().copied(log, source);
+        } else if (emptied.remove(directory) && manifest.getSequence() == 1) {
+            checks.count("manifests recreated in an emptied prefix"); // O4; I52 checks that its start skips no record.
         } else if (before != null && !isRecreatedByTrim(prefix, log, manifest)) {
             checkOrder(log, before.manifest(), manifest);
         }
@@ -264,10 +268,10 @@ final class BucketChecks implements Bucket.Watcher {
                                 + ", but its marker is " + outcome);
             }
         });
-        if (log.isCompacted() && log.uncertain.isEmpty()) {
+        if (log.isCompacted()) {
             Map<String, String> stored = history.state(backup.batches(), backup.startOffset(), backup.endOffset());
             Map<String, String> committed = history.state(backup.startOffset(), backup.endOffset());
-            if (!stored.equals(committed)) {
+            if (!log.certain(stored, backup).equals(log.certain(committed, backup))) {
                 checks.fail("I55", log, name + " and the keys " + stored + ", but committed are " + committed);
             }
         }
@@ -296,19 +300,29 @@ final class BucketChecks implements Bucket.Watcher {
         return keys;
     }
 
-    /** Whether a partition would look new without this object, so that a leader may begin a new manifest (O4). */
-    boolean wouldLookNewWithout(String key) {
-        String directory = key.substring(0, key.lastIndexOf('/') + 1);
-        return checks.bucket.under(directory).keySet().stream()
+    /** A leader cannot tell an emptied prefix from a new one if tiering was enabled later (O4). */
+    boolean mayHide(String key) {
+        Backup backup = Objects.requireNonNull(backups.get(directoryOf(key)));
+        return backup.log().topic.isTieredSinceCreation() || !mayBeEmptyWithout(key);
+    }
+
+    private boolean mayBeEmptyWithout(String key) {
+        return checks.bucket.under(directoryOf(key)).keySet().stream()
                 .allMatch(other -> other.equals(key) || everHidden.contains(other));
+    }
+
+    private static String directoryOf(String key) {
+        return key.substring(0, key.lastIndexOf('/') + 1);
     }
 
     void hiding(String key) {
         everHidden.add(key);
-        checks.count("missing objects");
+        if (mayBeEmptyWithout(key) && emptied.add(directoryOf(key))) {
+            checks.count("emptied prefixes");
+        }
     }
 
-    boolean wasManifestHidden(RemotePrefix prefix, int partition) {
+    private boolean wasManifestHidden(RemotePrefix prefix, int partition) {
         return everHidden.contains(Keys.manifest(keyOf(prefix, partition)));
     }
 

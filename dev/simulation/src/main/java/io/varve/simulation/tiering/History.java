@@ -124,11 +124,23 @@ final class History {
         return open.values().stream().flatMap(List::stream).toList();
     }
 
+    private boolean isVisible(Batch batch) {
+        return batch.kind() == Kind.PLAIN || (isData(batch) && outcome(batch.baseOffset()) == Kind.COMMIT);
+    }
+
+    /** Whether a committed reader finds a value or a tombstone of this key in this range. */
+    boolean writes(String key, long fromOffset, long endOffset) {
+        return between(fromOffset, endOffset).stream()
+                .filter(this::isVisible)
+                .flatMap(batch -> batch.items().stream())
+                .anyMatch(item -> key.equals(item.key()));
+    }
+
     /** Returns the last value of each key that a committed reader finds among these batches, of which this history knows the outcomes. */
     Map<String, String> state(List<Batch> read, long fromOffset, long endOffset) {
         Map<String, String> state = new TreeMap<>();
         for (Batch batch : read) {
-            if (batch.kind() == Kind.PLAIN || (isData(batch) && outcome(batch.baseOffset()) == Kind.COMMIT)) {
+            if (isVisible(batch)) {
                 batch.items().stream()
                         .filter(item -> item.offset() >= fromOffset && item.offset() < endOffset)
                         .forEach(item -> state.compute(item.key(), (key, before) -> item.value()));

@@ -67,7 +67,7 @@ final class ReadChecks {
             }
             if (batch.kind() == Kind.ABORT) {
                 aborting.remove(batch.producerId());
-            } else if (batch.kind() == Kind.TRANSACTIONAL && log.uncertain.isEmpty()) {
+            } else if (batch.kind() == Kind.TRANSACTIONAL && !log.uncertain.contains(batch.baseOffset())) {
                 Kind seen = aborting.contains(batch.producerId()) ? Kind.ABORT : Kind.COMMIT;
                 if (seen != history.outcome(batch.baseOffset())) {
                     fail(
@@ -79,14 +79,12 @@ final class ReadChecks {
         }
     }
 
-    void ended(TierLog log, long position, RejectReason reason, String message) {
+    /** @param history what the replica regarded as committed when the read began */
+    void ended(TierLog log, History history, long position, RejectReason reason, String message) {
         boolean isWrong = reason == RejectReason.OFFSET_OUT_OF_RANGE || reason == RejectReason.LOG_TRUNCATED;
-        boolean mayBeLost = log.wasCut() || log.topic.restore().isPresent();
-        if (isWrong
-                && position >= checks.deletableOffset(log)
-                && !(mayBeLost && position >= checks.remoteEnd(log))
-                && !(log.wasCut() && reason == RejectReason.LOG_TRUNCATED)
-                && !log.mayConflict) {
+        Batch previous = history.at(position - 1);
+        boolean isLost = history != log.history && (previous == null || !log.history.has(previous));
+        if (isWrong && position >= checks.deletableOffset(log) && !isLost) {
             fail(
                     log,
                     "refuses offset " + position + " with " + reason + ", but has the offsets from "

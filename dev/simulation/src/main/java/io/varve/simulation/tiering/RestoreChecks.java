@@ -183,10 +183,10 @@ public final class RestoreChecks {
                     log,
                     "is restored up to offset " + log.history.endOffset() + ", but its backup ends at "
                             + source.endOffset() + " and its restore point at " + needed);
-        } else if (log.isCompacted() && source.log().uncertain.isEmpty()) {
+        } else if (log.isCompacted()) {
             Map<String, String> restored = log.history.state(start, Long.MAX_VALUE);
             Map<String, String> original = source.history().state(start, source.endOffset());
-            if (!restored.equals(original)) {
+            if (!source.log().certain(restored, source).equals(source.log().certain(original, source))) {
                 checks.fail("I55", log, "is restored with the keys " + restored + " instead of " + original);
             }
         }

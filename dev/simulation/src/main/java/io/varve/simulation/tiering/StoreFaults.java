@@ -64,16 +64,39 @@ public final class StoreFaults {
         if (share > 0 && random.nextInt(5) == 0) {
             outageNanos = random.between(BEGIN_NANOS, endNanos);
         }
+        SimRandom emptying = random.stream("emptied prefix");
+        if (share > 0 && emptying.nextInt(4) == 0) {
+            long from = emptying.between(BEGIN_NANOS, endNanos);
+            long to = Math.min(endNanos, from + emptying.between(1_000 * MILLI, 8_000 * MILLI));
+            scheduler.at(from, "a prefix is emptied", () -> emptyPrefix(to));
+        }
+    }
+
+    /** Hides all objects of a partition whose topic has always been tiered. */
+    private void emptyPrefix(long untilNanos) {
+        List<TierLog> logs = checks.liveLogs().stream()
+                .filter(log -> log.topic.isTieredSinceCreation() && checks.backup(log) != null)
+                .toList();
+        if (!logs.isEmpty()) {
+            TierLog log = random.pick(logs);
+            String directory = BucketChecks.keyOf(log.topic.remotePrefix(), log.id.partition());
+            checks.bucket.under(directory).keySet().forEach(key -> hide(key, untilNanos));
+        }
     }
 
     private void hide(long untilNanos) {
         List<String> keys = checks.bucketChecks.referencedKeys(random.nextInt(3));
         String key = keys.isEmpty() ? null : random.pick(keys);
-        if (key != null && !checks.bucketChecks.wouldLookNewWithout(key)) {
-            checks.bucketChecks.hiding(key);
-            checks.bucket.setHidden(key, true);
-            scheduler.at(untilNanos, "the object is back", () -> checks.bucket.setHidden(key, false));
+        if (key != null && checks.bucketChecks.mayHide(key)) {
+            checks.count("missing objects");
+            hide(key, untilNanos);
         }
+    }
+
+    private void hide(String key, long untilNanos) {
+        checks.bucketChecks.hiding(key);
+        checks.bucket.setHidden(key, true);
+        scheduler.at(untilNanos, "the object is back", () -> checks.bucket.setHidden(key, false));
     }
 
     boolean has(Kind kind, int node) {

@@ -18,6 +18,7 @@ import io.varve.simulation.check.Checker;
 import io.varve.simulation.check.UserLogs;
 import io.varve.simulation.check.Violation;
 import io.varve.simulation.engine.FaultPlan;
+import io.varve.simulation.engine.NodeClock;
 import io.varve.simulation.engine.Scheduler;
 import io.varve.simulation.engine.SimRandom;
 import io.varve.simulation.mirror.Batch;
@@ -30,7 +31,6 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.LongSummaryStatistics;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -39,7 +39,6 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Owns the bucket, follows the committed logs and metadata, and checks I52 and L14. Its parts check I53 to I56. */
@@ -51,9 +50,9 @@ public final class TierChecks implements UserLogs.Observer {
      * The time.
      *
      * @param trueMillis that of a wall clock without faults
-     * @param nodeMillis that of the nodes' wall clocks; any time if they jump
+     * @param nodes the clocks by node id
      */
-    public record Clocks(Scheduler scheduler, LongSupplier trueMillis, Supplier<LongSummaryStatistics> nodeMillis) {}
+    public record Clocks(Scheduler scheduler, LongSupplier trueMillis, Map<Integer, NodeClock> nodes) {}
 
     final BucketChecks bucketChecks = new BucketChecks(this);
     final Bucket bucket;
@@ -140,12 +139,23 @@ public final class TierChecks implements UserLogs.Observer {
         return clocks.trueMillis().getAsLong();
     }
 
+    /** Returns an upper bound of every node's retention clock. */
     long latestMillis() {
-        return clocks.nodeMillis().get().getMax();
+        return clocks.nodes().values().stream()
+                .mapToLong(NodeClock::latestWallMillis)
+                .reduce(0, Math::max);
     }
 
     long earliestMillis() {
-        return clocks.nodeMillis().get().getMin();
+        return clocks.nodes().keySet().stream().mapToLong(this::earliestMillis).reduce(Long.MAX_VALUE, Math::min);
+    }
+
+    long earliestMillis(int node) {
+        return Objects.requireNonNull(clocks.nodes().get(node)).earliestWallMillis();
+    }
+
+    boolean hasOnlyDamagedCopy(TierLog log) {
+        return checker.hasOnlyDamagedCopy(log.id);
     }
 
     TierLog log(LogId id) {
@@ -217,7 +227,7 @@ public final class TierChecks implements UserLogs.Observer {
         Backup backup = log.isCompacted() ? null : backup(log);
         if (backup == null || batch.baseOffset() >= backup.endOffset()) {
             log.uncommittedBytes = Math.max(0, log.uncommittedBytes - bytes.remaining());
-        } else if (!backup.history().has(batch) && batch.endOffset() > backup.startOffset() && !mayConflict(log)) {
+        } else if (!backup.history().has(batch) && batch.endOffset() > backup.startOffset()) {
             fail(
                     "I52",
                     log,
@@ -227,17 +237,13 @@ public final class TierChecks implements UserLogs.Observer {
         log.endsByMillis.put(trueMillis(), batch.endOffset());
     }
 
-    private boolean mayConflict(TierLog log) {
-        log.mayConflict |= bucketChecks.wasManifestHidden(log.topic.remotePrefix(), log.id.partition()) && log.wasCut();
-        return log.mayConflict;
-    }
-
     @Override
     public void cut(LogId id, long endOffset) {
         log(id).cutTo(endOffset);
     }
 
-    private @Nullable Backup backup(TierLog log) {
+    @Nullable
+    Backup backup(TierLog log) {
         return log.topic.usesRemotePrefix() ? bucketChecks.backup(log.topic.remotePrefix(), log.id.partition()) : null;
     }
 
@@ -348,9 +354,8 @@ public final class TierChecks implements UserLogs.Observer {
         for (TierLog log : liveLogs) {
             int uncleanEpoch = log.topic.partitions().get(log.id.partition()).lastUncleanEpoch();
             Batch last = log.history.at(log.history.endOffset() - 1);
-            if (log.isCompacted()
-                    || uncleanEpoch == 0
-                    || (last != null && History.epochOf(last) > uncleanEpoch)) { // O5
+            boolean hasClaimed = uncleanEpoch == 0 || (last != null && History.epochOf(last) > uncleanEpoch); // O5
+            if ((log.isCompacted() || hasClaimed) && !hasOnlyDamagedCopy(log)) {
                 ends.put(log.id, log.history.endOffset());
             }
         }
@@ -365,13 +370,13 @@ public final class TierChecks implements UserLogs.Observer {
         for (TierLog log : liveLogs) {
             Partition leader = replicas.leader(log.id);
             TierStatus status = leader == null ? null : leader.tierStatus().orElse(null);
-            String lack = log.topic.isTiered() ? lack(log, status) : null;
-            if (lack != null) {
+            String lack = log.topic.isTiered() || log.hadRemedy ? lack(log, status) : null;
+            if (lack != null && !hasOnlyDamagedCopy(log)) {
                 return new Violation("L14", log.id, log + " " + lack + "; its leader reports " + status);
             }
         }
-        if (earliestMillis() == 0) {
-            return null; // A wall clock that has jumped back delays a purge beyond the end of the run.
+        if (earliestMillis() < latestMillis()) {
+            return null; // A wall clock that has jumped can delay a purge beyond the end of the run.
         }
         String left = image.removedPrefixes().isEmpty()
                 ? bucketChecks.unpurged()
@@ -382,10 +387,7 @@ public final class TierChecks implements UserLogs.Observer {
     private @Nullable String lack(TierLog log, @Nullable TierStatus status) {
         Backup backup = backup(log);
         if (status != null && !status.remote().conflict().isEmpty()) {
-            // O8, O15: a hold or another clock keeps remote records that had expired during an outage.
-            boolean mayKeepExpired = isHeld(log.topic) || earliestMillis() == 0;
-            log.mayConflict |= mayKeepExpired && backup != null && log.startOffset > backup.endOffset();
-            return mayConflict(log) ? null : "has a conflict that nothing explains";
+            return log.hadRemedy ? "has a conflict despite the remedy" : "has a conflict that nothing explains";
         } else if (status == null || backup == null) {
             return "has no manifest, or no leader";
         } else if (backup.endOffset() != log.history.endOffset()) {

@@ -1,17 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.simulation.tiering;
 
+import io.varve.metadata.image.PartitionImage;
 import io.varve.metadata.image.TopicImage;
 import io.varve.metadata.topic.TopicConfigCatalog;
 import io.varve.record.BatchHeader;
 import io.varve.simulation.mirror.Batch;
 import io.varve.storage.LogId;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** What one partition has committed, and how much of that it may delete. */
@@ -46,8 +49,11 @@ final class TierLog {
     /** What had expired when the current hold began (O15, O18); negative without a hold. */
     long expiredBeforeHold = -1;
 
-    /** Whether something has happened that explains a conflict (O4). */
-    boolean mayConflict;
+    /** Whether the operator has applied the remedy for a conflict (O4). */
+    boolean hadRemedy;
+
+    /** For each key of a lost or {@link #uncertain} batch, the offset of that loss. */
+    private final Map<String, Long> uncertainKeys = new HashMap<>();
 
     private final NavigableMap<Integer, History> abandoned = new TreeMap<>(); // by the epoch of the election
     private @Nullable History justAbandoned;
@@ -55,6 +61,10 @@ final class TierLog {
     TierLog(LogId id, TopicImage topic) {
         this.id = id;
         this.topic = topic;
+    }
+
+    PartitionImage partition() {
+        return topic.partitions().get(id.partition());
     }
 
     boolean isCompacted() {
@@ -70,14 +80,31 @@ final class TierLog {
             justAbandoned = history;
             history = history.prefix(endOffset);
             history.undecided().forEach(batch -> uncertain.add(batch.baseOffset()));
-            mayConflict |= isCompacted(); // O16
+            Stream.concat(history.undecided().stream(), justAbandoned.between(endOffset, Long.MAX_VALUE).stream())
+                    .filter(History::isData)
+                    .flatMap(batch -> batch.items().stream())
+                    .forEach(item -> uncertainKeys.put(item.key(), endOffset));
         }
+    }
+
+    /**
+     * Returns a state of the backup without the keys that compaction may have removed because of records or markers
+     * that were then lost. A key counts again once the backup has a later write of it.
+     */
+    Map<String, String> certain(Map<String, String> state, Backup backup) {
+        Map<String, String> certain = new TreeMap<>(state);
+        uncertainKeys.forEach((key, offset) -> {
+            if (!backup.history().writes(key, offset, backup.endOffset())) {
+                certain.remove(key);
+            }
+        });
+        return certain;
     }
 
     /** Attributes the last cut to the newest unclean election of {@link #topic}. */
     void noteElection() {
         if (justAbandoned != null) {
-            abandoned.putIfAbsent(topic.partitions().get(id.partition()).lastUncleanEpoch(), justAbandoned);
+            abandoned.putIfAbsent(partition().lastUncleanEpoch(), justAbandoned);
             justAbandoned = null;
         }
     }
@@ -97,9 +124,14 @@ final class TierLog {
         if (expiredBeforeHold >= 0 || isCompacted()) {
             return Math.max(requestedTrim, expiredBeforeHold);
         }
+        return expiredFrom(Math.max(startOffset, requestedTrim), of, nowMillis);
+    }
+
+    /** Returns the first offset from this one on that the total retention keeps. */
+    long expiredFrom(long offset, History of, long nowMillis) {
         long millis = TopicConfigCatalog.number(topic, TopicConfigCatalog.RETENTION_MS);
         long bytes = TopicConfigCatalog.number(topic, TopicConfigCatalog.RETENTION_BYTES);
-        long expired = Math.max(startOffset, requestedTrim);
+        long expired = offset;
         List<Batch> left = of.between(expired, Long.MAX_VALUE);
         long leftBytes = uncommittedBytes
                 + left.stream().mapToLong(batch -> batch.bytes().remaining()).sum();

@@ -123,7 +123,10 @@ public final class TierReader {
             Partition leader = replicas.leader(log.id);
             long start = checks.startOffset(log);
             long end = log.history.endOffset();
-            if (log.isCompacted() || log.mayConflict || start >= end || readToEnd.getOrDefault(log.id, 0L) >= end) {
+            if (log.isCompacted()
+                    || checks.hasOnlyDamagedCopy(log)
+                    || start >= end
+                    || readToEnd.getOrDefault(log.id, 0L) >= end) {
                 continue;
             }
             Reading last = finalReaders.get(log.id);
@@ -140,6 +143,7 @@ public final class TierReader {
     /** Reads until its credit is used up, it has reached the end, or its time is over. */
     private final class Reading implements ReadListener {
         private final TierLog log;
+        private final History history;
         private final Partition partition;
         private final ReadRequest request;
         private final long trimmed;
@@ -151,6 +155,7 @@ public final class TierReader {
 
         Reading(TierLog log, Partition partition, ReadRequest request, long trimmed) {
             this.log = log;
+            this.history = log.historyOf(partition.status().leaderEpoch());
             this.partition = partition;
             this.request = request;
             this.trimmed = trimmed;
@@ -194,7 +199,7 @@ public final class TierReader {
             isClosed = true;
             ending = reason + ": " + message;
             if (replicas.isOpen(partition)) {
-                reads.ended(log, position, reason, message);
+                reads.ended(log, history, position, reason, message);
             }
         }
 

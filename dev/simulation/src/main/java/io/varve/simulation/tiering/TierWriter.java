@@ -174,6 +174,10 @@ public final class TierWriter {
         long length = Math.max(0, log.history.endOffset() - start);
         long offset = start
                 + (random.nextInt(4) == 0 ? length - random.nextLong(length / 4 + 1) : random.nextLong(length / 3 + 1));
+        trim(log, leader, offset);
+    }
+
+    void trim(TierLog log, Partition leader, long offset) {
         log.requestedTrim = Math.max(log.requestedTrim, offset);
         checks.whenDone(leader.trim(offset), answer -> {
             if (answer instanceof OffsetAnswer.Found found && replicas.isOpen(leader)) {

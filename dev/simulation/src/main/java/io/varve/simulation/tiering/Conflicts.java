@@ -1,0 +1,80 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.simulation.tiering;
+
+import io.varve.metadata.topic.TieringConfigs;
+import io.varve.replication.Partition;
+import io.varve.simulation.client.SimOperator;
+import io.varve.simulation.mirror.Batch;
+import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * An operator who applies the manual's remedy to each conflict that a fault explains (O4). L14 accepts no conflict, so
+ * a run fails if a conflict has no explanation, or if its remedy does not work.
+ */
+public final class Conflicts {
+    private static final Pattern TRIM = Pattern.compile("delete the records below offset (\\d+)");
+
+    private final TierChecks checks;
+    private final Replicas replicas;
+    private final TierWriter writer;
+    private final SimOperator operator;
+
+    public Conflicts(TierChecks checks, Replicas replicas, TierWriter writer, SimOperator operator) {
+        this.checks = checks;
+        this.replicas = replicas;
+        this.writer = writer;
+        this.operator = operator;
+    }
+
+    /** Takes the next step of each remedy. Any step can fail, so the caller repeats this. */
+    public void resolve() {
+        for (TierLog log : checks.liveLogs()) {
+            Partition leader = replicas.leader(log.id);
+            Backup backup = checks.backup(log);
+            if (log.hadRemedy && !log.topic.isTiered()) {
+                operator.setConfigs(log.topic, Map.of(TieringConfigs.ENABLE, "true"));
+            } else if (leader != null && backup != null) {
+                leader.tierStatus()
+                        .map(status -> status.remote().conflict())
+                        .filter(conflict -> !conflict.isEmpty())
+                        .ifPresent(conflict -> resolve(log, leader, backup, conflict));
+            }
+        }
+    }
+
+    private void resolve(TierLog log, Partition leader, Backup backup, String conflict) {
+        Matcher trim = TRIM.matcher(conflict);
+        if (log.isCompacted() && hasLostUploadedBatch(log, backup)) { // O16
+            noteRemedy(log, "conflicts resolved by a new prefix");
+            operator.setConfigs(
+                    log.topic, Map.of(TieringConfigs.ENABLE, "false", TieringConfigs.DELETE_ON_DISABLE, "true"));
+        } else if (trim.find() && isGapExplained(log, backup, Long.parseLong(trim.group(1)))) {
+            noteRemedy(log, "conflicts resolved by a trim");
+            writer.trim(log, leader, Long.parseLong(trim.group(1)));
+        }
+    }
+
+    private void noteRemedy(TierLog log, String counter) {
+        if (!log.hadRemedy) {
+            checks.count(counter);
+        }
+        log.hadRemedy = true;
+    }
+
+    private static boolean hasLostUploadedBatch(TierLog log, Backup backup) {
+        Batch last = backup.history().at(backup.endOffset() - 1);
+        return last != null && !log.history.has(last);
+    }
+
+    /** O8: one leader has expired the records below the local start, and a hold (O15) or this leader's clock keeps some. */
+    private boolean isGapExplained(TierLog log, Backup backup, long localStart) {
+        if (localStart <= backup.endOffset() || localStart > log.startOffset) {
+            return false;
+        }
+        long leaderMillis = checks.earliestMillis(log.partition().leader());
+        return log.expiredBeforeHold >= 0
+                || log.expiredFrom(backup.startOffset(), log.history, leaderMillis) < localStart;
+    }
+}
