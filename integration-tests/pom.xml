@@ -5,7 +5,7 @@
   <parent>
     <groupId>io.varve</groupId>
     <artifactId>varve</artifactId>
-    <version>0.4.0-SNAPSHOT</version>
+    <version>0.5.0-SNAPSHOT</version>
   </parent>
 
   <artifactId>varve-integration-tests</artifactId>
@@ -233,6 +233,7 @@
             <varve.sources>${maven.multiModuleProjectDirectory}</varve.sources>
           </systemPropertyVariables>
           <environmentVariables>
+            <VARVE_ARCHIVES>${test.archives}</VARVE_ARCHIVES>
             <!-- Only images of our own: none of Testcontainers' helpers is pulled. The tests clean up themselves. -->
             <TESTCONTAINERS_RYUK_DISABLED>true</TESTCONTAINERS_RYUK_DISABLED>
             <TESTCONTAINERS_CHECKS_DISABLE>true</TESTCONTAINERS_CHECKS_DISABLE>

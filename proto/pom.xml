@@ -5,7 +5,7 @@
   <parent>
     <groupId>io.varve</groupId>
     <artifactId>varve</artifactId>
-    <version>0.4.0-SNAPSHOT</version>
+    <version>0.5.0-SNAPSHOT</version>
   </parent>
 
   <artifactId>varve-proto</artifactId>
@@ -38,7 +38,7 @@
   <build>
     <plugins>
       <plugin>
-        <!-- The tests of other modules use GeneratedPage and Ports. -->
+        <!-- The tests of other modules use GeneratedPage, PollingDefaults and Ports. -->
         <artifactId>maven-jar-plugin</artifactId>
         <executions>
           <execution>
