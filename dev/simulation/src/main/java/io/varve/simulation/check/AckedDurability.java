@@ -4,6 +4,7 @@ package io.varve.simulation.check;
 import io.varve.replication.AckLevel;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.IntStream;
 
 /**
  * Whatever was acknowledged with acks=all is committed at the offset that was named, for ever; with the
@@ -11,9 +12,23 @@ import java.util.List;
  * a permitted loss gave up are exempt.
  */
 final class AckedDurability extends Invariant {
+    /** @param baseOffset negative for a duplicate whose offset the leader no longer knows */
     private record Ack(PartitionTruth partition, long batchId, long baseOffset) {
+        boolean names(BatchSeen batch) {
+            return batch.batchId() == batchId && (baseOffset < 0 || batch.baseOffset() == baseOffset);
+        }
+
+        boolean isCommitted() {
+            MirrorLog log = partition.committed;
+            if (baseOffset < 0) {
+                return IntStream.range(0, log.size()).mapToObj(log::at).anyMatch(this::names);
+            }
+            int index = log.indexOf(baseOffset);
+            return index >= 0 && names(log.at(index));
+        }
+
         boolean isLost() {
-            return partition.lostBatches().anyMatch(one -> one.batchId() == batchId && one.baseOffset() == baseOffset);
+            return !isCommitted() && partition.lostBatches().anyMatch(this::names);
         }
     }
 
@@ -25,7 +40,7 @@ final class AckedDurability extends Invariant {
 
     @Override
     void acked(PartitionTruth partition, long batchId, Sending sending, long baseOffset) {
-        if (sending.acks() != AckLevel.ALL || baseOffset < 0) {
+        if (sending.acks() != AckLevel.ALL) {
             return;
         }
         Ack ack = new Ack(partition, batchId, baseOffset);
@@ -35,8 +50,8 @@ final class AckedDurability extends Invariant {
         } else if (!partition.losses().isEmpty()) {
             evidence.count("acknowledgements checked after a loss", 1);
         }
-        int index = partition.committed.indexOf(baseOffset);
-        if (index < 0 || partition.committed.at(index).batchId() != batchId) {
+        if (!ack.isCommitted()) {
+            int index = partition.committed.indexOf(baseOffset);
             fail(
                     partition.id,
                     sending + " was acknowledged at offset " + baseOffset + ", where "

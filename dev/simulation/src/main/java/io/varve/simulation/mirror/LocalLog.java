@@ -43,7 +43,8 @@ final class LocalLog {
     /** Whether a demotion has completed, after which only a link may append. */
     boolean isSealed;
 
-    boolean hasAcceptedLoss;
+    /** The source's end offset when the topic last stopped accepting a loss. */
+    long acceptedLossEndOffset;
 
     /** Whether it was writable at some time, so that it may have records and a log start of its own. */
     boolean wasWritable;

@@ -89,7 +89,10 @@ public final class MirrorChecks implements UserLogs.Observer {
         local.mode = mode;
         local.wasWritable |= mode.isWritable();
         local.wasPaused |= mode.pause().isPresent();
-        local.hasAcceptedLoss |= mode.acceptLoss();
+        SourceLog previous = local.source();
+        if (before.acceptLoss() && previous != null) {
+            local.acceptedLossEndOffset = previous.endOffset();
+        }
         if (local.periods.isEmpty() || before.kind() != mode.kind()) {
             // A quorum recovery can forget a promotion. The link must not copy then, so the period has no source (X14).
             Topic topic = mode.isMirror() && !before.isWritable() ? source.topic(mode.sourceTopicId()) : null;
@@ -155,7 +158,7 @@ public final class MirrorChecks implements UserLogs.Observer {
                     local,
                     "is promoted although "
                             + RecordChecks.difference(last, copied).get());
-        } else if (RecordChecks.isExact(local, copied) && !local.wasWritable) {
+        } else if (!local.wasWritable) {
             RecordChecks.ofLastValues(local, copied).ifPresent(text -> fail("I58", local, text));
         }
         Topic topic =
@@ -245,14 +248,14 @@ public final class MirrorChecks implements UserLogs.Observer {
         count(batch, local, copied);
         RecordChecks.ofSuccessor(batch, local, copied).ifPresent(text -> fail("I57", local, text));
         List<Batch> ended = local.add(batch);
-        if (RecordChecks.isExact(local, copied)) {
-            RecordChecks.ofOutcome(batch, ended, copied)
-                    .or(() -> RecordChecks.ofSkipped(batch, local, copied))
-                    .ifPresent(text -> fail("I58", local, text));
-        }
+        RecordChecks.ofOutcome(batch, ended, local, copied)
+                .or(() -> RecordChecks.ofSkipped(batch, local, copied))
+                .ifPresent(text -> fail("I58", local, text));
     }
 
     private void count(Batch batch, LocalLog local, SourceLog copied) {
+        boolean isExempt = batch.baseOffset() < RecordChecks.exactFrom(local, copied);
+        source.count("copied batches " + (isExempt ? "exempted" : "checked"));
         if (batch.items().isEmpty()) {
             source.count(
                     batch.baseOffset() < copied.startOffset()
@@ -358,16 +361,17 @@ public final class MirrorChecks implements UserLogs.Observer {
         }
         if (before != null && before.topicId().equals(stored.topicId()) && stored.offset() < before.offset()) {
             source.count("offsets moved back");
-            if (!group.wasRewound && !copied.wasTruncated() && !local.wasWritable) {
+            if (!group.wasRewound && stored.offset() >= copied.lostEndOffset() && !local.wasWritable) {
                 fail(
                         "I59",
                         local,
                         subject + " after " + before + ", although the group never moved back on the source");
             }
         }
-        if (position.group().equals(SourceClients.TRANSFORMER) && !copied.wasTruncated()) {
+        if (position.group().equals(SourceClients.TRANSFORMER)) {
             clients.transformations().stream()
                     .filter(one -> one.input() == copied && one.inputEndOffset() <= stored.offset())
+                    .filter(one -> one.inputEndOffset() > copied.lostEndOffset())
                     .flatMap(one -> one.outputs().stream())
                     .filter(this::isMissing)
                     .findFirst()
@@ -390,7 +394,7 @@ public final class MirrorChecks implements UserLogs.Observer {
         int partition = copied.partitions().indexOf(output.log());
         if (partition < 0
                 || locals.stream().anyMatch(local -> local.wasPaused)
-                || output.log().wasTruncated()) {
+                || output.entry().original.baseOffset() < output.log().lostEndOffset()) {
             return false;
         }
         Entry marker = output.entry().marker;
@@ -469,7 +473,7 @@ public final class MirrorChecks implements UserLogs.Observer {
                     .filter(group -> group.getValue().offsets.containsKey(local.place))
                     .flatMap(group -> lagOf(group.getKey(), local, copied).stream())
                     .findFirst();
-            if (lag.isEmpty() && RecordChecks.isExact(local, copied) && !local.wasWritable) {
+            if (lag.isEmpty() && !local.wasWritable) {
                 return RecordChecks.ofLastValues(local, copied)
                         .map(text -> new Violation("I58", local.id, local + " " + text));
             }

@@ -26,14 +26,15 @@ final class RecordChecks {
                 return Optional.of("has " + copy + " with another codec than the source");
             }
         }
-        if (copy.endOffset() > source.endOffset() && !source.wasTruncated()) {
+        if (copy.endOffset() > source.endOffset() && !source.wasLost(copy.endOffset() - 1)) {
             return Optional.of("has " + copy + ", but the source ends at offset " + source.endOffset());
         }
         for (Entry entry : source.from(copy.baseOffset())) {
             for (Item item : entry.current.items()) {
                 // The source can only have lost records since the fetch, unless it was truncated and written again.
                 boolean isOwed = item.offset() >= Math.max(copy.baseOffset(), source.startOffset())
-                        && item.offset() < Math.min(copy.endOffset(), source.lowestCut());
+                        && item.offset() < copy.endOffset()
+                        && !source.wasLost(item.offset());
                 if (isOwed && copy.itemAt(item.offset()) == null) {
                     return Optional.of("has " + copy + ", which lacks the source's " + item);
                 }
@@ -74,17 +75,19 @@ final class RecordChecks {
         return Optional.empty();
     }
 
-    /** Whether I58 holds for this mirror. */
-    static boolean isExact(LocalLog local, SourceLog source) {
-        return !source.wasTruncated() && !local.hasAcceptedLoss;
+    /** Returns the offset from which I58 holds, which is above every truncation of the source and accepted loss. */
+    static long exactFrom(LocalLog local, SourceLog source) {
+        long accepted = local.mode.acceptLoss() ? source.endOffset() : local.acceptedLossEndOffset;
+        return Math.max(accepted, source.lostEndOffset());
     }
 
     /** I58: a marker gives these batches the outcome that they have on the source. */
-    static Optional<String> ofOutcome(Batch marker, List<Batch> ended, SourceLog source) {
+    static Optional<String> ofOutcome(Batch marker, List<Batch> ended, LocalLog local, SourceLog source) {
+        long start = Math.max(source.startOffset(), exactFrom(local, source));
         for (Batch data : ended) {
             Entry origin = source.originOf(data);
             Entry end = origin == null ? null : origin.marker;
-            if (data.endOffset() > source.startOffset() && (end == null || end.original.kind() != marker.kind())) {
+            if (data.endOffset() > start && (end == null || end.original.kind() != marker.kind())) {
                 return Optional.of("ends " + data + " with " + marker + ", but the source ends it with "
                         + (end == null ? "nothing" : end.original));
             }
@@ -94,14 +97,16 @@ final class RecordChecks {
 
     /** I58: the mirror has not skipped the marker of a transaction that it has begun, or the tombstone of a value that it has (X12, X13). */
     static Optional<String> ofSkipped(Batch copy, LocalLog local, SourceLog source) {
+        long exactFrom = exactFrom(local, source);
         for (List<Batch> transaction : copy.kind().isMarker() ? List.<List<Batch>>of() : local.open.values()) {
-            Entry origin = source.originOf(transaction.get(0));
+            Entry origin = transaction.get(0).baseOffset() < exactFrom ? null : source.originOf(transaction.get(0));
             if (origin != null && origin.marker != null && origin.marker.original.endOffset() <= copy.endOffset()) {
                 return Optional.of("has skipped the source's " + origin.marker.original + ", and " + origin.original
                         + " is still open");
             }
         }
-        long start = Math.max(source.startOffset(), local.startOffset); // An adopted log may have its own start.
+        // An adopted log may have its own start.
+        long start = Math.max(exactFrom, Math.max(source.startOffset(), local.startOffset));
         for (Map.Entry<Long, String> tombstone : source.expiredTombstones()
                 .subMap(copy.baseOffset(), copy.endOffset())
                 .entrySet()) {
@@ -129,11 +134,12 @@ final class RecordChecks {
 
     /** I58: a committed reader of the caught-up mirror gets the source's last value of each key. */
     static Optional<String> ofLastValues(LocalLog local, SourceLog source) {
-        Map<String, String> here = lastValues(local, source.startOffset(), Long.MAX_VALUE);
+        long start = Math.max(source.startOffset(), exactFrom(local, source));
+        Map<String, String> here = lastValues(local, start, Long.MAX_VALUE);
         Map<String, String> there = new TreeMap<>();
-        for (Entry entry : source.from(source.startOffset())) {
+        for (Entry entry : source.from(start)) {
             if (!entry.isAborted() && !entry.isOpen()) {
-                read(entry.current, source.startOffset(), there);
+                read(entry.current, start, there);
             }
         }
         return here.equals(there)

@@ -69,6 +69,7 @@ public final class SourceLog {
     private long endOffset;
     private int generation;
     private long lowestCut = NEVER;
+    private long lostEndOffset;
     private boolean hasRemoved;
     private int leader;
     private int leaderEpoch;
@@ -171,9 +172,14 @@ public final class SourceLog {
         return found;
     }
 
-    /** Returns the lowest offset from which a truncation has removed records, or {@link Long#MAX_VALUE}. */
-    long lowestCut() {
-        return lowestCut;
+    /** Whether a truncation may have removed an earlier record at this offset. */
+    boolean wasLost(long offset) {
+        return offset >= lowestCut && offset < lostEndOffset;
+    }
+
+    /** Returns the end of the offsets that truncations have removed, or 0. */
+    long lostEndOffset() {
+        return lostEndOffset;
     }
 
     boolean wasTruncated() {
@@ -240,6 +246,7 @@ public final class SourceLog {
     void truncate(long offset) {
         generation++;
         lowestCut = Math.min(lowestCut, offset);
+        lostEndOffset = Math.max(lostEndOffset, endOffset);
         log.tailMap(offset, true).values().forEach(entry -> entry.cutInGeneration = generation);
         log.tailMap(offset, true).clear();
         endOffset = offset;

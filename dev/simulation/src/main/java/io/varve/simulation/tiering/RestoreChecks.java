@@ -6,7 +6,6 @@ import io.varve.metadata.image.RemotePrefix;
 import io.varve.metadata.image.TopicImage;
 import io.varve.proto.tiering.v1.Checkpoint;
 import io.varve.proto.tiering.v1.CheckpointedOffset;
-import io.varve.simulation.engine.FaultClass;
 import io.varve.simulation.engine.FaultPlan;
 import io.varve.storage.LogId;
 import io.varve.tiering.format.Formats;
@@ -30,7 +29,6 @@ public final class RestoreChecks {
 
     private final TierChecks checks;
     private final boolean hasFaults;
-    private final boolean areClocksTrue;
     private final Map<LogId, Backup> sources = new HashMap<>(); // by the restored partition
     private final Map<LogId, NavigableMap<Long, Long>> offsets = new HashMap<>(); // of the one group, by true time
     private final Map<String, Set<UUID>> idsByName = new HashMap<>();
@@ -41,8 +39,6 @@ public final class RestoreChecks {
     RestoreChecks(TierChecks checks, FaultPlan plan) {
         this.checks = checks;
         this.hasFaults = !plan.faults().isEmpty();
-        this.areClocksTrue = !plan.classes().contains(FaultClass.WALL_JUMP)
-                && !plan.classes().contains(FaultClass.CLOCK_RATE);
     }
 
     /** The operator is about to end the retention hold of a restored topic. */
@@ -123,7 +119,7 @@ public final class RestoreChecks {
                     .mapToLong(CheckpointedOffset::getOffset)
                     .max()
                     .orElse(0);
-            if (highWatermark < needed && !log.wasCut() && !hasFaults) {
+            if (highWatermark < needed && !hasFaults) {
                 checks.fail(
                         "I55",
                         log,
@@ -171,13 +167,12 @@ public final class RestoreChecks {
         long pointMillis = decode(
                         key, Objects.requireNonNull(checks.bucket.find(key)).bytes())
                 .getTimeMs();
-        if (source == null || (log.isCompacted() && log.wasCut())) {
+        if (source == null || (log.isCompacted() && log.history.endOffset() < log.highestEndOffset())) {
             return;
         }
-        long needed =
-                areClocksTrue && !hasFaults && !source.log().wasCut() ? at(source.log().endsByMillis, pointMillis) : 0;
+        long needed = hasFaults ? 0 : at(source.log().endsByMillis, pointMillis);
         long start = source.startOffset();
-        if (log.history.endOffset() < Math.max(source.endOffset(), needed) && !log.wasCut()) {
+        if (log.highestEndOffset() < Math.max(source.endOffset(), needed)) {
             checks.fail(
                     "I55",
                     log,
@@ -213,7 +208,7 @@ public final class RestoreChecks {
                                 + " at the restore point");
             }
         }
-        if (restored > Math.max(source.startOffset(), Math.min(highest, log.history.endOffset())) && !log.wasCut()) {
+        if (restored > Math.max(source.startOffset(), Math.min(highest, log.highestEndOffset()))) {
             checks.fail(
                     "I55",
                     log,

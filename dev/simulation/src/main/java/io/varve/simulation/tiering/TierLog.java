@@ -109,8 +109,9 @@ final class TierLog {
         }
     }
 
-    boolean wasCut() {
-        return !abandoned.isEmpty();
+    /** Returns the end of the offsets that are committed, or were until a permitted loss. */
+    long highestEndOffset() {
+        return abandoned.values().stream().mapToLong(History::endOffset).reduce(history.endOffset(), Math::max);
     }
 
     /** Returns what the leader of this epoch regards as committed. */
