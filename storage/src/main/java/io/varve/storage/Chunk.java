@@ -29,6 +29,7 @@ public final class Chunk {
     private static final LongAdder OPEN_BYTES = new LongAdder();
     private static final boolean POISON = Boolean.getBoolean("varve.chunk.poison");
     private static final int POISON_BYTE = 0xDB;
+    private static final ThreadLocal<LongAdder> OPEN_BY_THREAD = ThreadLocal.withInitial(LongAdder::new);
 
     private final ByteBuf buffer;
     private final ByteBuffer bytes;
@@ -59,8 +60,15 @@ public final class Chunk {
         baseOffset = BatchHeader.baseOffset(bytes, 0);
         leaderEpoch = BatchHeader.partitionLeaderEpoch(bytes, 0);
         maxTimestamp = BatchHeader.maxTimestamp(bytes, 0);
-        OPEN.increment();
-        OPEN_BYTES.add(sizeBytes);
+        countOpen(1);
+    }
+
+    private void countOpen(long change) {
+        OPEN.add(change);
+        OPEN_BYTES.add(change * sizeBytes);
+        if (POISON) {
+            OPEN_BY_THREAD.get().add(change);
+        }
     }
 
     /**
@@ -130,6 +138,17 @@ public final class Chunk {
     /** Returns the number of chunks in this process that still have a reference. */
     public static long openCount() {
         return OPEN.sum();
+    }
+
+    /**
+     * Returns the number of chunks that this thread has created, minus those that it has freed. A single-threaded test detects its own leaks
+     * with it while other tests run.
+     */
+    public static long openCountOfThread() {
+        if (!POISON) {
+            throw new IllegalStateException("chunks are counted by thread only with -Dvarve.chunk.poison=true");
+        }
+        return OPEN_BY_THREAD.get().sum();
     }
 
     /** Returns the total size of the chunks that {@link #openCount()} counts. */
@@ -272,8 +291,7 @@ public final class Chunk {
         if (left > 0) {
             return;
         }
-        OPEN.decrement();
-        OPEN_BYTES.add(-sizeBytes);
+        countOpen(-1);
         if (POISON && buffer.refCnt() == 1) { // otherwise a network write may still be using a slice
             for (int i = 0; i < sizeBytes; i++) {
                 bytes.put(i, (byte) POISON_BYTE);

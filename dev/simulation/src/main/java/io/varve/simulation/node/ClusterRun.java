@@ -21,7 +21,6 @@ import java.io.StringWriter;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -32,28 +31,12 @@ public final class ClusterRun implements SeedRun {
     /** Producers stop so long before the end: everything must have settled by then. */
     private static final long QUIET_NANOS = 15 * SECOND;
 
-    private static final AtomicInteger UNDER_WAY = new AtomicInteger();
-    private static final AtomicInteger STARTED = new AtomicInteger();
-
     @Override
     public SeedResult run(FaultPlan plan, Options options) {
-        // Open buffers are counted per program, so they prove something only while no other run is under way.
-        boolean alone;
-        int started;
-        synchronized (STARTED) { // both at once: else a run that begins in between is in neither
-            alone = UNDER_WAY.getAndIncrement() == 0;
-            started = STARTED.incrementAndGet();
-        }
-        long openBefore = Chunk.openCount();
-        try {
-            SeedResult result = new Run(plan, options).run();
-            long open = Chunk.openCount() - openBefore;
-            return alone && STARTED.get() == started && open != 0 && result.isOk()
-                    ? result.failed("I26", open + " buffers are open after the end")
-                    : result;
-        } finally {
-            UNDER_WAY.decrementAndGet();
-        }
+        long openBefore = Chunk.openCountOfThread();
+        SeedResult result = new Run(plan, options).run();
+        long open = Chunk.openCountOfThread() - openBefore;
+        return open != 0 && result.isOk() ? result.failed("I26", open + " buffers are open after the end") : result;
     }
 
     private static final class Run {
@@ -216,17 +199,18 @@ public final class ClusterRun implements SeedRun {
         }
 
         private SeedResult.Stats stats() {
+            Map<String, Map<String, Long>> counts = Map.of(
+                    "logs", checker.logCounts(),
+                    "transactions", checker.transactionCounts(),
+                    "queues", checker.queueCounts(),
+                    "MQTT", checker.mqtt().counts(),
+                    "healing", healing == null ? Map.of() : healing.counts(),
+                    "mirroring", mirroring == null ? Map.of() : mirroring.counts(),
+                    "tiering", tiering == null ? Map.of() : tiering.counts());
             return new SeedResult.Stats(
                     scheduler.executed(),
                     scheduler.now(),
-                    new SeedResult.Traffic(
-                            checker.acknowledgedBatches(),
-                            checker.transactionCounts(),
-                            checker.queueCounts(),
-                            checker.mqtt().counts(),
-                            healing == null ? Map.of() : healing.counts(),
-                            mirroring == null ? Map.of() : mirroring.counts(),
-                            tiering == null ? Map.of() : tiering.counts()),
+                    new SeedResult.Traffic(checker.acknowledgedBatches(), counts),
                     elections,
                     world.truncations(),
                     world.pressure(),

@@ -29,7 +29,7 @@ public record SeedResult(@Nullable Failure failure, Stats stats, long traceHash)
      * @param elections of partition leaders
      * @param truncations because logs had diverged
      * @param pressure how often somebody was told to wait
-     * @param exempted whether acknowledged records were given up as promised
+     * @param hasLoss whether a permitted loss gave up committed records
      * @param faults those that happened
      */
     public record Stats(
@@ -39,23 +39,20 @@ public record SeedResult(@Nullable Failure failure, Stats stats, long traceHash)
             long elections,
             long truncations,
             Pressure pressure,
-            boolean exempted,
+            boolean hasLoss,
             Map<FaultClass, Integer> faults) {
         public int faultCount() {
             return faults.values().stream().mapToInt(Integer::intValue).sum();
         }
     }
 
-    /** The maps say how often each kind of event of transactions, of queues, of MQTT, of healing, of mirroring and of tiering occurred, by its name in the report. */
-    public record Traffic(
-            long acknowledgedBatches,
-            Map<String, Long> transactions,
-            Map<String, Long> queues,
-            Map<String, Long> mqtt,
-            Map<String, Long> healing,
-            Map<String, Long> mirroring,
-            Map<String, Long> tiering) {
-        public static final Traffic NONE = new Traffic(0, Map.of(), Map.of(), Map.of(), Map.of(), Map.of(), Map.of());
+    /**
+     * What the clients and the checks did.
+     *
+     * @param counts the counters of each subject, by their names in the report. The counters "X checked" and "X exempted" form an exempted share.
+     */
+    public record Traffic(long acknowledgedBatches, Map<String, Map<String, Long>> counts) {
+        public static final Traffic NONE = new Traffic(0, Map.of());
     }
 
     /** How often leaders waited for push credit, and how many messages a full queue refused. */

@@ -9,10 +9,13 @@ import java.io.PrintStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Collections;
+import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.Callable;
 import java.util.function.Consumer;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -23,7 +26,7 @@ import picocli.CommandLine.Option;
         name = "dev/sim",
         description =
                 "Runs whole clusters in virtual time, one for each seed, and checks the invariants after every event.",
-        footer = {"", "Exit status: 0 nothing was violated; 1 a violation; 2 wrong usage."},
+        footer = {"", "Exit status: 0 passed; 1 a violation, too many exemptions or a missed rare event; 2 wrong usage."},
         sortOptions = false,
         mixinStandardHelpOptions = true)
 public final class SimMain implements Callable<Integer> {
@@ -119,21 +122,19 @@ public final class SimMain implements Callable<Integer> {
             out.println("error: --mqtt cannot be combined with --members, --transactions or --queues");
             return 2;
         }
-        Campaign.Failed failed;
         if (plan != null) {
-            failed = one(FaultPlan.parse(Files.readString(plan)));
-        } else if (seed != null) {
-            failed = one(FaultPlanner.plan(seed, shape(seed)));
-        } else {
-            failed = many();
+            return one(FaultPlan.parse(Files.readString(plan)));
         }
-        if (failed == null) {
-            return 0;
-        }
-        if (!keepGoing || shrink || plan != null || seed != null) {
-            tell(failed);
-        }
-        return 1;
+        return seed != null ? one(FaultPlanner.plan(seed, shape(seed))) : many();
+    }
+
+    /** Returns the mode that has the same shapes as the options, or null if they select another mix of clients. */
+    private @Nullable Mode mode() {
+        return Stream.of(Mode.values())
+                .filter(mode -> LongStream.range(from, from + seeds)
+                        .allMatch(one -> mode.shape(one).equals(shape(one))))
+                .findFirst()
+                .orElse(null);
     }
 
     private Shape shape(long ofSeed) {
@@ -148,7 +149,7 @@ public final class SimMain implements Callable<Integer> {
                 .withQueues(queues == null ? usual.queues() : queues);
     }
 
-    private Campaign.@Nullable Failed one(FaultPlan of) {
+    private int one(FaultPlan of) throws IOException {
         Consumer<String> printer = trace ? out::println : null;
         SeedResult result = Campaign.run(world, of, new SeedRun.Options(Long.MAX_VALUE, printer));
         Tally tally = new Tally();
@@ -156,10 +157,13 @@ public final class SimMain implements Callable<Integer> {
         tally.report().forEach(out::println);
         out.printf("trace %016x%n", result.traceHash());
         SeedResult.Failure failure = result.failure();
-        return failure == null ? null : new Campaign.Failed(of, result, failure);
+        if (failure != null) {
+            tell(new Campaign.Failed(of, result, failure));
+        }
+        return failure == null ? 0 : 1;
     }
 
-    private Campaign.@Nullable Failed many() throws InterruptedException {
+    private int many() throws IOException, InterruptedException {
         Campaign campaign = new Campaign(world, this::shape);
         Set<Long> failedSeeds = Collections.synchronizedSet(new TreeSet<>());
         if (keepGoing) {
@@ -174,10 +178,30 @@ public final class SimMain implements Callable<Integer> {
             failed = campaign.run(from, seeds, Math.max(1, threads), progress::show);
         }
         campaign.tally().report().forEach(out::println);
+        boolean isCovered = judgeCoverage(campaign.tally());
         if (keepGoing) {
             out.println("failed seeds: " + (failedSeeds.isEmpty() ? "none" : failedSeeds));
         }
-        return failed;
+        if (failed != null && (!keepGoing || shrink)) {
+            tell(failed);
+        }
+        return failed == null && isCovered ? 0 : 1;
+    }
+
+    private boolean judgeCoverage(Tally tally) {
+        Coverage.report(tally).forEach(out::println);
+        Mode mode = tally.seeds() < Coverage.SEEDS_MIN ? null : mode();
+        if (mode == null) {
+            out.println("bounds and rare events are not judged: that needs " + Coverage.SEEDS_MIN
+                    + " seeds of a single mode");
+            return true;
+        }
+        List<String> failures = Coverage.failures(tally, mode);
+        failures.forEach(failure -> out.println("FAILED: " + failure));
+        if (failures.isEmpty()) {
+            out.println("every share is within its bound, and every rare event was reached");
+        }
+        return failures.isEmpty();
     }
 
     private void tell(Campaign.Failed found) throws IOException {

@@ -18,26 +18,50 @@ final class Tally {
     private final long startNanos = System.nanoTime();
     private final List<SeedResult.Stats> all = new ArrayList<>(); // guarded by this
     private final Map<FaultClass, Integer> faults = new EnumMap<>(FaultClass.class); // guarded by this
-    private final Map<String, Long> transactions = new TreeMap<>(); // guarded by this
-    private final Map<String, Long> queues = new TreeMap<>(); // guarded by this
-    private final Map<String, Long> mqtt = new TreeMap<>(); // guarded by this
-    private final Map<String, Long> healing = new TreeMap<>(); // guarded by this
-    private final Map<String, Long> mirroring = new TreeMap<>(); // guarded by this
-    private final Map<String, Long> tiering = new TreeMap<>(); // guarded by this
+    private final Map<String, Map<String, Long>> counts = new TreeMap<>(); // guarded by this
+    private final Map<String, Integer> seedsByEvent = new TreeMap<>(); // guarded by this
     private double virtualSeconds; // guarded by this
     private long events; // guarded by this
+
+    /** How much of one kind of work was exempt from its checks. */
+    record Share(String name, long exempted, long checked) {
+        double percent() {
+            return 100.0 * exempted / Math.max(1, exempted + checked);
+        }
+    }
 
     synchronized void add(SeedResult.Stats stats) {
         all.add(stats);
         stats.faults().forEach((what, count) -> faults.merge(what, count, Integer::sum));
-        stats.traffic().transactions().forEach((what, count) -> transactions.merge(what, count, Long::sum));
-        stats.traffic().queues().forEach((what, count) -> queues.merge(what, count, Long::sum));
-        stats.traffic().mqtt().forEach((what, count) -> mqtt.merge(what, count, Long::sum));
-        stats.traffic().healing().forEach((what, count) -> healing.merge(what, count, Long::sum));
-        stats.traffic().mirroring().forEach((what, count) -> mirroring.merge(what, count, Long::sum));
-        stats.traffic().tiering().forEach((what, count) -> tiering.merge(what, count, Long::sum));
+        stats.traffic().counts().forEach(this::addCounts);
         virtualSeconds += stats.virtualNanos() / NANOS;
         events += stats.events();
+    }
+
+    private void addCounts(String subject, Map<String, Long> ofSeed) {
+        ofSeed.forEach((what, count) -> {
+            counts.computeIfAbsent(subject, absent -> new TreeMap<>()).merge(what, count, Long::sum);
+            seedsByEvent.merge(subject + ": " + what, count > 0 ? 1 : 0, Integer::sum);
+        });
+    }
+
+    /** Returns the number of seeds that counted an event, such as "logs: permitted losses". */
+    synchronized int seedsWith(String event) {
+        return seedsByEvent.getOrDefault(event, 0);
+    }
+
+    /** Returns a share for each pair of counters "X checked" and "X exempted", of which one may be missing. */
+    synchronized List<Share> shares() {
+        List<Share> shares = new ArrayList<>();
+        counts.forEach((subject, counters) -> counters.keySet().stream()
+                .filter(name -> name.endsWith(" checked") || name.endsWith(" exempted"))
+                .map(name -> name.substring(0, name.lastIndexOf(' ')))
+                .distinct()
+                .forEach(what -> shares.add(new Share(
+                        subject + ": " + what,
+                        counters.getOrDefault(what + " exempted", 0L),
+                        counters.getOrDefault(what + " checked", 0L)))));
+        return shares;
     }
 
     synchronized int seeds() {
@@ -87,26 +111,24 @@ final class Tally {
                 median(SeedResult.Stats::faultCount),
                 median(SeedResult.Stats::elections)));
         long truncations = all.stream().mapToLong(SeedResult.Stats::truncations).sum();
-        long exempted = all.stream().filter(SeedResult.Stats::exempted).count();
+        long withLoss = all.stream().filter(SeedResult.Stats::hasLoss).count();
         lines.add(String.format(
                 Locale.ROOT,
-                "divergence truncations per 10 seeds: %.1f; acknowledged batches in all: %d; exempted seeds: %d (%.1f"
-                        + " %%)",
+                "divergence truncations per 10 seeds: %.1f; acknowledged batches in all: %d;"
+                        + " seeds with a permitted loss: %d (%.1f %%)",
                 10.0 * truncations / all.size(),
                 all.stream().mapToLong(s -> s.traffic().acknowledgedBatches()).sum(),
-                exempted,
-                100.0 * exempted / all.size()));
+                withLoss,
+                100.0 * withLoss / all.size()));
         lines.add(String.format(
                 Locale.ROOT,
                 "per 10 seeds, leaders waited for push credit %.0f times, and %.0f messages were refused as BUSY",
                 10.0 * all.stream().mapToLong(s -> s.pressure().creditWaits()).sum() / all.size(),
                 10.0 * all.stream().mapToLong(s -> s.pressure().busy()).sum() / all.size()));
-        addCounts(lines, "transactions", transactions);
-        addCounts(lines, "queues", queues);
-        addCounts(lines, "MQTT", mqtt);
-        addCounts(lines, "healing", healing);
-        addCounts(lines, "mirroring", mirroring);
-        addCounts(lines, "tiering", tiering);
+        counts.forEach((subject, counters) -> lines.add(subject + " in all (and in how many seeds): "
+                + counters.entrySet().stream()
+                        .map(e -> e.getValue() + " " + e.getKey() + " (" + seedsWith(subject + ": " + e.getKey()) + ")")
+                        .collect(Collectors.joining(", "))));
         lines.add("faults per 100 seeds: "
                 + faults.entrySet().stream()
                         .map(e -> String.format(Locale.ROOT, "%s %.0f", e.getKey(), 100.0 * e.getValue() / all.size()))
@@ -117,15 +139,6 @@ final class Tally {
             lines.add("faults that never happened: " + never);
         }
         return lines;
-    }
-
-    private static void addCounts(List<String> lines, String subject, Map<String, Long> counts) {
-        if (!counts.isEmpty()) {
-            lines.add(subject + " in all: "
-                    + counts.entrySet().stream()
-                            .map(e -> e.getValue() + " " + e.getKey())
-                            .collect(Collectors.joining(", ")));
-        }
     }
 
     private long median(ToLongFunction<SeedResult.Stats> of) {

@@ -3,15 +3,20 @@ package io.varve.simulation.run;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.netty.buffer.Unpooled;
+import io.varve.record.BatchFilter;
 import io.varve.simulation.engine.Fault;
 import io.varve.simulation.engine.FaultClass;
 import io.varve.simulation.engine.FaultPlan;
 import io.varve.simulation.engine.FaultPlanner;
 import io.varve.simulation.engine.Shape;
+import io.varve.storage.Chunk;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
@@ -27,6 +32,22 @@ class SimulationTest {
     @Test
     void shouldKeepEveryInvariantWithOneSeed() {
         check(FaultPlanner.plan(SEED_WITH_TRANSACTIONS_AND_QUEUES, Shape.usual(SEED_WITH_TRANSACTIONS_AND_QUEUES)));
+    }
+
+    @Test
+    void shouldBlameALeakedBufferOnItsOwnRunOnly() {
+        FaultPlan plan = new FaultPlan(1, Shape.MQTT, List.of());
+        List<Chunk> leaked = new ArrayList<>();
+        Runnable leak = () -> leaked.add(Chunk.of(Unpooled.wrappedBuffer(BatchFilter.empty(0, 1, 0, 0))));
+        SeedRun.Options onAnotherThread = new SeedRun.Options(
+                1, event -> CompletableFuture.runAsync(leak, task -> new Thread(task).start()).join());
+
+        SeedResult innocent = Worlds.cluster().run(plan, onAnotherThread);
+        SeedResult leaking = Worlds.cluster().run(plan, new SeedRun.Options(1, event -> leak.run()));
+        leaked.forEach(Chunk::release);
+
+        assertThat(innocent.failure()).isNull();
+        assertThat(leaking.failure()).extracting(SeedResult.Failure::invariant).isEqualTo("I26");
     }
 
     /** Each mode has its own seeds, because a seed of the default mode may have transactions or queues too. */

@@ -94,7 +94,7 @@ final class ToyWorld implements SeedRun {
                     new SeedResult.Stats(
                             scheduler.executed(),
                             scheduler.now(),
-                            new SeedResult.Traffic(pulses, Map.of(), Map.of(), Map.of(), Map.of(), Map.of(), Map.of()),
+                            new SeedResult.Traffic(pulses, Map.of()),
                             log.elections(),
                             0,
                             SeedResult.Pressure.NONE,
