@@ -107,6 +107,7 @@ public final class FaultPlanner {
 
     /** Once or twice, all nodes stall in their flushes and then lose their power, so that uploaded records of a {@code written} topic are on no disk (O5). */
     private void addBlackouts(List<Fault> faults) {
+        SimRandom flips = random.stream("bit flips in blackouts");
         for (long count = random.between(1, 2); count > 0; count--) {
             long at = random.between(2 * BEGIN_NANOS, shape.faultsEndNanos() - SECOND);
             long stall = random.between(SECOND, BEGIN_NANOS);
@@ -114,7 +115,15 @@ public final class FaultPlanner {
                 faults.add(new Fault(at - stall, FaultClass.FLUSH_STALL, List.of(node), stall + MILLI, 0));
             }
             faults.add(new Fault(at, FaultClass.POWER_LOSS, nodes, random.logUniform(20 * MILLI, SECOND), 0));
+            if (flips.nextInt(3) == 0) { // The damaged log may become the only copy (P34).
+                faults.add(new FaultPlanner(flips, shape).fault(FaultClass.BIT_ROT, at - MILLI));
+            }
         }
+    }
+
+    /** Whether a tiering seed has blackouts, only {@code written} topics and frequent uploads, so that uploaded records are often lost (O5, O16). */
+    public static boolean favoursLostUploads(long seed) {
+        return seed % 6 == 3;
     }
 
     private List<Fault> draw() {

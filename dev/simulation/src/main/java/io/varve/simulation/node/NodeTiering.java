@@ -10,6 +10,7 @@ import io.varve.replication.LocalLog;
 import io.varve.replication.RemoteLog;
 import io.varve.simulation.client.ClientAnswer;
 import io.varve.simulation.client.NodeFront;
+import io.varve.simulation.engine.FaultPlanner;
 import io.varve.simulation.engine.SimRandom;
 import io.varve.simulation.tiering.SimStore;
 import io.varve.simulation.tiering.TierChecks;
@@ -56,7 +57,7 @@ final class NodeTiering {
                 new CheckedStore(store, () -> control.source().image().remoteStoreId());
         control.controller().checkStoreWith(() -> CompletableFuture.completedFuture(TierChecks.STORE_ID));
         this.reader = new RemoteReader(checked, CACHE_BYTES, 2, loop::post);
-        this.tiering = new Tiering(loop, checked, reader, settings(world.random().stream("uploads")), random::nextLong);
+        this.tiering = new Tiering(loop, checked, reader, settings(world), random::nextLong);
         PeerCalls peers = new SimPeerCalls(node, new ClientMachine(host.process(), world.network(), random));
         this.port = new SimBackupPort(node, control, new LeaderRouter(peers, control.source()::image), loop);
         this.backups = new Backups(loop, checked, BACKUPS, port, random::nextLong);
@@ -65,7 +66,10 @@ final class NodeTiering {
     }
 
     /** A long interval leaves most uploads to full objects, and lets compaction overtake them. */
-    private static TieringSettings settings(SimRandom random) {
+    private static TieringSettings settings(NodeWorld world) {
+        long intervalMillis = FaultPlanner.favoursLostUploads(world.plan().seed())
+                ? 100
+                : world.random().stream("uploads").logUniform(300, 3_000);
         var timers = new TieringSettings.Timers(
                 Duration.ofMillis(200),
                 Duration.ofMillis(100),
@@ -78,7 +82,7 @@ final class NodeTiering {
                 OBJECT_BYTES / 3,
                 3,
                 UPLOAD_BYTES,
-                Duration.ofMillis(random.logUniform(300, 3_000)),
+                Duration.ofMillis(intervalMillis),
                 timers);
     }
 

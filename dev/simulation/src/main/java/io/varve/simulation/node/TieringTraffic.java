@@ -21,6 +21,7 @@ import io.varve.simulation.client.ProducerSetup;
 import io.varve.simulation.client.SimOperator;
 import io.varve.simulation.client.SimProducer;
 import io.varve.simulation.engine.FaultClass;
+import io.varve.simulation.engine.FaultPlanner;
 import io.varve.simulation.engine.NodeClock;
 import io.varve.simulation.engine.SimRandom;
 import io.varve.simulation.tiering.Conflicts;
@@ -112,13 +113,15 @@ final class TieringTraffic {
     }
 
     private SortedMap<String, String> commonConfigs() {
+        boolean isFlushed = random.nextInt(3) == 0
+                && !FaultPlanner.favoursLostUploads(world.plan().seed());
         return new TreeMap<>(Map.of(
                 TieringConfigs.ENABLE,
                 "true",
                 TieringConfigs.DELETE_ON_DISABLE,
                 "true",
                 "durability",
-                (random.nextInt(3) == 0 ? Durability.FLUSHED : Durability.WRITTEN).word()));
+                (isFlushed ? Durability.FLUSHED : Durability.WRITTEN).word()));
     }
 
     private SortedMap<String, String> eventsConfigs() {
