@@ -15,6 +15,7 @@ import io.varve.transaction.machine.ProducerIdAndEpoch;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
@@ -28,7 +29,7 @@ final class AtomicTransactions extends Invariant {
     private final Map<Long, Short> initializedEpochs = new HashMap<>(); // by producer id
     private final Set<Long> sentAfterFencing = new HashSet<>(); // batch ids
     private final Set<Transaction> ongoing = new HashSet<>();
-    private final Map<LogId, Long> transformedEnds = new HashMap<>(); // by input
+    private final Map<LogId, Transaction> lastTransformers = new HashMap<>(); // by input
 
     AtomicTransactions(Evidence evidence) {
         super("I31", evidence);
@@ -93,12 +94,15 @@ final class AtomicTransactions extends Invariant {
         PartitionTruth partition = leader.partition;
         for (int i = fromIndex; i < partition.committed.size(); i++) {
             BatchSeen batch = partition.committed.at(i);
-            truth.coordinatorRecords(batch.batchId()).forEach(this::recorded);
+            for (TransactionRecord record : truth.coordinatorRecords(batch.batchId())) {
+                truth.issued(partition, record.getProducer().getId());
+                recorded(record, batch.baseOffset());
+            }
+            truth.committed(partition.id, batch).forEach(write -> ended(partition.id, write, batch));
             Transaction writer = truth.writer(batch.batchId());
             if (writer != null) {
                 stored(partition.id, batch, writer);
             }
-            truth.committed(partition.id, batch).forEach(write -> ended(partition.id, write, batch));
         }
     }
 
@@ -112,6 +116,9 @@ final class AtomicTransactions extends Invariant {
     }
 
     private void ended(LogId id, Write write, BatchSeen marker) {
+        if (!evidence.partition(id).losses().isEmpty() && isChecked(write.transaction, id)) {
+            truth.count("outcomes checked after a loss");
+        }
         if (write.outcome != write.transaction.decision) {
             report(
                     "I31",
@@ -122,7 +129,7 @@ final class AtomicTransactions extends Invariant {
         }
     }
 
-    private void recorded(TransactionRecord record) {
+    private void recorded(TransactionRecord record, long offset) {
         if (record.getState() == TransactionState.TRANSACTION_STATE_ONGOING) {
             Transaction transaction = truth.latest(record.getProducer());
             if (transaction != null) {
@@ -135,6 +142,7 @@ final class AtomicTransactions extends Invariant {
                         record.getDecision().getCommit()
                                 ? "commits"
                                 : abortName(record.getDecision().getCause()));
+                transaction.decisionOffset = offset;
                 decided(transaction, record.getDecision().getCommit());
             }
         }
@@ -176,9 +184,10 @@ final class AtomicTransactions extends Invariant {
         TransactionTruth.Input input = transaction.input;
         if (input != null) {
             truth.count("commits with offsets");
-            long end = transformedEnds.getOrDefault(input.id(), 0L);
-            transformedEnds.put(input.id(), input.to());
-            if (input.from() != end && !truth.areOffsetsLost(transaction) && !truth.wasDeleted(input.id())) {
+            Transaction last = lastTransformers.put(input.id(), transaction);
+            long end = last == null ? 0 : Objects.requireNonNull(last.input).to();
+            int since = Math.min(transaction.number, last == null ? 0 : last.number);
+            if (input.from() != end && !isOffsetInDoubt(input.id(), since)) {
                 report(
                         "I37",
                         transaction,
@@ -189,9 +198,20 @@ final class AtomicTransactions extends Invariant {
         }
     }
 
+    /** Whether a loss has affected a transformer from this transaction on. The next unaffected commit ends the doubt. */
+    private boolean isOffsetInDoubt(LogId input, int firstTransaction) {
+        return truth.transactions().stream()
+                .skip(firstTransaction)
+                .anyMatch(one -> one.input != null
+                        && (truth.isDecisionLost(one) || truth.areOffsetsLost(one) || truth.isLost(one, input)));
+    }
+
+    private boolean isChecked(Transaction transaction, @Nullable LogId id) {
+        return !truth.isExempt(transaction) && (id == null || !truth.isLost(transaction, id));
+    }
+
     private void report(String invariant, Transaction transaction, @Nullable LogId id, String text) {
-        boolean isLostHere = id != null && !invariant.equals("I37") && truth.isLost(id);
-        if (!truth.isExempt(transaction) && !isLostHere) {
+        if (isChecked(transaction, id)) {
             evidence.report(invariant, id, transaction + " " + text);
         }
     }

@@ -3,6 +3,7 @@ package io.varve.simulation.check;
 
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
@@ -11,6 +12,8 @@ final class ConditionsHold extends Invariant {
     private final Map<Long, Long> expected = new HashMap<>(); // by batch id
     private final Set<Long> stored = new HashSet<>();
     private final Set<Long> refused = new HashSet<>();
+    private final Map<LogId, Set<Long>> exempt = new HashMap<>();
+    private final LossTracker losses = new LossTracker();
 
     ConditionsHold(Evidence evidence) {
         super("I38", evidence);
@@ -42,8 +45,20 @@ final class ConditionsHold extends Invariant {
         }
     }
 
+    /** A batch that was sent before the loss and expects a lost offset may be stored in one history of the log and refused in the other. */
+    @Override
+    void forgiven(PartitionTruth partition) {
+        for (LossTracker.Change loss : losses.poll(List.of(partition))) {
+            expected.forEach((batchId, offset) -> {
+                if (offset >= loss.fromOffset() && offset < loss.endOffset()) {
+                    exempt.computeIfAbsent(partition.id, id -> new HashSet<>()).add(batchId);
+                }
+            });
+        }
+    }
+
     private void checkRefusal(PartitionTruth partition, long batchId) {
-        if (stored.contains(batchId) && refused.contains(batchId) && !partition.wasForgiven()) {
+        if (stored.contains(batchId) && refused.contains(batchId) && !exempt.getOrDefault(partition.id, Set.of()).contains(batchId)) {
             fail(
                     partition.id,
                     "the batch that expects offset " + expected.get(batchId)

@@ -21,21 +21,19 @@ final class DeadOnce extends QueueInvariant {
     /** A dead letter is committed. */
     void copied(QueueHistory history, long offset) {
         int copies = history.copies.merge(offset, 1, Integer::sum);
-        if (truth.isExempt(history)) {
+        if (history.uncountedCopies.contains(offset)) {
             return;
         }
         if (!history.everDead.contains(offset)) { // Q12
             fail(history, offset, "has a dead letter, but was never stored as dead");
-        } else if (copies > 1 && !truth.areCopiesLost(history)) {
+        } else if (copies > 1) {
             fail(history, offset, "has " + copies + " dead letters");
         }
     }
 
     @Override
     void finished(QueueHistory history, long offset, QueueHistory.State before) {
-        if (history.settings.deadLetterTopic() == null
-                || history.copies.containsKey(offset)
-                || truth.areCopiesLost(history)) {
+        if (history.settings.deadLetterTopic() == null || history.copies.containsKey(offset)) {
             return;
         }
         QueueTruth.Stored record = truth.record(history.log, offset);

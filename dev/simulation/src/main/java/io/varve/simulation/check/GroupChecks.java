@@ -41,7 +41,7 @@ final class GroupChecks implements GroupEvents {
     /** Records of this partition may have been given up, or the partition itself. Its groups are what the remaining records say. */
     void cut(PartitionTruth partition) {
         homes.forEach((group, home) -> {
-            if (home == partition && (partition.deleted || partition.wasForgiven())) {
+            if (home == partition && (partition.deleted || !partition.losses().isEmpty())) {
                 List<GroupRecord> remaining = IntStream.range(0, partition.deleted ? 0 : partition.committed.size())
                         .mapToObj(i -> evidence.groups.records(
                                 partition.committed.at(i).batchId()))

@@ -11,9 +11,11 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 
 /** What committed records say of groups, and what the members believe. */
 final class GroupTruth {
@@ -24,7 +26,7 @@ final class GroupTruth {
         final List<String> topics;
         final Set<LogId> reads = new TreeSet<>();
 
-        /** Whether it may still act on an assignment whose record was given up. */
+        /** Whether it may still act on an assignment whose record was given up. This ends when a new record covers what it reads. */
         boolean isAhead;
 
         Program(List<String> topics) {
@@ -41,7 +43,7 @@ final class GroupTruth {
         boolean isPlain = !BatchHeader.isTransactional(batch, batch.position()); // I37 covers the others.
         for (BatchReader reader = BatchReader.of(batch, MAX_BYTES); isPlain && reader.hasNext(); ) {
             LogRecord record = reader.next();
-            GroupRecord said = GroupRecord.of(java.util.Objects.requireNonNull(record.key()), record.value());
+            GroupRecord said = GroupRecord.of(Objects.requireNonNull(record.key()), record.value());
             if (said != null) {
                 records.add(said);
             }
@@ -60,6 +62,19 @@ final class GroupTruth {
     }
 
     void committed(GroupRecord record) {
+        apply(record);
+        if (record instanceof GroupRecord.Member member) {
+            Program program = programs.getOrDefault(member.group(), Map.of()).get(member.member());
+            if (program != null && program.isAhead) {
+                program.isAhead = !Stream.concat(member.assigned().stream(), member.leaving().stream())
+                        .map(GroupTruth::id)
+                        .toList()
+                        .containsAll(program.reads);
+            }
+        }
+    }
+
+    private void apply(GroupRecord record) {
         if (record instanceof GroupRecord.Member member) {
             Map<String, GroupRecord.Member> group = members.computeIfAbsent(member.group(), name -> new TreeMap<>());
             if (member.epoch() < 0) {
@@ -71,9 +86,12 @@ final class GroupTruth {
     }
 
     void cut(String group, List<GroupRecord> remaining) {
+        Map<String, GroupRecord.Member> before = members(group);
         members.remove(group);
-        remaining.forEach(this::committed);
-        programs(group).values().forEach(program -> program.isAhead = true);
+        remaining.forEach(this::apply);
+        programs(group).forEach((member, program) -> {
+            program.isAhead |= !Objects.equals(before.get(member), members(group).get(member));
+        });
     }
 
     /** By member id. */

@@ -15,7 +15,7 @@ final class KeyOrder extends QueueInvariant {
     void delivered(QueueHistory history, QueueHistory.State state, Acquisition acquisition) {
         // A new leader cannot learn the key of a record that the log no longer has.
         predecessors(history, state, acquisition.offset())
-                .filter(earlier -> !truth.isGone(history, earlier))
+                .filter(earlier -> !truth.isGone(history, earlier) && !truth.isExempt(history, earlier))
                 .findFirst()
                 .ifPresent(earlier -> fail(
                         history,

@@ -58,7 +58,11 @@ public final class MqttChecks implements MqttObserver {
     private final Map<Publisher, MqttConnection> lastPublishers = new HashMap<>();
     private final Map<OrderedTopic, Integer> lastMessages = new HashMap<>();
     private final Set<String> refused = new HashSet<>();
+    private final LossTracker losses = new LossTracker();
     private int lastMessage;
+    private int lastMessageBeforeRecovery;
+    private boolean isRecovering;
+    private boolean hasLostState;
 
     MqttChecks(Evidence evidence) {
         this.truth = evidence.mqtt;
@@ -78,25 +82,62 @@ public final class MqttChecks implements MqttObserver {
 
     /** Returns how often each kind of event occurred. */
     public Map<String, Long> counts() {
-        Map<String, Long> all = new TreeMap<>(truth.counts);
-        if (!all.isEmpty()) {
-            all.put(truth.isExempt() ? "seeds exempted" : "seeds checked", 1L);
-        }
-        return all;
+        return new TreeMap<>(truth.counts);
     }
 
     /** Returns what is missing at the end of a run, given the gauges of all shards. */
     public List<Violation> missing(List<MqttStatus> shards) {
         List<Violation> missing = new ArrayList<>();
-        if (!truth.isExempt()) {
-            lasting.values().forEach(inbox -> inbox.addMissing(receivedByGroup, missing));
-            sessions.addMissing(missing);
-            state.addMissing(shards, missing);
-            shards.stream()
-                    .filter(shard -> shard.backlog() > 0)
-                    .forEach(shard -> missing.add(new Violation("L12", null, "a backlog is left in " + shard)));
-        }
+        lasting.values().forEach(inbox -> inbox.addMissing(receivedByGroup, missing));
+        sessions.addMissing(missing);
+        state.addMissing(shards, missing);
+        shards.stream()
+                .filter(shard -> shard.backlog() > 0)
+                .forEach(shard -> missing.add(new Violation("L12", null, "a backlog is left in " + shard)));
         return missing;
+    }
+
+    // ---- losses
+
+    /** A metadata image is committed, which may have deleted a partition or permitted a loss. */
+    public void imageCommitted() {
+        for (LossTracker.Change change : losses.poll(truth.evidence.partitions())) {
+            PartitionTruth partition = change.partition();
+            if (truth.shards.contains(partition)) {
+                truth.count("losses of state");
+                hasLostState = true;
+                state.forget(partition);
+                advanced(partition, 0);
+                lasting.values().forEach(MqttInbox::exemptSharedSubscriptions);
+            } else if (truth.logs.containsKey(partition)) {
+                truth.count(partition.deleted ? "routed partitions deleted" : "losses of messages");
+                truth.lose(change);
+            } else {
+                continue;
+            }
+            isRecovering = true;
+            connections.forEach(connection -> connection.precedesRecovery = true);
+        }
+    }
+
+    /** Whether there has been a loss or a deletion since the last call of {@link #recovered}. */
+    public boolean isRecovering() {
+        return isRecovering;
+    }
+
+    /** Whether that loss was in the state topic. */
+    public boolean hasLostState() {
+        return hasLostState;
+    }
+
+    /** The topics have leaders again, and every running node knows them and the route. */
+    public void recovered() {
+        if (hasLostState) {
+            lasting.values().forEach(MqttInbox::exemptSharedSubscriptions);
+        }
+        isRecovering = false;
+        hasLostState = false;
+        lastMessageBeforeRecovery = lastMessage;
     }
 
     // ---- logs
@@ -125,14 +166,14 @@ public final class MqttChecks implements MqttObserver {
     /** The committed batches of a partition from {@code fromIndex} on are new. */
     void advanced(PartitionTruth partition, int fromIndex) {
         List<Logged> log = truth.logs.get(partition);
-        if ((log == null && !truth.shards.contains(partition)) || truth.isExempt()) {
+        if (log == null && !truth.shards.contains(partition)) {
             return;
         }
         for (int i = fromIndex; i < partition.committed.size(); i++) {
             for (LogRecord record : Objects.requireNonNull(
                     truth.batches.get(partition.committed.at(i).batchId()))) {
                 if (log == null) {
-                    state.committed(partition.id.partition(), record);
+                    state.committed(partition, record);
                 } else {
                     String name = StandardCharsets.UTF_8
                             .decode(Objects.requireNonNull(record.key()).duplicate())
@@ -149,15 +190,19 @@ public final class MqttChecks implements MqttObserver {
                 connections.get(Integer.parseInt(message.getCorrelationData().toStringUtf8()));
         boolean isWill = MqttTruth.idOf(message).startsWith(WILL);
         List<Logged> copies = truth.copiesOf(message);
+        if (truth.isLost(logged)) {
+            truth.add(logged);
+            return;
+        }
         if (!copies.isEmpty()) {
             truth.count("records appended again");
-            // The search of M8 cannot find a record that a trim has deleted.
+            // The search of M8 cannot find a record that a trim or a loss has deleted.
             boolean isHidden =
-                    (isWill || message.getQos() == 2) && copies.stream().allMatch(Logged::isTrimmed);
+                    (isWill || message.getQos() == 2) && copies.stream().allMatch(one -> one.isTrimmed() || truth.isLost(one));
             if (isHidden) {
-                truth.count("records appended again after a trim");
+                truth.count("records appended again after a trim or a loss");
             } else if (isWill || message.getQos() != 1) {
-                truth.fail(isWill ? "I50" : "I51", logged + " is already in the log as " + copies.get(0));
+                truth.fail(isWill ? "I50" : "I51", from.clientId(), logged + " is already in the log as " + copies.get(0));
             }
         }
         if (isWill) {
@@ -172,14 +217,16 @@ public final class MqttChecks implements MqttObserver {
         MqttMessage message = logged.message();
         MqttConnection before = lastPublishers.put(new Publisher(from.clientId(), logged.partition().id), from);
         if (before != null && before.order > from.order) {
-            truth.fail("I48", logged + " of " + from + " follows a record of the newer " + before);
+            truth.fail("I48", from.clientId(), logged + " of " + from + " follows a record of the newer " + before);
         }
         int number = Integer.parseInt(MqttTruth.idOf(message));
         int highest = lastMessages.merge(
                 new OrderedTopic(from, logged.partition().id, message.getTopic(), message.getQos()), number, Math::max);
         // A message whose refusal was lost is repeated, and may then be accepted after its successors.
-        if (isFirstCopy && highest > number && !hasMoved(logged) && !refused.contains(MqttTruth.idOf(message))) {
-            truth.fail("M5", logged + " of " + from + " follows its later message " + highest);
+        boolean mayBeRefused =
+                isRecovering || number <= lastMessageBeforeRecovery || refused.contains(MqttTruth.idOf(message));
+        if (isFirstCopy && highest > number && !hasMoved(logged) && !mayBeRefused) {
+            truth.fail("M5", from.clientId(), logged + " of " + from + " follows its later message " + highest);
         }
     }
 
@@ -246,6 +293,7 @@ public final class MqttChecks implements MqttObserver {
                 ? lasting.computeIfAbsent(connect.getClientId(), id -> new MqttInbox(truth, id, true))
                 : new MqttInbox(truth, connect.getClientId(), false);
         connections.add(new MqttConnection(number, connect.build(), inbox));
+        connections.get(number).precedesRecovery = isRecovering;
         return connections.get(number);
     }
 
@@ -301,7 +349,7 @@ public final class MqttChecks implements MqttObserver {
                 && answer.reasons().get(0) < ReasonCodes.UNSPECIFIED_ERROR) {
             truth.count("subscriptions");
             if (!state.wasCommitted(connection.inbox.subscribed()) && connection.inbox.isLasting) {
-                truth.fail("M2", connection + " has a SUBACK for a subscription that is not committed");
+                truth.fail("M2", connection.clientId(), connection + " has a SUBACK for a subscription that is not committed");
             }
         } else if (packet instanceof ToDevice.Unsubscribed) {
             connection.inbox.unsubscribed();
@@ -310,6 +358,7 @@ public final class MqttChecks implements MqttObserver {
                     || connection.openPacketIds.size() > connection.connect.getReceiveMaximum()) {
                 truth.fail(
                         "M10",
+                        connection.clientId(),
                         connection + " got packet id " + deliver.packetId() + ", has " + connection.openPacketIds
                                 + " open, and a window of " + connection.connect.getReceiveMaximum());
             }
@@ -323,13 +372,16 @@ public final class MqttChecks implements MqttObserver {
         if (oldest.packetId() != answer.packetId()) {
             truth.fail(
                     "M1",
+                    connection.clientId(),
                     connection + " has an answer for packet " + answer.packetId() + " before one for "
                             + oldest.packetId());
         } else if (answer.reason() == ReasonCodes.SUCCESS) {
             truth.count("publishes of QoS " + answer.qos());
+            countShare("publishes", connection, truth.copiesOf(oldest.message()));
             if (answer.qos() > 0 && truth.copiesOf(oldest.message()).isEmpty()) {
                 truth.fail(
                         "I51",
+                        connection.clientId(),
                         "message " + MqttTruth.idOf(oldest.message()) + " of " + connection
                                 + " is acknowledged, but not committed");
             }
@@ -346,17 +398,21 @@ public final class MqttChecks implements MqttObserver {
                 .toList();
         int granted = matched.stream().mapToInt(MqttSubscription::getQos).max().orElse(0);
         truth.count(deliver.retain() ? "deliveries of retained messages" : "deliveries of QoS " + deliver.qos());
+        countShare("deliveries", connection, copies);
         if (copies.stream().noneMatch(one -> one.message().equals(deliver.message()))) {
             truth.fail(
                     "I46",
+                    connection.clientId(),
                     connection + " received message " + MqttTruth.idOf(deliver.message()) + ", which is not committed");
         } else if (!deliver.duplicate()
                 && !matched.isEmpty()
+                && copies.stream().noneMatch(truth::isLost)
                 && copies.get(0).offset()
                         >= connection.resumedAt.getOrDefault(copies.get(0).partition(), 0)
                 && deliver.qos() != Math.min(granted, deliver.message().getQos())) {
             truth.fail(
                     "I46",
+                    connection.clientId(),
                     connection + " received " + copies.get(0) + " with QoS " + deliver.qos() + ", but was granted "
                             + granted);
         } else if (matched.size() == 1 && MqttFilters.isShared(matched.get(0).getFilter())) {
@@ -367,5 +423,11 @@ public final class MqttChecks implements MqttObserver {
         } else {
             connection.inbox.received(deliver, copies);
         }
+    }
+
+    private void countShare(String what, MqttConnection connection, List<Logged> copies) {
+        boolean isExempt = truth.lostSessions.contains(connection.clientId())
+                || copies.stream().anyMatch(truth::isLost);
+        truth.count(what + (isExempt ? " exempted" : " checked"));
     }
 }

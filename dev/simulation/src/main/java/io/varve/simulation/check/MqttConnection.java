@@ -27,6 +27,9 @@ public final class MqttConnection {
     /** The ends of the logs when it resumed a session. An earlier connection may have begun to deliver the records below them. */
     Map<PartitionTruth, Integer> resumedAt = Map.of();
 
+    /** Whether it was opened before the cluster had recovered from a loss or a deletion. */
+    boolean precedesRecovery;
+
     boolean isSessionPresent;
     boolean isAccepted;
     boolean isEndedByDevice;

@@ -80,6 +80,11 @@ final class MqttInbox {
         byFilter.values().remove(changing);
     }
 
+    /** A shard has lost records, which may have been those of a shared subscription or of another member. */
+    void exemptSharedSubscriptions() {
+        byFilter.keySet().removeIf(MqttFilters::isShared);
+    }
+
     /** The application has received a message that is not from a shared subscription. */
     void received(ToDevice.Deliver deliver, List<Logged> copies) {
         String id = MqttTruth.idOf(deliver.message());
@@ -89,14 +94,18 @@ final class MqttInbox {
             return;
         }
         received.add(id);
+        if (copies.stream().anyMatch(truth::isLost)) {
+            return;
+        }
         if (deliver.qos() == 2 && !receivedExactlyOnce.add(id) && copies.size() == 1) {
-            truth.fail("I46", clientId + " received " + first + " twice with QoS 2");
+            truth.fail("I46", clientId, clientId + " received " + first + " twice with QoS 2");
         }
         for (int subscriptionId : deliver.subscriptionIds()) {
             Subscription by = byId.get(subscriptionId);
             if (by != null && copies.stream().noneMatch(one -> matches(by, one) && !isEarlier(by, one))) {
                 truth.fail(
                         "I46",
+                        clientId,
                         clientId + " received " + first + ", which precedes or does not match its subscription "
                                 + by.options.getFilter());
             }
@@ -110,7 +119,7 @@ final class MqttInbox {
         if (logged.message().getQos() == 0) {
             Integer last = lastAtMostOnce.put(logged.partition(), logged.offset());
             if (last != null && last >= logged.offset()) {
-                truth.fail("I47", clientId + " received " + logged + " after offset " + last);
+                truth.fail("I47", clientId, clientId + " received " + logged + " after offset " + last);
             }
         }
         for (Subscription one : byFilter.values()) {
@@ -118,13 +127,16 @@ final class MqttInbox {
                     ? null
                     : firstMissing(one, logged.partition(), logged.offset(), received);
             if (skipped != null) {
-                truth.fail("I47", clientId + " received " + logged + ", but not yet " + skipped);
+                truth.fail("I47", clientId, clientId + " received " + logged + ", but not yet " + skipped);
             }
         }
     }
 
     /** Adds what a connected subscriber still lacks. {@code shared} has the messages that any member has received, by filter. */
     void addMissing(Map<String, Set<String>> shared, List<Violation> missing) {
+        if (truth.lostSessions.contains(clientId)) {
+            return;
+        }
         byFilter.forEach((filter, one) -> {
             boolean isShared = MqttFilters.isShared(filter);
             truth.logs.forEach((partition, log) -> {
@@ -152,17 +164,17 @@ final class MqttInbox {
     private @Nullable Logged firstMissing(
             Subscription subscription, PartitionTruth partition, int endOffset, Set<String> seen) {
         Map<PartitionTruth, Integer> owed = subscription.owed;
-        if (owed == null) {
+        if (owed == null || truth.lostSessions.contains(clientId)) {
             return null;
         }
         List<Logged> log = Objects.requireNonNull(truth.logs.get(partition));
         for (int offset = owed.getOrDefault(partition, 0); offset < endOffset; offset++) {
             Logged logged = log.get(offset);
-            if (isOwed(subscription, logged)) {
+            if (isOwed(subscription, logged) && !truth.isLost(logged)) {
                 if (!seen.contains(MqttTruth.idOf(logged.message())) && !truth.mayBeDropped(logged)) {
                     return logged;
                 }
-                truth.count("owed deliveries verified");
+                truth.count("owed deliveries verified" + (truth.hasHadLoss() ? " after a loss" : ""));
             }
             owed.put(partition, offset + 1);
         }

@@ -70,7 +70,7 @@ final class MqttSessions {
                 connected(client, connection, writtenMillis);
                 client.last = connection;
             } else if (connection != last) {
-                truth.fail("M3", connection + " has its session back after " + last);
+                truth.fail("M3", clientId, connection + " has its session back after " + last);
             }
         }
         client.stored = next;
@@ -84,7 +84,7 @@ final class MqttSessions {
         }
         if (connection.connect.getCleanStart()) {
             if (connection.isSessionPresent) {
-                truth.fail("I49", connection + " resumes a session despite Clean Start");
+                truth.fail("I49", connection.clientId(), connection + " resumes a session despite Clean Start");
             }
             if (last != null) {
                 last.isEndedByCleanStart = true;
@@ -97,7 +97,7 @@ final class MqttSessions {
                     ? 0
                     : Math.max(0, connection.openedMillis - before.getDisconnectedAtMs());
             if (before == null || offlineMillis >= 1000 * before.getExpirySeconds()) {
-                truth.fail("I49", connection + " resumes a session that has expired or never existed");
+                truth.fail("I49", connection.clientId(), connection + " resumes a session that has expired or never existed");
             }
             if (last != null) {
                 last.isWillDue |= offlineMillis >= last.willDelayMillis();
@@ -117,7 +117,7 @@ final class MqttSessions {
                 && !client.hasUnrecorded()
                 && writtenMillis < last.lostMillis + 1000 * last.connect.getExpirySeconds();
         if (isEarly || last.inbox.isLasting) {
-            truth.fail("I49", "the session of " + last + " ended before its expiry");
+            truth.fail("I49", last.clientId(), "the session of " + last + " ended before its expiry");
         }
     }
 
@@ -126,12 +126,13 @@ final class MqttSessions {
         if (connection.order == 0 || connection.isSessionPresent != isSessionPresent) {
             truth.fail(
                     "I49",
+                    connection.clientId(),
                     connection + " has a CONNACK with Session Present " + isSessionPresent
                             + ", which is not committed");
         }
         for (MqttConnection earlier : client(connection.clientId()).opened) {
             if (earlier.order < connection.order && lacksWill(earlier)) {
-                truth.fail("I50", connection + " is accepted before the will of " + earlier + " is in the log");
+                truth.fail("I50", connection.clientId(), connection + " is accepted before the will of " + earlier + " is in the log");
             }
         }
     }
@@ -141,6 +142,7 @@ final class MqttSessions {
         return ended.isAccepted // A connection without a CONNACK may lose its will.
                 && ended.connect.hasWill()
                 && !ended.hasSentDisconnect
+                && !truth.mayHaveRefusedWill(ended)
                 && (ended.isWillDue || ended.willDelayMillis() == 0)
                 && truth.copiesOf(ended.connect.getWill()).isEmpty();
     }
@@ -149,16 +151,16 @@ final class MqttSessions {
         Client client = client(of.clientId());
         truth.count(of.willDelayMillis() == 0 ? "wills" : "wills with a delay");
         if (of.isDisconnectConfirmed || isCurrent(of)) {
-            truth.fail("I50", of + " is connected or has ended with DISCONNECT, but its will is published");
+            truth.fail("I50", of.clientId(), of + " is connected or has ended with DISCONNECT, but its will is published");
         } else if (of.order > 0
                 && truth.copiesOf(will.message()).isEmpty()
                 && client.opened.stream().anyMatch(later -> later.order > of.order && later.isAccepted)) {
-            truth.fail("I50", "the will of " + of + " follows the CONNACK of a later connection");
+            truth.fail("I50", of.clientId(), "the will of " + of + " follows the CONNACK of a later connection");
         } else if (truth.hasTrueClocks
                 && !of.isEndedByCleanStart
                 && !client.hasUnrecorded()
                 && will.message().getTimestampMs() < of.lostMillis + of.willDelayMillis()) {
-            truth.fail("I50", "the will of " + of + " is published before its delay has passed");
+            truth.fail("I50", of.clientId(), "the will of " + of + " is published before its delay has passed");
         }
         lost(of, "its will is published");
     }
@@ -166,7 +168,7 @@ final class MqttSessions {
     void disconnectConfirmed(MqttConnection connection) {
         connection.isDisconnectConfirmed = true;
         if (!truth.copiesOf(connection.connect.getWill()).isEmpty()) {
-            truth.fail("I50", connection + " has ended with DISCONNECT, but its will is published");
+            truth.fail("I50", connection.clientId(), connection + " has ended with DISCONNECT, but its will is published");
         }
     }
 
@@ -175,7 +177,7 @@ final class MqttSessions {
         Client client = client(connection.clientId());
         boolean hasRival = client.last != connection || (!isCurrent(connection) && client.hasUnrecorded());
         if (isGraceful && connection.isAccepted && !connection.isEndedByDevice && !hasRival) {
-            truth.fail("M12", connection + " did not survive the restart of another node: " + how);
+            truth.fail("M12", connection.clientId(), connection + " did not survive the restart of another node: " + how);
         }
     }
 
@@ -187,6 +189,9 @@ final class MqttSessions {
     /** At rest, only the lasting sessions are left, and every due will is in the log. */
     void addMissing(List<Violation> missing) {
         clients.forEach((id, client) -> {
+            if (truth.lostSessions.contains(id)) {
+                return;
+            }
             for (MqttConnection one : client.opened) {
                 if (client.stored != null && !one.inbox.isLasting) {
                     missing.add(new Violation("L12", null, "the session of " + id + " has not expired"));

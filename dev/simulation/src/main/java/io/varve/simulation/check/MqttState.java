@@ -24,7 +24,8 @@ final class MqttState {
     private final MqttTruth truth;
     private final MqttSessions sessions;
     private final Map<String, StoredSubscriptions> subscriptions = new TreeMap<>();
-    private final Map<String, Integer> shardOfSession = new HashMap<>();
+    private final Map<String, PartitionTruth> shardOfSession = new HashMap<>();
+    private final Map<String, PartitionTruth> shardOfRetained = new HashMap<>();
     private final Set<Integer> subscriptionIds = new HashSet<>();
     private final Map<String, String> retained = new HashMap<>();
 
@@ -33,7 +34,7 @@ final class MqttState {
         this.sessions = sessions;
     }
 
-    void committed(int shard, LogRecord record) {
+    void committed(PartitionTruth shard, LogRecord record) {
         MqttRecordKey key;
         MqttRecord value;
         try {
@@ -43,7 +44,12 @@ final class MqttState {
         } catch (InvalidProtocolBufferException e) {
             throw new IllegalStateException("a shard wrote something other than an MQTT record", e);
         }
-        if (key.hasConnection()) {
+        if (shard.deleted) { // Its leader has not heard of the deletion yet.
+            if (key.hasConnection()) {
+                truth.lostSessions.add(key.getConnection());
+            }
+        } else if (key.hasConnection()) {
+            shardOfSession.put(key.getConnection(), shard);
             sessions.committed(
                     key.getConnection(), value.hasConnection() ? value.getConnection() : null, record.timestampMs());
         } else if (key.hasSubscriptions()) {
@@ -53,8 +59,20 @@ final class MqttState {
                     .getSubscriptionsList()
                     .forEach(one -> subscriptionIds.add(one.getSubscription().getIdentifier()));
         } else if (key.hasRetained()) {
+            shardOfRetained.put(key.getRetained(), shard);
             retained.put(key.getRetained(), MqttTruth.idOf(value.getRetained().getMessage()));
         }
+    }
+
+    /** Forgets the state of a shard that has lost records, and exempts its sessions. */
+    void forget(PartitionTruth shard) {
+        shardOfSession.forEach((clientId, home) -> {
+            if (home == shard) {
+                truth.lostSessions.add(clientId);
+                subscriptions.remove(clientId);
+            }
+        });
+        retained.keySet().removeIf(name -> shardOfRetained.get(name) == shard);
     }
 
     boolean wasCommitted(MqttSubscription subscription) {
@@ -77,7 +95,7 @@ final class MqttState {
                 .forEach(member -> missing.add(new Violation("L12", null, group + " still has the member " + member))));
         for (MqttStatus shard : shards) {
             long needed = shardOfSession.entrySet().stream()
-                    .filter(session -> session.getValue() == shard.shard())
+                    .filter(session -> session.getValue().id.partition() == shard.shard())
                     .map(Map.Entry::getKey)
                     .flatMap(id -> filtersOf(id).filter(filter -> filter.equals(id) || !MqttFilters.isShared(filter)))
                     .map(MqttFilters::unshared)

@@ -5,7 +5,9 @@ import io.varve.mqttcoordinator.link.MqttObserver;
 import io.varve.proto.v1.MqttMessage;
 import io.varve.record.LogRecord;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -14,7 +16,6 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.LongSupplier;
-import java.util.stream.Stream;
 
 /** The committed messages of a run with MQTT, and what its checks share. */
 final class MqttTruth {
@@ -40,12 +41,15 @@ final class MqttTruth {
     /** The records of each routed partition, by offset. */
     final Map<PartitionTruth, List<Logged>> logs = new LinkedHashMap<>();
 
+    /** The client ids whose shard has lost records. Such a device and its session may disagree about subscriptions and packet ids. */
+    final Set<String> lostSessions = new HashSet<>();
+
     LongSupplier wallMillis = () -> 0;
     boolean hasTrueClocks;
 
     private final Map<String, List<Logged>> copies = new HashMap<>();
     private final Map<String, List<Logged>> retained = new TreeMap<>();
-    private boolean isExempt;
+    private final Map<PartitionTruth, BitSet> lostOffsets = new HashMap<>();
 
     MqttTruth(Evidence evidence) {
         this.evidence = evidence;
@@ -69,13 +73,14 @@ final class MqttTruth {
         return copies.getOrDefault(idOf(message), List.of());
     }
 
-    /** Returns the last retained record of each name that has stayed in one partition, unless a trim may have hidden it from its shard. */
+    /** Returns the last retained record of each name that has stayed in one partition, unless a trim or a loss may have hidden it from its shard. */
     List<Logged> lastRetained() {
         return retained.values().stream()
                 .filter(all -> all.stream()
-                        .allMatch(one -> one.partition() == all.get(0).partition()))
+                        .map(Logged::partition)
+                        .allMatch(one -> one.deleted || one == all.get(all.size() - 1).partition()))
                 .map(all -> all.get(all.size() - 1))
-                .filter(last -> !last.isTrimmed())
+                .filter(last -> !last.isTrimmed() && !isLost(last))
                 .toList();
     }
 
@@ -104,20 +109,37 @@ final class MqttTruth {
         return "dropped as " + reason;
     }
 
-    /** Whether the routed topic or the state topic has had a permitted loss, or was deleted. */
-    boolean isExempt() {
-        isExempt = isExempt
-                || Stream.concat(shards.stream(), logs.keySet().stream())
-                        .anyMatch(one -> one.deleted || one.wasForgiven());
-        return isExempt;
+    /** A routed partition has lost records, was deleted or has returned. */
+    void lose(LossTracker.Change change) {
+        lostOffsets
+                .computeIfAbsent(change.partition(), unused -> new BitSet())
+                .set((int) change.fromOffset(), (int) change.endOffset());
+        if (change.isTruncation()) {
+            Objects.requireNonNull(logs.get(change.partition())).removeIf(one -> one.offset() >= change.fromOffset());
+        }
+    }
+
+    /** Whether a record is lost, or has the offset of a lost one. A shard notices a truncation only while the log ends below its position. */
+    boolean isLost(Logged logged) {
+        BitSet offsets = lostOffsets.get(logged.partition());
+        return logged.partition().deleted || (offsets != null && offsets.get(logged.offset()));
+    }
+
+    boolean hasHadLoss() {
+        return !lostOffsets.isEmpty() || !lostSessions.isEmpty();
+    }
+
+    /** Whether the will was due, or may have been, while its topic had no route. The drop must have been counted (M11). */
+    boolean mayHaveRefusedWill(MqttConnection connection) {
+        return connection.precedesRecovery && counts.containsKey(nameOf(MqttObserver.Drop.WILL_REFUSED));
     }
 
     void count(String what) {
         counts.merge(what, 1L, Long::sum);
     }
 
-    void fail(String invariant, String text) {
-        if (!isExempt()) {
+    void fail(String invariant, String clientId, String text) {
+        if (!lostSessions.contains(clientId)) {
             evidence.report(invariant, null, text);
         }
     }

@@ -15,10 +15,10 @@ final class NothingSkipped extends QueueInvariant {
         check(history, offset);
     }
 
-    /** At the end of a run. After an unclean election this is the only check, because a core notices the truncation only after it has opened. */
+    /** Checks every done record, because none may inherit "done" from a lost record at its offset (Q18). */
     void checkAll(QueueHistory history, QueueHistory.State state) {
         for (long offset = history.startOffset; offset < state.head().getEndOffset(); offset++) {
-            if (state.isDone(offset) && truth.isDistinguishable(history.log, offset)) {
+            if (state.isDone(offset) && truth.record(history.log, offset) != null) {
                 check(history, offset);
             }
         }

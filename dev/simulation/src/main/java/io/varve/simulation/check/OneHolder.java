@@ -91,7 +91,8 @@ final class OneHolder extends QueueInvariant {
             return; // The lock has expired while a poll waited for other partitions.
         }
         byEpoch.put(next.receipt().stateEpoch(), new Lock(next, session));
-        if (previous == null) {
+        if (previous == null
+                || truth.isExempt(history, next.offset(), previous.getValue().acquisition.receipt())) {
             return;
         }
         Lock lock = previous.getValue();

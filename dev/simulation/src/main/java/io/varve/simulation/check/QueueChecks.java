@@ -27,7 +27,6 @@ import java.util.function.BiConsumer;
 import java.util.function.IntToLongFunction;
 import java.util.function.Supplier;
 import java.util.stream.LongStream;
-import org.jspecify.annotations.Nullable;
 
 /** Decodes the committed records of {@code __queue_state}, and passes them and the events of queues to the invariants I39 to I44 and L11. */
 final class QueueChecks implements QueueEvents {
@@ -57,6 +56,7 @@ final class QueueChecks implements QueueEvents {
         this.dead = new DeadOnce(evidence);
         this.liveness = new QueuesDrain(evidence, order);
         this.invariants = List.of(holders, new AcksStay(evidence), skips, failures, dead, order);
+        truth.onLoss = this::reload;
     }
 
     /** Returns what is missing at the end of a run (L11). */
@@ -64,25 +64,19 @@ final class QueueChecks implements QueueEvents {
         return liveness.missing();
     }
 
-    /** The last look. A core that was never replaced after an unclean election has had no reason to look for a truncation. */
+    /** The last look. A core that has opened its state has had the time to store a truncation. */
     void finish() {
         for (QueueHistory history : truth.histories()) {
             QueueHistory.State state = history.state;
-            if (state != null
-                    && !truth.isStateLost(history)
-                    && state.head().getLeaderEpoch()
-                            >= evidence.partition(history.log).uncleanEpoch()) {
+            if (state != null) {
+                history.comparedEpoch = state.head().getLeaderEpoch();
                 skips.checkAll(history, state);
             }
         }
     }
 
     Map<String, Long> counts() {
-        Map<String, Long> all = new TreeMap<>(truth.counts);
-        truth.histories()
-                .forEach(one ->
-                        all.merge(truth.isExempt(one) ? "partitions exempted" : "partitions checked", 1L, Long::sum));
-        return all;
+        return new TreeMap<>(truth.counts);
     }
 
     // ---- committed batches
@@ -97,16 +91,37 @@ final class QueueChecks implements QueueEvents {
                 stateOffsets
                         .computeIfAbsent(new StateKey(partition.id, key), absent -> new TreeSet<>())
                         .add(offset++);
-                stateCommitted(key, record.value());
+                stateCommitted(partition, record, this::headCommitted);
             }
             QueueTruth.Copies copies = truth.copies.get(batch.batchId());
             if (copies != null) {
-                copies.offsets().forEach(original -> dead.copied(truth.history(copies.partition()), original));
+                QueueHistory history = truth.history(copies.partition());
+                if (partition.deleted) {
+                    history.uncountedCopies.addAll(copies.offsets());
+                }
+                copies.offsets().forEach(original -> dead.copied(history, original));
             }
         }
     }
 
-    private void stateCommitted(ByteBuffer keyBytes, @Nullable ByteBuffer valueBytes) {
+    /** Rebuilds the states that a partition stores from the records that a loss has left. */
+    private void reload(PartitionTruth shard) {
+        for (QueueHistory history : truth.histories()) {
+            if (history.shard == shard) {
+                history.checkedFromOffset = PartitionTruth.NEVER;
+                history.clearState();
+                truth.count("states lost", 1);
+            }
+        }
+        for (int i = 0; i < shard.committed.size(); i++) {
+            truth.stateRecords(shard.committed.at(i).batchId())
+                    .forEach(record -> stateCommitted(shard, record, QueueHistory::headCommitted));
+        }
+    }
+
+    private void stateCommitted(PartitionTruth shard, LogRecord record, BiConsumer<QueueHistory, QueueHead> onHead) {
+        ByteBuffer keyBytes = Objects.requireNonNull(record.key());
+        ByteBuffer valueBytes = record.value();
         QueueRecordKey key;
         QueueRecord value;
         try {
@@ -117,16 +132,23 @@ final class QueueChecks implements QueueEvents {
         }
         QueueHistory history = truth.history(
                 new QueuePartition(key.getQueue(), Uuids.fromBytes(key.getTopicId()), key.getPartition()));
+        if (shard.deleted) { // Its coordinator has not heard of the deletion yet.
+            if (history.state == null) {
+                history.checkedFromOffset = PartitionTruth.NEVER;
+            }
+            return;
+        }
+        history.shard = shard;
         if (key.hasPage()) {
             history.pageCommitted(key.getPage(), value == null ? null : value.getPage());
         } else if (value != null) {
-            headCommitted(history, value.getHead());
+            onHead.accept(history, value.getHead());
         } else {
             if (!truth.isStateLost(history)) {
                 evidence.report(
                         "I40", history.log, "the state of queue " + key.getQueue() + " is deleted, but not its topic");
             }
-            history.state = null;
+            history.clearState();
         }
     }
 
@@ -134,9 +156,34 @@ final class QueueChecks implements QueueEvents {
         QueueHistory.State before = history.state;
         QueueHistory.State after = history.headCommitted(head);
         truth.count(head.getSequence() == 0 ? "opens" : "writes", 1);
-        if (before == null || truth.isExempt(history)) {
-            return;
+        if (before != null) {
+            checkChange(history, before, after);
+            if (head.getSequence() > 0 && head.getLeaderEpoch() > history.comparedEpoch) {
+                compared(history, before, after);
+            }
         }
+        history.comparedEpochs.put(head.getStateEpoch(), history.comparedEpoch);
+        if (head.getSequence() == 0 && history.checkedFromOffset == PartitionTruth.NEVER) {
+            history.checkedFromOffset = evidence.partition(history.log).committed.endOffset();
+        }
+    }
+
+    /** A new leader's first write must have dropped the state of lost records (Q18). That ends the exemption of their offsets. */
+    private void compared(QueueHistory history, QueueHistory.State before, QueueHistory.State after) {
+        long reused = truth.firstReusedOffset(history.log, history.comparedEpoch);
+        history.comparedEpoch = after.head().getLeaderEpoch();
+        if (reused < before.head().getEndOffset()) {
+            history.exemptCopiesInFlight(before);
+            history.copies.keySet().removeIf(offset -> offset >= reused);
+            history.everDead.removeIf(offset -> offset >= reused && !after.isDead(offset));
+        }
+        if (reused != PartitionTruth.NEVER) {
+            skips.checkAll(history, after);
+        }
+    }
+
+    private void checkChange(QueueHistory history, QueueHistory.State before, QueueHistory.State after) {
+        QueueHead head = after.head();
         if (head.getLeaderEpoch() > before.head().getLeaderEpoch()) {
             truth.count("leader changes", 1);
             truth.count("leader changes with stored locks", after.hasLocks() ? 1 : 0);
@@ -208,7 +255,9 @@ final class QueueChecks implements QueueEvents {
         grants.put(new Granted(handout.partition(), handout.receipt()), terms);
         for (QueueInvariant.Acquisition one : acquisitions(handout, terms)) {
             history.decisions(one.offset(), handout.batchId(one.offset())).acquisitions++;
-            check(history, (invariant, state) -> invariant.acquired(history, state, one));
+            if (!truth.isExempt(history, one.offset(), one.receipt())) {
+                check(history, (invariant, state) -> invariant.acquired(history, state, one));
+            }
         }
     }
 
@@ -217,18 +266,23 @@ final class QueueChecks implements QueueEvents {
         QueueHistory history = truth.history(handout.partition());
         Terms terms = Objects.requireNonNull(grants.get(new Granted(handout.partition(), handout.receipt())));
         for (QueueInvariant.Acquisition one : acquisitions(handout, terms)) {
-            countDelivery(history, one);
-            if (!truth.isExempt(history)) {
+            if (truth.isExempt(history, one.offset(), one.receipt())) {
+                truth.count("deliveries exempted", 1);
+            } else {
+                countDelivery(history, one);
                 holders.given(history, one, session);
+                check(history, (invariant, state) -> invariant.delivered(history, state, one));
             }
-            check(history, (invariant, state) -> invariant.delivered(history, state, one));
         }
     }
 
     private void countDelivery(QueueHistory history, QueueInvariant.Acquisition delivery) {
         QueueSettings.Mode mode = history.settings.mode();
         QueueTruth.Stored record = mode.hasDelays() ? truth.record(history.log, delivery.offset()) : null;
-        truth.count("deliveries", 1);
+        truth.count("deliveries checked", 1);
+        if (history.checkedFromOffset > 0 || truth.isUnclean(history.log)) {
+            truth.count("deliveries checked after a loss", 1);
+        }
         if (delivery.deliveryCount() > 1) {
             truth.count("deliveries after a failure", 1);
         } else if (record != null && record.dueMillis() > 0) {
@@ -256,11 +310,11 @@ final class QueueChecks implements QueueEvents {
         List<Runnable> ofLocks = LongStream.rangeClosed(ack.firstOffset(), ack.lastOffset())
                 .mapToObj(offset -> holders.acknowledging(history, session, offset, ack, clock))
                 .toList();
+        int comparedEpoch = history.comparedEpoch; // The confirmation may come after a later core's write.
         return () -> {
-            if (!truth.isExempt(history)) {
-                ofLocks.forEach(Runnable::run);
-            }
+            ofLocks.forEach(Runnable::run);
             LongStream.rangeClosed(ack.firstOffset(), ack.lastOffset())
+                    .filter(offset -> !truth.isExempt(history, offset, comparedEpoch))
                     .forEach(offset ->
                             check(history, (invariant, state) -> invariant.confirmed(history, state, offset, ack)));
         };
@@ -268,9 +322,6 @@ final class QueueChecks implements QueueEvents {
 
     private void check(QueueHistory history, BiConsumer<QueueInvariant, QueueHistory.State> event) {
         QueueHistory.State state = history.state;
-        if (truth.isExempt(history)) {
-            return;
-        }
         if (state == null) { // Q2
             evidence.report(
                     "I40", history.log, "queue " + history.partition.queue() + " works without a committed head");

@@ -71,6 +71,22 @@ final class QueueHistory {
     /** The offsets that a committed state has listed as dead. */
     final Set<Long> everDead = new HashSet<>();
 
+    /** The offsets whose dead letters were in flight during a loss, and may be late or repeated (Q12). */
+    final Set<Long> uncountedCopies = new HashSet<>();
+
+    /** The leader epoch in which a core last compared the state with the log and then stored it (Q18). */
+    int comparedEpoch;
+
+    /** The latest {@link #comparedEpoch} of each core, by state epoch. */
+    final Map<Long, Integer> comparedEpochs = new HashMap<>();
+
+    /** The state of the offsets below this one was lost. It is {@link PartitionTruth#NEVER} from that loss until the next open. */
+    long checkedFromOffset;
+
+    /** The partition of {@code __queue_state} with its records. */
+    @Nullable
+    PartitionTruth shard;
+
     /** The end offset of the first head. */
     long startOffset;
 
@@ -126,9 +142,19 @@ final class QueueHistory {
         });
         if (state == null) {
             startOffset = head.getEndOffset();
+            comparedEpoch = head.getLeaderEpoch();
         }
         state = new State(head, unfinished, changed);
         return state;
+    }
+
+    void clearState() {
+        state = null;
+        pages.clear();
+    }
+
+    void exemptCopiesInFlight(State of) {
+        of.unfinished().keySet().stream().filter(of::isDead).forEach(uncountedCopies::add);
     }
 
     /** Reads the bitmaps of Q1 without the product's code. */

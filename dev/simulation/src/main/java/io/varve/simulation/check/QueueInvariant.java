@@ -4,7 +4,7 @@ package io.varve.simulation.check;
 import io.varve.queue.core.Ack;
 import io.varve.queue.core.Receipt;
 
-/** An invariant of queues. It hears only about partitions that are not exempt. */
+/** An invariant of queues. It cannot fail for an offset that is exempt. */
 abstract class QueueInvariant {
     final QueueTruth truth;
     private final Evidence evidence;
@@ -20,7 +20,9 @@ abstract class QueueInvariant {
     }
 
     final void fail(QueueHistory history, long offset, String text) {
-        evidence.report(id, history.log, history.describe(offset) + " " + text);
+        if (!truth.isExempt(history, offset)) {
+            evidence.report(id, history.log, history.describe(offset) + " " + text);
+        }
     }
 
     /** A write or an open is committed. */

@@ -5,8 +5,8 @@ import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.TopicImage;
 import io.varve.queue.core.QueuePartition;
 import io.varve.queue.core.QueueSettings;
+import io.varve.queue.core.Receipt;
 import io.varve.queue.scan.BatchScanner;
-import io.varve.queue.state.QueueStates;
 import io.varve.record.BatchReader;
 import io.varve.record.LogRecord;
 import io.varve.record.RecordHeader;
@@ -20,10 +20,12 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** The contents of the batches of a run with queues, and what the committed logs say about each queue. */
@@ -57,11 +59,18 @@ final class QueueTruth {
     /** The highest value that any node has read from its wall clock. */
     long latestWallMillis;
 
+    /** Receives each partition that has lost records, was deleted or has returned. */
+    Consumer<PartitionTruth> onLoss = partition -> {};
+
     private final Evidence evidence;
     private final Map<Long, List<LogRecord>> records = new HashMap<>();
     private final Set<Long> stateBatches = new HashSet<>();
     private final Map<QueuePartition, QueueHistory> histories = new LinkedHashMap<>();
     private final Map<String, Set<UUID>> topicIds = new HashMap<>();
+    private final LossTracker losses = new LossTracker();
+
+    /** The committed end offset that each unclean election has left, by partition and leader epoch. */
+    private final Map<LogId, NavigableMap<Integer, Long>> elections = new HashMap<>();
 
     QueueTruth(Evidence evidence) {
         this.evidence = evidence;
@@ -136,16 +145,6 @@ final class QueueTruth {
         return 0;
     }
 
-    /**
-     * Whether the offset is committed, and a core could tell its record from one that an unclean election has lost. It cannot if the new leader's log
-     * has an uncommitted tail of an older epoch there, because the head stores only the epoch of the last record read (Q18).
-     */
-    boolean isDistinguishable(LogId id, long offset) {
-        PartitionTruth partition = evidence.partition(id);
-        MirrorLog log = partition.committed;
-        return offset < log.endOffset() && !partition.wasForgiven(offset, log.epochAt(log.countBelow(offset)));
-    }
-
     /** Whether retention or a trim may have deleted the record. */
     boolean isExpired(QueueHistory history, long offset) {
         return offset < evidence.partition(history.log).decidedStart;
@@ -160,41 +159,86 @@ final class QueueTruth {
     // ---- exemptions
 
     void imageCommitted(MetadataImage image) {
-        if (!settings.isEmpty()) {
-            for (TopicImage topic : image.topics().all()) {
-                topicIds.computeIfAbsent(topic.name(), name -> new HashSet<>()).add(topic.id());
+        if (settings.isEmpty()) {
+            return;
+        }
+        for (TopicImage topic : image.topics().all()) {
+            topicIds.computeIfAbsent(topic.name(), name -> new HashSet<>()).add(topic.id());
+        }
+        for (PartitionTruth partition : evidence.partitions()) {
+            if (partition.uncleanEpoch() > 0) {
+                elections
+                        .computeIfAbsent(partition.id, id -> new TreeMap<>())
+                        .putIfAbsent(partition.uncleanEpoch(), partition.committed.endOffset());
             }
         }
+        losses.poll(evidence.partitions()).forEach(this::lost);
     }
 
-    /** Whether the partition was deleted at some time, or an unclean election has given up records that a leader had committed. */
+    private void lost(LossTracker.Change change) {
+        LogId id = change.partition().id;
+        for (QueueHistory history : histories()) {
+            String target = history.settings.deadLetterTopic();
+            if (history.state != null
+                    && target != null
+                    && topicIds.getOrDefault(target, Set.of()).contains(id.topicId())) {
+                history.exemptCopiesInFlight(history.state);
+            }
+            if (history.log.equals(id) && !change.isTruncation()) { // Q20 deletes the state with its topic.
+                history.checkedFromOffset = PartitionTruth.NEVER;
+            }
+        }
+        onLoss.accept(change.partition());
+    }
+
+    /** Whether the partition is deleted, or an unclean election has given up records that a leader had committed. */
     boolean isUnclean(LogId id) {
-        return evidence.transactions.isLost(id) || diverged.contains(id);
+        PartitionTruth partition = evidence.partition(id);
+        return partition.deleted || !partition.losses().isEmpty() || diverged.contains(id);
     }
 
-    /** Whether the queue's stored state may have been lost or rolled back, so that nothing is promised. */
+    /** Whether the queue's topic is deleted, or its state was lost and has not been opened since. */
     boolean isStateLost(QueueHistory history) {
-        return evidence.transactions.wasDeleted(history.log)
-                || isUnclean(QueueStates.TOPIC.name(), QueueStates.TOPIC.shardOf(history.partition.queue()));
+        return history.checkedFromOffset == PartitionTruth.NEVER || evidence.partition(history.log).deleted;
     }
 
-    /** Whether only the checks at the end of the run apply, because offsets may have been used twice (Q18). */
-    boolean isExempt(QueueHistory history) {
-        return isStateLost(history) || isUnclean(history.log);
+    /** Returns the first offset whose record may differ from the one that the leader of this epoch had. */
+    long firstReusedOffset(LogId id, int leaderEpoch) {
+        NavigableMap<Integer, Long> ends = elections.get(id);
+        return ends == null || !isUnclean(id)
+                ? PartitionTruth.NEVER
+                : ends.tailMap(leaderEpoch, false).values().stream().reduce(PartitionTruth.NEVER, Math::min);
     }
 
-    /** Whether dead letters may have been lost or written twice (Q12). They go to partition 0. */
-    boolean areCopiesLost(QueueHistory history) {
-        String topic = history.settings.deadLetterTopic();
-        return topic != null && isUnclean(topic, 0);
+    /** Whether a loss excuses what the committed state says about an offset. */
+    boolean isExempt(QueueHistory history, long offset) {
+        return isExempt(history, offset, history.comparedEpoch);
     }
 
-    private boolean isUnclean(String topic, int partition) {
-        for (UUID id : topicIds.getOrDefault(topic, Set.of())) {
-            if (isUnclean(new LogId(id, partition))) {
-                return true;
-            }
+    /** Whether a loss excuses what the core that gave out this receipt does with an offset. */
+    boolean isExempt(QueueHistory history, long offset, Receipt receipt) {
+        return isExempt(history, offset, history.comparedEpochs.getOrDefault(receipt.stateEpoch(), 0));
+    }
+
+    boolean isExempt(QueueHistory history, long offset, int comparedEpoch) {
+        return isStateLost(history)
+                || offset < history.checkedFromOffset
+                || offset >= firstReusedOffset(history.log, comparedEpoch)
+                || hasChangedUnnoticeably(history, offset);
+    }
+
+    /**
+     * Whether a loss has changed a record in a way that Q18 cannot notice. Either the elected replica had an uncommitted batch of an older epoch
+     * there, or the marker of the record's transaction is lost.
+     */
+    private boolean hasChangedUnnoticeably(QueueHistory history, long offset) {
+        PartitionTruth partition = evidence.partition(history.log);
+        if (partition.losses().isEmpty() || offset >= partition.committed.endOffset()) {
+            return false;
         }
-        return false;
+        BatchSeen batch = partition.committed.at(partition.committed.countBelow(offset));
+        TransactionTruth.Transaction writer = evidence.transactions.writer(batch.batchId());
+        return partition.wasForgiven(offset, batch.leaderEpoch())
+                || (history.settings.mode().readsCommitted() && writer != null && writer.lostIn.contains(history.log));
     }
 }

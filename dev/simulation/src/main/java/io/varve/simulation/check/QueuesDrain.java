@@ -50,7 +50,7 @@ final class QueuesDrain {
                     topic == null ? null : topic.partition(one.partition()).orElse(null);
             if (topic != null && image != null && image.hasLeader()) {
                 QueueHistory history = truth.history(new QueuePartition(one.queue(), topic.id(), one.partition()));
-                String lack = truth.isStateLost(history) ? null : lack(history, wallMillis.applyAsLong(image.leader()));
+                String lack = lack(history, wallMillis.applyAsLong(image.leader()));
                 if (lack != null) {
                     missing.add(new Violation("L11", history.log, lack));
                 }

@@ -11,6 +11,9 @@ final class ReadersApart extends Invariant {
 
     @Override
     void taken(String group, String member, LogId partition) {
+        boolean isExempt = evidence.groups.programs(group).values().stream()
+                .anyMatch(program -> program.isAhead && program.reads.contains(partition));
+        evidence.count("group assignments " + (isExempt ? "exempted" : "checked"), 1);
         evidence.groups.programs(group).forEach((other, program) -> {
             if (!other.equals(member)
                     && !program.isAhead

@@ -55,8 +55,13 @@ final class TransactionTruth {
         final boolean beganAfterFaults;
         /** The partitions that the coordinator's committed records list. */
         final Set<LogId> partitions = new HashSet<>();
+        /** The partitions in which a permitted loss has affected its writes or their marker. */
+        final Set<LogId> lostIn = new HashSet<>();
+
         /** The outcome in the coordinator's committed records. */
         Outcome decision = Outcome.UNDECIDED;
+
+        long decisionOffset = Long.MAX_VALUE;
 
         @Nullable
         Input input;
@@ -88,9 +93,13 @@ final class TransactionTruth {
         final Transaction transaction;
         Outcome outcome = Outcome.UNDECIDED;
 
+        /** The offset of its marker, or its own while it has none. */
+        long lastOffset;
+
         Write(BatchSeen batch, Transaction transaction) {
             this.batch = batch;
             this.transaction = transaction;
+            this.lastOffset = batch.baseOffset();
         }
 
         @Override
@@ -115,7 +124,9 @@ final class TransactionTruth {
     private final Map<Long, ByteBuffer> bytes = new HashMap<>();
     private final Map<Long, List<TransactionRecord>> coordinatorBatches = new HashMap<>();
     private final Map<LogId, Writes> writes = new HashMap<>();
-    private final Set<LogId> everDeleted = new HashSet<>();
+    private final LossTracker losses = new LossTracker();
+    private final Map<Long, PartitionTruth> shards = new HashMap<>(); // by producer id
+    private final Map<Long, Long> lostShardOffsets = new HashMap<>(); // by producer id
     private final Set<UUID> coordinatorTopics = new HashSet<>();
     private final Set<UUID> offsetTopics = new HashSet<>();
     private final Map<String, Long> counts = new TreeMap<>();
@@ -228,6 +239,9 @@ final class TransactionTruth {
         Transaction writer = writer(batch.batchId());
         TransactionMarker marker = marker(batch.batchId());
         if (writer != null) {
+            if (isUnverified(id, batch, writer)) {
+                writer.lostIn.add(id);
+            }
             Write write = new Write(batch, writer);
             writes(id).byOffset.put(batch.baseOffset(), write);
             writes(id)
@@ -236,7 +250,10 @@ final class TransactionTruth {
                     .add(write);
         } else if (marker != null && writes(id).openByProducer.containsKey(marker.producerId())) {
             List<Write> ended = Objects.requireNonNull(writes(id).openByProducer.remove(marker.producerId()));
-            ended.forEach(write -> write.outcome = Outcome.of(marker.commit()));
+            for (Write write : ended) {
+                write.outcome = Outcome.of(marker.commit());
+                write.lastOffset = batch.baseOffset();
+            }
             return ended;
         }
         return List.of();
@@ -244,6 +261,9 @@ final class TransactionTruth {
 
     /** An unclean election may have cut the partition's committed batches. */
     void cut(PartitionTruth partition) {
+        writes(partition.id).byOffset.values().stream()
+                .filter(write -> write.lastOffset >= partition.committed.endOffset())
+                .forEach(write -> write.transaction.lostIn.add(partition.id));
         writes.remove(partition.id);
         for (int i = 0; i < partition.committed.size(); i++) {
             committed(partition.id, partition.committed.at(i));
@@ -255,16 +275,46 @@ final class TransactionTruth {
     void imageCommitted(MetadataImage image, Collection<PartitionTruth> all) {
         image.topic(TransactionSettings.TOPIC.name()).ifPresent(topic -> coordinatorTopics.add(topic.id()));
         image.topic(GroupCoordinator.TOPIC).ifPresent(topic -> offsetTopics.add(topic.id()));
-        all.stream().filter(partition -> partition.deleted).forEach(partition -> everDeleted.add(partition.id));
+        losses.poll(all).forEach(this::lost);
     }
 
-    /** Whether an unclean recovery has given up committed records of the partition, or its topic was deleted at some time. */
-    boolean isLost(LogId id) {
-        return everDeleted.contains(id) || partitions.apply(id).wasForgiven();
+    private void lost(LossTracker.Change change) {
+        LogId id = change.partition().id;
+        shards.forEach((producerId, shard) -> {
+            if (shard == change.partition()) {
+                lostShardOffsets.merge(producerId, change.fromOffset(), Math::min);
+                count("producers with lost coordinator records");
+            }
+        });
+        if (!change.isTruncation() && !change.partition().deleted) { // It got no markers while it was deleted (T13).
+            transactions.stream()
+                    .filter(one -> one.partitions.contains(id)
+                            || (one.input != null && one.input.id().equals(id)))
+                    .forEach(one -> one.lostIn.add(id));
+        }
     }
 
-    boolean wasDeleted(LogId id) {
-        return everDeleted.contains(id);
+    /** A coordinator has committed a record of this producer id. */
+    void issued(PartitionTruth shard, long producerId) {
+        shards.put(producerId, shard);
+        if (shard.deleted) {
+            lostShardOffsets.put(producerId, 0L);
+        }
+    }
+
+    /** Whether a loss let the write bypass T10: it is in the elected replica's old tail, or it joins a transaction whose marker was lost. */
+    private boolean isUnverified(LogId id, BatchSeen batch, Transaction writer) {
+        return partitions.apply(id).losses().stream()
+                        .anyMatch(loss -> batch.baseOffset() >= loss.fromOffset() && batch.leaderEpoch() < loss.epoch())
+                || writes(id)
+                        .open()
+                        .map(write -> write.transaction)
+                        .anyMatch(open -> open.producer.equals(writer.producer) && open.lostIn.contains(id));
+    }
+
+    /** Whether the transaction is exempt in this partition, because of a loss or because the partition is deleted. */
+    boolean isLost(Transaction transaction, LogId id) {
+        return transaction.lostIn.contains(id) || partitions.apply(id).deleted;
     }
 
     boolean isCoordinatorPartition(LogId id) {
@@ -275,20 +325,20 @@ final class TransactionTruth {
         return offsetTopics.contains(id.topicId());
     }
 
-    /** Whether the partition that holds the transaction's offsets is lost. */
+    /** Whether the transaction's offsets or their marker are lost. */
     boolean areOffsetsLost(Transaction transaction) {
-        return transaction.partitions.stream().anyMatch(id -> isOffsetsPartition(id) && isLost(id));
+        return transaction.partitions.stream().anyMatch(id -> isOffsetsPartition(id) && isLost(transaction, id));
     }
 
-    /** Whether the partition that holds this id's coordinator records is lost. */
-    boolean isCoordinatorLost(String transactionalId) {
-        int shard = TransactionSettings.TOPIC.shardOf(transactionalId);
-        return coordinatorTopics.stream().anyMatch(topic -> isLost(new LogId(topic, shard)));
+    /** Whether the coordinator has had a loss that did not spare the decision. This ends with the producer id, which it then replaces (T29). */
+    boolean isDecisionLost(Transaction transaction) {
+        Long lostFrom = lostShardOffsets.get(transaction.producer.id());
+        return lostFrom != null && transaction.decisionOffset >= lostFrom;
     }
 
-    /** Whether atomicity is not promised: after an unclean recovery of the coordinator's log, or in the gap of V1 (T8). */
+    /** Whether atomicity is not promised: after a loss in the coordinator's log, or in the gap of V1 (T8). */
     boolean isExempt(Transaction transaction) {
-        return transaction.isReopened || isCoordinatorLost(transaction.id);
+        return transaction.isReopened || isDecisionLost(transaction);
     }
 
     // ---- statistics
@@ -299,7 +349,9 @@ final class TransactionTruth {
 
     Map<String, Long> counts() {
         Map<String, Long> all = new TreeMap<>(counts);
-        transactions.stream().filter(this::isExempt).forEach(one -> all.merge("exempted", 1L, Long::sum));
+        for (Transaction one : transactions) {
+            all.merge("transactions " + (isExempt(one) || !one.lostIn.isEmpty() ? "exempted" : "checked"), 1L, Long::sum);
+        }
         return all;
     }
 }

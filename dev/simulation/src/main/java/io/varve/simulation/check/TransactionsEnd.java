@@ -45,7 +45,7 @@ final class TransactionsEnd {
         for (PartitionTruth partition : List.copyOf(evidence.partitions())) {
             truth.writes(partition.id)
                     .open()
-                    .filter(write -> !truth.isLost(partition.id) && owed.test(write.transaction))
+                    .filter(write -> !truth.isLost(write.transaction, partition.id) && owed.test(write.transaction))
                     .forEach(write -> found.add(new Violation(
                             "L10",
                             partition.id,
@@ -68,18 +68,25 @@ final class TransactionsEnd {
         for (String id : busyIds) {
             boolean hasCommitted = truth.transactions().stream()
                     .anyMatch(one -> one.id.equals(id) && one.beganAfterFaults && one.decision == Outcome.COMMITTED);
-            if (!hasCommitted && !truth.isCoordinatorLost(id)) {
+            if (!hasCommitted) {
                 found.add(new Violation("L10", null, id + " has committed nothing since the faults ended"));
             }
         }
         for (String id : unstableIds) {
-            boolean isExempt = truth.transactions().stream()
-                    .anyMatch(one -> one.id.equals(id) && (truth.isExempt(one) || truth.areOffsetsLost(one)));
-            if (!isExempt) {
+            if (!hasHangingOffsets(id)) {
                 found.add(new Violation("L10", null, "the offset that " + id + " commits is still unstable"));
             }
         }
         return found;
+    }
+
+    /** Whether a loss has left offsets without a marker, so that they wait for an operator (T14). */
+    private boolean hasHangingOffsets(String id) {
+        return List.copyOf(evidence.partitions()).stream()
+                .filter(partition -> truth.isOffsetsPartition(partition.id) && !partition.deleted)
+                .flatMap(partition -> truth.writes(partition.id).open())
+                .map(write -> write.transaction)
+                .anyMatch(one -> one.id.equals(id) && (truth.isExempt(one) || truth.areOffsetsLost(one)));
     }
 
     private void checkStableOffset(PartitionTruth partition, List<Violation> found) {

@@ -83,7 +83,7 @@ public final class ClusterRun implements SeedRun {
                 } else if (tiering != null) {
                     until(plan.shape().endNanos() - 2 * QUIET_NANOS, tiering::isDone);
                 } else if (plan.shape().mqtt()) {
-                    until(plan.shape().faultsEndNanos() + 2 * SECOND);
+                    awaitDevices();
                 } else {
                     until(plan.shape().endNanos() - QUIET_NANOS, checker::hasRecovered);
                 }
@@ -113,6 +113,15 @@ public final class ClusterRun implements SeedRun {
             until(scheduler.now() + 3 * SECOND);
         }
 
+        /** The devices publish for 2 s after the faults, and after a late recovery from a loss. */
+        private void awaitDevices() {
+            until(plan.shape().faultsEndNanos() + 2 * SECOND);
+            if (checker.mqtt().isRecovering()) {
+                until(plan.shape().endNanos() / 2, () -> !checker.mqtt().isRecovering());
+                until(scheduler.now() + 2 * SECOND);
+            }
+        }
+
         /** A failed run may not even end well; what it failed by is known already. */
         private void end() {
             try {
@@ -126,6 +135,9 @@ public final class ClusterRun implements SeedRun {
 
         private void committed(MetadataImage image) {
             checker.committed(image);
+            if (plan.shape().mqtt()) {
+                checker.mqtt().imageCommitted();
+            }
             slowNodes.committed(image, scheduler.now());
             if (healing != null) {
                 healing.committed(image, scheduler.now());

@@ -5,6 +5,7 @@ import io.varve.metadata.command.CommandBody;
 import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.MqttRoute;
+import io.varve.metadata.image.PartitionImage;
 import io.varve.metadata.image.TopicImage;
 import io.varve.mqttcoordinator.MqttNode;
 import io.varve.mqttcoordinator.link.MqttStatus;
@@ -22,6 +23,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.stream.IntStream;
 
 /** The devices of a run with MQTT, and the topics and the route that they need. */
 final class MqttTraffic {
@@ -66,13 +68,17 @@ final class MqttTraffic {
             world.checker().mqtt().count("seeds with only a rolling restart");
         }
         maintain();
-        add("archive", "#");
-        add("alarm", "a/#", GROUP);
-        add("worker", GROUP);
-        add("twin");
-        add("twin");
-        add("visitor");
+        addDevices("");
         world.scheduler().at(plan.shape().faultsEndNanos(), "devices are calm", phase::calm);
+    }
+
+    private void addDevices(String prefix) {
+        add(prefix + "archive", "#");
+        add(prefix + "alarm", "a/#", GROUP);
+        add(prefix + "worker", GROUP);
+        add(prefix + "twin");
+        add(prefix + "twin");
+        add(prefix + "visitor");
     }
 
     private void add(String name, String... filters) {
@@ -108,8 +114,29 @@ final class MqttTraffic {
                     new MqttRoute(MqttRoute.EVERYTHING, routed.id(), topic, MqttRoute.Direction.BOTH, List.of())));
         } else if (!routes.get(0).topicId().equals(routed.id())) {
             operator.changeRoutes(new CommandBody.RemoveMqttRoute(MqttRoute.EVERYTHING));
+        } else if (world.checker().mqtt().isRecovering() && isServedEverywhere(image)) {
+            recovered();
         }
         world.scheduler().after(AGAIN_NANOS, "create the topics of MQTT", this::maintain);
+    }
+
+    private boolean isServedEverywhere(MetadataImage image) {
+        return image.topic(MqttNode.STATE_TOPIC).isPresent()
+                && image.topics().all().stream()
+                        .flatMap(one -> one.partitions().stream())
+                        .allMatch(PartitionImage::hasLeader)
+                && IntStream.rangeClosed(1, world.plan().shape().nodes())
+                        .mapToObj(world::running)
+                        .allMatch(node -> node == null || node.image().index() >= image.index());
+    }
+
+    /** The sessions of a shard that has lost records are exempt, so new devices show that it works again. */
+    private void recovered() {
+        MqttChecks checks = world.checker().mqtt();
+        if (checks.hasLostState() && !phase.isStopped()) {
+            addDevices("new" + devices.size());
+        }
+        checks.recovered();
     }
 
     /** Ends the publishes. A last subscriber then asks for all retained messages. */
