@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.simulation.check;
 
+import io.varve.storage.LogId;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;

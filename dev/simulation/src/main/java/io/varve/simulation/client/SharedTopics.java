@@ -35,7 +35,7 @@ public final class SharedTopics {
         return isCalm;
     }
 
-    boolean isStopped() {
+    public boolean isStopped() {
         return isStopped;
     }
 
