@@ -84,7 +84,7 @@ final class PlantedBugs implements Callable<Integer> {
             return 2;
         }
         int status = 0;
-        StringBuilder table = new StringBuilder(String.format(ROW, "BUG", "FOUND BY", "FIRST TO BE VIOLATED"));
+        System.out.printf(ROW, "BUG", "FOUND BY", "FIRST TO BE VIOLATED");
         for (PlantedBug bug : bugs) {
             System.err.println("looking for " + bug + " ...");
             Path classes = Files.createTempDirectory("planted-bug-");
@@ -92,20 +92,19 @@ final class PlantedBugs implements Callable<Integer> {
                 bug.plant(classes);
                 Found found = search(bug.finder(), classes);
                 if (found == null) {
-                    table.append(String.format(ROW, bug, "NOBODY", ""));
+                    System.out.printf(ROW, bug, "NOBODY", "");
                     status = Math.max(status, 1);
                 } else {
-                    table.append(String.format(ROW, bug, found.by(), found.violated()));
+                    System.out.printf(ROW, bug, found.by(), found.violated());
                 }
             } catch (PatchFailedException | IllegalStateException e) {
                 System.err.println(e.getMessage());
-                table.append(String.format(ROW, bug, "-", "the patch no longer applies, or does not compile"));
+                System.out.printf(ROW, bug, "-", "the patch no longer applies, or does not compile");
                 status = 2;
             } finally {
                 delete(classes);
             }
         }
-        System.out.print(table);
         return status;
     }
 
