@@ -2,6 +2,7 @@
 package io.varve.simulation.check;
 
 import com.google.protobuf.ByteString;
+import io.varve.metadata.image.MetadataImage;
 import io.varve.mqttcoordinator.MqttNode;
 import io.varve.mqttcoordinator.device.FromDevice;
 import io.varve.mqttcoordinator.device.ReasonCodes;
@@ -99,8 +100,21 @@ public final class MqttChecks implements MqttObserver {
 
     // ---- losses
 
-    /** A metadata image is committed, which may have deleted a partition or permitted a loss. */
-    public void imageCommitted() {
+    /** A metadata image is committed, which may have removed the route, deleted a partition or permitted a loss. */
+    public void imageCommitted(MetadataImage image) {
+        for (PartitionTruth partition : truth.logs.keySet()) {
+            boolean hasRoute = image.mqttRoutes().list().stream()
+                    .anyMatch(route -> route.topicId().equals(partition.id.topicId()));
+            // A route covers only the records that follow its creation.
+            if (hasRoute ? truth.unrouted.remove(partition) : truth.unrouted.add(partition)) {
+                truth.lose(new LossTracker.Change(partition, 0, partition.committed.endOffset(), false));
+                beginRecovery();
+            }
+        }
+        noteLosses();
+    }
+
+    void noteLosses() {
         for (LossTracker.Change change : losses.poll(truth.evidence.partitions())) {
             PartitionTruth partition = change.partition();
             if (truth.shards.contains(partition)) {
@@ -109,15 +123,18 @@ public final class MqttChecks implements MqttObserver {
                 state.forget(partition);
                 advanced(partition, 0);
                 lasting.values().forEach(MqttInbox::exemptSharedSubscriptions);
+                beginRecovery();
             } else if (truth.logs.containsKey(partition)) {
                 truth.count(partition.deleted ? "routed partitions deleted" : "losses of messages");
                 truth.lose(change);
-            } else {
-                continue;
+                beginRecovery();
             }
-            isRecovering = true;
-            connections.forEach(connection -> connection.precedesRecovery = true);
         }
+    }
+
+    private void beginRecovery() {
+        isRecovering = true;
+        connections.forEach(connection -> connection.precedesRecovery = true);
     }
 
     /** Whether there has been a loss or a deletion since the last call of {@link #recovered}. */

@@ -41,6 +41,9 @@ final class MqttTruth {
     /** The records of each routed partition, by offset. */
     final Map<PartitionTruth, List<Logged>> logs = new LinkedHashMap<>();
 
+    /** The partitions of {@link #logs} whose route is removed. */
+    final Set<PartitionTruth> unrouted = new HashSet<>();
+
     /** The client ids whose shard has lost records. Such a device and its session may disagree about subscriptions and packet ids. */
     final Set<String> lostSessions = new HashSet<>();
 
@@ -109,7 +112,7 @@ final class MqttTruth {
         return "dropped as " + reason;
     }
 
-    /** A routed partition has lost records, was deleted or has returned. */
+    /** A routed partition has lost records, or it or its route was deleted or has returned. */
     void lose(LossTracker.Change change) {
         lostOffsets
                 .computeIfAbsent(change.partition(), unused -> new BitSet())
@@ -122,7 +125,7 @@ final class MqttTruth {
     /** Whether a record is lost, or has the offset of a lost one. A shard notices a truncation only while the log ends below its position. */
     boolean isLost(Logged logged) {
         BitSet offsets = lostOffsets.get(logged.partition());
-        return logged.partition().deleted || (offsets != null && offsets.get(logged.offset()));
+        return logged.partition().deleted || unrouted.contains(logged.partition()) || (offsets != null && offsets.get(logged.offset()));
     }
 
     boolean hasHadLoss() {

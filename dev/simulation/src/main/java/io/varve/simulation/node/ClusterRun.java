@@ -136,7 +136,7 @@ public final class ClusterRun implements SeedRun {
         private void committed(MetadataImage image) {
             checker.committed(image);
             if (plan.shape().mqtt()) {
-                checker.mqtt().imageCommitted();
+                checker.mqtt().imageCommitted(image);
             }
             slowNodes.committed(image, scheduler.now());
             if (healing != null) {

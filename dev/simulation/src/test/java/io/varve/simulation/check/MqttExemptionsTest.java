@@ -42,7 +42,7 @@ class MqttExemptionsTest {
         MqttConnection device = subscribe("sensor");
         publish(device, logs.data);
         logs.data.deleted = true;
-        checks.imageCommitted();
+        checks.noteLosses();
         assertThat(missing()).isEmpty();
 
         publish(device, logs.evidence.partition(new LogId(new UUID(3, 3), 0)));
@@ -90,7 +90,7 @@ class MqttExemptionsTest {
 
     private void lose(PartitionTruth partition) {
         logs.lose(partition, 0);
-        checks.imageCommitted();
+        checks.noteLosses();
     }
 
     private List<String> missing() {
