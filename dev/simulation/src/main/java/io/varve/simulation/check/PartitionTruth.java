@@ -330,18 +330,9 @@ final class PartitionTruth {
         return losses.stream().flatMap(loss -> loss.batches().stream());
     }
 
-    boolean wasLost(long batchId) {
-        return lostBatches().anyMatch(batch -> batch.batchId() == batchId);
-    }
-
     /** Whether one permitted loss covers both this offset and this epoch. */
     boolean wasForgiven(long offset, int leaderEpoch) {
         return losses.stream().anyMatch(loss -> loss.covers(offset, leaderEpoch));
-    }
-
-    /** Whether anything of this partition was ever given up. */
-    boolean wasForgiven() {
-        return !losses.isEmpty();
     }
 
     /** How many must be in sync, in that partition epoch. */
