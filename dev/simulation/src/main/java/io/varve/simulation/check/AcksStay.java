@@ -19,6 +19,11 @@ final class AcksStay extends QueueInvariant {
     }
 
     @Override
+    void reopened(QueueHistory history) {
+        byEpoch.remove(history.partition);
+    }
+
+    @Override
     void stored(QueueHistory history, QueueHistory.State before, QueueHistory.State after) {
         byEpoch.computeIfAbsent(history.partition, absent -> new TreeMap<>())
                 .put(after.head().getStateEpoch(), after);

@@ -8,6 +8,12 @@ final class DeadOnce extends QueueInvariant {
     }
 
     @Override
+    void reopened(QueueHistory history) {
+        history.copies.clear();
+        history.everDead.clear();
+    }
+
+    @Override
     void stored(QueueHistory history, QueueHistory.State before, QueueHistory.State after) {
         for (long offset : after.changed().keySet()) {
             QueueTruth.Stored record =

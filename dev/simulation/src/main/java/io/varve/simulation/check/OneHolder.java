@@ -68,6 +68,11 @@ final class OneHolder extends QueueInvariant {
     }
 
     @Override
+    void reopened(QueueHistory history) {
+        locks.keySet().removeIf(place -> place.partition().equals(history.partition));
+    }
+
+    @Override
     void stored(QueueHistory history, QueueHistory.State before, QueueHistory.State after) {
         after.changed().forEach((offset, run) -> {
             if (run.getState() == StoredState.STORED_STATE_ACQUIRED) {

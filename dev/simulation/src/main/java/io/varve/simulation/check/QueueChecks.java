@@ -165,6 +165,7 @@ final class QueueChecks implements QueueEvents {
         history.comparedEpochs.put(head.getStateEpoch(), history.comparedEpoch);
         if (head.getSequence() == 0 && history.checkedFromOffset == PartitionTruth.NEVER) {
             history.checkedFromOffset = evidence.partition(history.log).committed.endOffset();
+            invariants.forEach(invariant -> invariant.reopened(history));
         }
     }
 

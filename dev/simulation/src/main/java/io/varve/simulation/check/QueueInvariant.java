@@ -25,6 +25,9 @@ abstract class QueueInvariant {
         }
     }
 
+    /** The state is opened after its loss. State epochs may repeat, because they are offsets of the coordinator's log. */
+    void reopened(QueueHistory history) {}
+
     /** A write or an open is committed. */
     void stored(QueueHistory history, QueueHistory.State before, QueueHistory.State after) {}
 

@@ -84,6 +84,17 @@ class QueueExemptionsTest {
         assertThat(logs.fired()).containsExactly("I41");
     }
 
+    @Test
+    void shouldNotCompareANewLogWithAStateThatWasLostToo() {
+        lose(logs.shard, 0);
+        lose(logs.data, 0);
+        open(0);
+
+        accept(produce());
+
+        assertThat(logs.fired()).isEmpty();
+    }
+
     private int produce() {
         events.staged(logs.nextBatchId, LossyLogs.batchOf(new byte[1], new byte[1]), false);
         return logs.commit(logs.data);
