@@ -291,6 +291,7 @@ public final class Checker implements WorldEvents, ClientEvents {
     }
 
     private void changed(PartitionTruth partition, PartitionImage p, MetadataImage now) {
+        partition.replicas.values().forEach(this::noteRegistration);
         partition.imageChanged(p);
         if (p.lastUncleanEpoch() > partition.uncleanEpoch()) {
             ReplicaMirror chosen = partition.replica(p.leader());
@@ -395,11 +396,16 @@ public final class Checker implements WorldEvents, ClientEvents {
             i.touched(replica, view);
         }
         replica.see(view);
-        if (replica.unreportedLossOffset >= 0 && evidence.isCurrent(replica.node)) {
-            replica.unreportedLossOffset = -1;
-        }
+        noteRegistration(replica);
         if (replica.hasCaughtUp() && evidence.isCurrent(replica.node)) {
             replica.partition.memberCaughtUp(replica.node);
+        }
+    }
+
+    /** A node reports its losses when it registers. */
+    private void noteRegistration(ReplicaMirror replica) {
+        if (replica.unreportedLossOffset >= 0 && evidence.isCurrent(replica.node)) {
+            replica.unreportedLossOffset = -1;
         }
     }
 

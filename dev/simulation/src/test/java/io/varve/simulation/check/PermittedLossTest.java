@@ -30,6 +30,7 @@ class PermittedLossTest {
         cluster.metadata(1, 3, List.of(1), List.of(), 3);
         cluster.metadata(1, 3, List.of(1, 2), List.of(), 3);
         cluster.replica(1).isr = List.of(1, 2);
+        cluster.replica(1).maximalIsr = List.of(1, 2);
         cluster.lead(1, 3);
         assertThat(cluster.fired()).isEmpty();
     }
