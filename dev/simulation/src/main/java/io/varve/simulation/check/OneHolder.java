@@ -68,6 +68,11 @@ final class OneHolder extends QueueInvariant {
     }
 
     @Override
+    void reopened(QueueHistory history) {
+        locks.keySet().removeIf(place -> place.partition().equals(history.partition));
+    }
+
+    @Override
     void stored(QueueHistory history, QueueHistory.State before, QueueHistory.State after) {
         after.changed().forEach((offset, run) -> {
             if (run.getState() == StoredState.STORED_STATE_ACQUIRED) {
@@ -91,7 +96,8 @@ final class OneHolder extends QueueInvariant {
             return; // The lock has expired while a poll waited for other partitions.
         }
         byEpoch.put(next.receipt().stateEpoch(), new Lock(next, session));
-        if (previous == null) {
+        if (previous == null
+                || truth.isExempt(history, next.offset(), previous.getValue().acquisition.receipt())) {
             return;
         }
         Lock lock = previous.getValue();
