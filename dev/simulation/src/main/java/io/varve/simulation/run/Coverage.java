@@ -3,6 +3,7 @@ package io.varve.simulation.run;
 
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.stream.Stream;
 
 /** Judges whether a campaign has checked enough: its exemptions must stay within their bounds, and it must reach the rare events of its mode. */
@@ -10,7 +11,10 @@ final class Coverage {
     /** The shares of fewer seeds vary too much to be judged. */
     static final int SEEDS_MIN = 250;
 
-    private static final int DEFAULT_BOUND_PERCENT = 5;
+    private static final int BOUND_PERCENT = 5;
+
+    /** The model of a mirror's source truncates its logs in one seed in six. */
+    private static final Map<String, Integer> OTHER_BOUNDS_PERCENT = Map.of("mirroring: copied batches", 8);
 
     private Coverage() {}
 
@@ -43,19 +47,59 @@ final class Coverage {
     }
 
     private static int boundPercent(Tally.Share share) {
-        return DEFAULT_BOUND_PERCENT;
+        return OTHER_BOUNDS_PERCENT.getOrDefault(share.name(), BOUND_PERCENT);
     }
 
     /** Each event occurs in at least 4 % of its mode's seeds, so fewer than one in 25,000 blocks of 250 seeds miss it by chance. */
     static List<String> rareEvents(Mode mode) {
         return switch (mode) {
-            case DEFAULT -> List.of("logs: acknowledgements checked after a loss");
-            case TRANSACTIONS -> List.of("transactions: coordinator failovers");
-            case QUEUES -> List.of("queues: leader changes with stored locks");
-            case MQTT -> List.of("MQTT: records appended again");
-            case HEALING -> List.of("healing: reassignments of the operator");
-            case MIRRORING -> List.of("mirroring: batches copied after an adoption");
-            case TIERING -> List.of("tiering: resets after a loss");
+            case DEFAULT ->
+                List.of(
+                        "logs: acknowledgements checked after a loss",
+                        "logs: group assignments checked",
+                        "transactions: coordinator failovers",
+                        "queues: leader changes with stored locks");
+            case TRANSACTIONS ->
+                List.of(
+                        "logs: acknowledgements checked after a loss",
+                        "transactions: outcomes checked after a loss",
+                        "transactions: coordinator failovers",
+                        "transactions: aborts by timeout",
+                        "transactions: aborts by fencing",
+                        "transactions: commits with offsets");
+            case QUEUES ->
+                List.of(
+                        "logs: acknowledgements checked after a loss",
+                        "queues: deliveries checked after a loss",
+                        "queues: leader changes with stored locks",
+                        "queues: FENCED_STATE_EPOCH",
+                        "queues: POLICY_VIOLATION");
+            case MQTT ->
+                List.of(
+                        "MQTT: owed deliveries verified after a loss",
+                        "MQTT: records appended again",
+                        "MQTT: dropped as RETAINED_LIMIT",
+                        "MQTT: seeds with only a rolling restart");
+            case HEALING ->
+                List.of(
+                        "healing: reassignments of the operator",
+                        "healing: replaced replicas",
+                        "healing: moves for balance");
+            case MIRRORING ->
+                List.of(
+                        "mirroring: batches copied after an adoption",
+                        "mirroring: pauses as DIVERGED",
+                        "mirroring: transactions aborted by a promotion",
+                        "mirroring: transactions aborted in a gap",
+                        "mirroring: groups moved without a promotion");
+            case TIERING ->
+                List.of(
+                        "logs: acknowledgements checked after a loss",
+                        "logs: producer states checked after a reset",
+                        "tiering: resets after a loss",
+                        "tiering: manifests recreated in an emptied prefix",
+                        "tiering: compacted partitions restored",
+                        "tiering: outages outlasted");
         };
     }
 }
