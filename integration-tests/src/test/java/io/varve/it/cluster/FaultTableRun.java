@@ -217,6 +217,7 @@ public final class FaultTableRun {
                 : expect(UNHEALTHY, List.of(partitionSays), "why", "orders/0");
         row.follow().run();
         awaitHealthy();
+        expect(0, RECORDS, "consume", "orders");
         return "%-15s %-7d %-9d %-13d %s%n"
                 .formatted(
                         row.fault(),
@@ -303,7 +304,6 @@ public final class FaultTableRun {
                 Map.of("CLASSPATH", System.getProperty("java.class.path"))));
         start(1, 2, 3);
         nodes.awaitReady();
-        expect(0, RECORDS, "consume", "orders");
     }
 
     private void awaitHealthy() {

@@ -1,11 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.it.cluster;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.varve.client.NewTopic;
 import io.varve.client.Producer;
 import io.varve.client.ProducerRecord;
 import io.varve.client.VarveClient;
 import io.varve.client.VarveException;
+import io.varve.it.load.ReadBack;
 import io.varve.it.process.ClusterProcesses;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -18,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * One topic of many partitions on three nodes: how long until all have leaders and a record each, and how long until all have leaders again when a node
- * is killed. Exit code 1 when a send failed or a node logged an error.
+ * is killed. Exit code 1 when a send failed, a record was lost, or a node logged an error.
  * Started by {@code dev/failover-run many-partitions ROUNDS [PARTITIONS]}. Confined to one thread.
  */
 public final class ManyPartitionsRun {
@@ -101,6 +104,10 @@ public final class ManyPartitionsRun {
         }
         nodes.startAll();
         view.awaitInSync();
+        assertThat(ReadBack.all(client, view.leaders().keySet()))
+                .as("the records from before and after the kill; failed sends: %s", failures)
+                .hasSize(partitions)
+                .allSatisfy((partition, records) -> assertThat(records).hasSize(2));
         client.admin().deleteTopic(topic).join();
     }
 

@@ -5,6 +5,10 @@ import io.varve.cli.Console;
 import io.varve.cli.VarveCommand;
 import io.varve.client.ItemResult;
 import io.varve.client.TopicPartition;
+import io.varve.client.VarveClient;
+import io.varve.it.history.AcknowledgedRecordsChecker;
+import io.varve.it.load.ReadBack;
+import io.varve.it.load.SteadyLoad;
 import io.varve.it.process.ClusterProcesses;
 import io.varve.it.process.Directories;
 import java.io.ByteArrayInputStream;
@@ -13,8 +17,10 @@ import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.junit.jupiter.api.function.Executable;
 
 /** What the long runs that {@code dev/failover-run} starts have in common. */
@@ -36,6 +42,18 @@ public final class Runs {
         List<String> errors = nodes.errorLines();
         errors.stream().limit(20).forEach(System.out::println);
         return !errors.isEmpty();
+    }
+
+    /** Ends the load, and returns whether no send failed and the topic has every acknowledged record exactly once. */
+    public static boolean keptRecords(VarveClient client, SteadyLoad load) {
+        load.close();
+        List<Object> problems = new ArrayList<>(load.failures());
+        ReadBack.all(client, Set.copyOf(load.partitions()))
+                .forEach((partition, records) -> problems.addAll(
+                        AcknowledgedRecordsChecker.check(partition.toString(), load.histories(partition), records)));
+        System.out.printf("%d records acknowledged; %d problems%n", load.acknowledged(), problems.size());
+        problems.stream().limit(20).forEach(System.out::println);
+        return problems.isEmpty();
     }
 
     /** Returns the seed at this position of the arguments, or else a new one. */

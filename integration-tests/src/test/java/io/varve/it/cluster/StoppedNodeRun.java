@@ -15,7 +15,7 @@ import java.util.List;
 
 /**
  * Four nodes and two topics under load: one has no replica on node 4, of the other each partition has. How long the first one's records take, with node 4
- * stopped (SIGSTOP) and running, in turns. Exit code 1 when a send failed or a node logged an error.
+ * stopped (SIGSTOP) and running, in turns. Exit code 1 when a send failed, a record was lost, or a node logged an error.
  * Started by {@code dev/failover-run stop-other ROUNDS}. Confined to one thread.
  */
 public final class StoppedNodeRun {
@@ -61,9 +61,7 @@ public final class StoppedNodeRun {
                 }
                 ratios.sort(null);
                 System.out.printf("median ratio %.2f of %s%n", ratios.get(ratios.size() / 2), ratios);
-                failed = !apart.failures().isEmpty() || !touched.failures().isEmpty();
-                System.out.println(
-                        apart.acknowledged() + touched.acknowledged() + " records acknowledged, failures " + failed);
+                failed = !Runs.keptRecords(apartClient, apart) || !Runs.keptRecords(touchedClient, touched);
             }
             failed |= Runs.loggedErrors(nodes);
         }

@@ -27,7 +27,8 @@ import java.util.stream.IntStream;
 
 /**
  * 200 partitions with much in them move to other nodes, no faster than told: how long the records of others take beside that, against before. Exit code 1
- * when a send failed or a node logged an error. Started by {@code dev/failover-run move-throttled}. Confined to one thread.
+ * when a send failed, a record was lost, or a node logged an error.
+ * Started by {@code dev/failover-run move-throttled}. Confined to one thread.
  */
 public final class ThrottledMoveRun {
     private static final int NODES = 4;
@@ -70,8 +71,7 @@ public final class ThrottledMoveRun {
                 try (SteadyLoad load = new SteadyLoad(client, "clients", CLIENTS.size(), LOAD, 1)) {
                     Pauses.of(WARM_UP);
                     new ThrottledMoveRun(client, limit).repeat(rounds, load);
-                    failed = !load.failures().isEmpty();
-                    load.failures().stream().limit(5).forEach(System.out::println);
+                    failed = !Runs.keptRecords(client, load);
                 }
             }
             failed |= Runs.loggedErrors(nodes);

@@ -17,7 +17,7 @@ import org.testcontainers.DockerClientFactory;
 
 /**
  * Measures how long writes pause when the container of a partition leader, or of the controller, is killed. The exit code is 1
- * if a send failed or, except at smoke size, a running node was fenced.
+ * if a send failed, a record was lost or, except at smoke size, a running node was fenced.
  * {@code dev/failover-run containers N} starts it. Confined to one thread.
  */
 public final class ContainerFailoverRun {
@@ -57,7 +57,8 @@ public final class ContainerFailoverRun {
 
             SteadyLoad load = new SteadyLoad(client, TOPIC, PARTITIONS, LOAD, 1);
             try {
-                return new ContainerFailoverRun(cluster.project(), view, load).repeat(rounds);
+                boolean passed = new ContainerFailoverRun(cluster.project(), view, load).repeat(rounds);
+                return Runs.keptRecords(client, load) && passed;
             } finally {
                 load.abandon();
                 if (Boolean.getBoolean("varve.run.keep")) {
@@ -80,11 +81,9 @@ public final class ContainerFailoverRun {
                 .lines()
                 .filter(line -> line.contains(FENCED))
                 .count();
-        System.out.printf(
-                "%d records acknowledged, %d sends failed, %d fencings of running nodes%n",
-                load.acknowledged(), load.failures().size(), fencings);
+        System.out.printf("%d fencings of running nodes%n", fencings);
         // A fencing means that heartbeats were late, and a smoke run judges no latency.
-        return load.failures().isEmpty() && (fencings == 0 || Runs.SMOKE);
+        return fencings == 0 || Runs.SMOKE;
     }
 
     /** Returns the longest pause between two acknowledgements of any partition, in milliseconds. */
