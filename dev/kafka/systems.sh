@@ -54,6 +54,21 @@ stop_kafka() {
   kafka_pid=
 }
 
+# Unlike a node of `varve local up`, this one has no remote store and creates no topics automatically.
+start_default_node() { # runs it as a job of the shell; sets $node_servers and $node_http
+  node_servers=127.0.0.1:$((port + 3)) node_http=127.0.0.1:$((port + 4))
+  cat > "$work/node.yaml" << SETTINGS
+node.id: 1
+storage.directories: ["$work/data"]
+listeners: [{name: grpc, bind: "127.0.0.1:$port"}, {name: kafka, protocol: kafka, bind: "$node_servers"}]
+peer.bind: 127.0.0.1:$((port + 1))
+raft.bind: 127.0.0.1:$((port + 2))
+http.bind: $node_http
+SETTINGS
+  "$home/varve" node format --standalone --config "$work/node.yaml" > /dev/null
+  VARVE_MEMORY=768m "$home/varve" node run --config "$work/node.yaml" > "$work/node.log" 2>&1 &
+}
+
 secure_varve() { # ARGUMENT...: keeps the profile that `local up --secure` writes out of the user's own profiles
   env -u VARVE_BOOTSTRAP -u VARVE_PROFILE "XDG_CONFIG_HOME=$work/config" "$home/varve" "$@"
 }
