@@ -225,10 +225,14 @@ class VarveCluster(Cluster):
         for node in self.processes:
             self.wait(node, lambda node=node: self.get(node, f"/health/ready{query}"))
 
-    def report_errors(self) -> None:
-        """Exits if a node has logged an error. A broken invariant stops only one replica, so no client may notice."""
+    def report_errors(self, *expected: str) -> None:
+        """Exits if a node has logged an error that has none of the expected texts.
+
+        A broken invariant stops only one replica, so the clients might not notice it.
+        """
         for log in sorted(self.directory.glob("node-*/node.log")):
-            if errors := [line for line in log.read_text(errors="replace").splitlines() if " ERROR " in line]:
+            lines = log.read_text(errors="replace").splitlines()
+            if errors := [line for line in lines if " ERROR " in line and not any(text in line for text in expected)]:
                 sys.exit(f"{log} has {len(errors)} errors; the first is: {errors[0]}")
 
 
