@@ -49,9 +49,14 @@ class SmokeIT {
     @BeforeAll
     static void start(@TempDir Path directory) throws IOException {
         nodes = ClusterProcesses.format(
-                directory, 3, (id, files) -> files.withKafka(Ports.run(1)).withMqtt().withSchemaRegistry());
+                directory,
+                3,
+                (id, files) -> files.withKafka(Ports.run(1)).withMqtt().withSchemaRegistry());
         nodes.startAll();
-        client = VarveClient.builder().bootstrap(nodes.bootstrap()).requestTimeout(TIMEOUT).build();
+        client = VarveClient.builder()
+                .bootstrap(nodes.bootstrap())
+                .requestTimeout(TIMEOUT)
+                .build();
         producer = client.producer(Serde.string(), Serde.string()).build();
     }
 
@@ -113,7 +118,10 @@ class SmokeIT {
         createTopic("jobs");
         producer.sendSync(ProducerRecord.of("jobs", "resize"));
 
-        try (var worker = client.queueConsumer(Serde.string(), Serde.string()).group("workers").topics("jobs").build()) {
+        try (var worker = client.queueConsumer(Serde.string(), Serde.string())
+                .group("workers")
+                .topics("jobs")
+                .build()) {
             Delivery<String, String> job = worker.receive(1, TIMEOUT).get(0);
             assertThat(job.record().value()).isEqualTo("resize");
             job.ack().join();
@@ -126,8 +134,10 @@ class SmokeIT {
     void shouldGiveASchemaTheSameIdOnEveryNode() throws IOException {
         int id = RestSchemas.register(nodes.files(1).schemaRegistryUrl(), "names-value", "string");
 
-        assertThat(RestSchemas.register(nodes.files(2).schemaRegistryUrl(), "ages-value", "int")).isNotEqualTo(id);
-        assertThat(RestSchemas.register(nodes.files(3).schemaRegistryUrl(), "cities-value", "string")).isEqualTo(id);
+        assertThat(RestSchemas.register(nodes.files(2).schemaRegistryUrl(), "ages-value", "int"))
+                .isNotEqualTo(id);
+        assertThat(RestSchemas.register(nodes.files(3).schemaRegistryUrl(), "cities-value", "string"))
+                .isEqualTo(id);
     }
 
     @Test
@@ -137,7 +147,8 @@ class SmokeIT {
         ClusterView view = new ClusterView(client, "orders");
         view.awaitInSync();
         int leader = view.leaders().get(TopicPartition.of("orders", 0));
-        List<String> values = IntStream.range(0, 3_000).mapToObj(Integer::toString).toList();
+        List<String> values =
+                IntStream.range(0, 3_000).mapToObj(Integer::toString).toList();
 
         List<CompletableFuture<RecordMetadata>> sent = new ArrayList<>();
         for (String value : values) {
@@ -149,7 +160,9 @@ class SmokeIT {
             }
         }
 
-        assertThat(sent).extracting(future -> Long.toString(future.join().offset())).isEqualTo(values);
+        assertThat(sent)
+                .extracting(future -> Long.toString(future.join().offset()))
+                .isEqualTo(values);
         assertThat(readUntil("orders", "2999")).isEqualTo(values);
     }
 

@@ -29,7 +29,9 @@ class AccessIT {
         try (NodeProcess node = NodeProcess.start(files)) {
             assertThat(node.isAlive()).isTrue();
             Varve anybody = Varve.in(directory).inProcess().with("VARVE_BOOTSTRAP", files.bootstrap());
-            Varve owner = Varve.in(directory).inProcess().with("VARVE_OWNER", files.dataDirectory().toString());
+            Varve owner = Varve.in(directory)
+                    .inProcess()
+                    .with("VARVE_OWNER", files.dataDirectory().toString());
             anybody.ok("topic", "create", "orders");
             anybody.ok("topic", "create", "payments");
 

@@ -43,7 +43,9 @@ class QuickStartIT {
             CLUSTER.project().run("kill", "varve-" + leader);
 
             acknowledged.addAll(Records.produce(client, "greetings", 300));
-            assertThat(Records.read(client, "greetings")).hasSize(601).containsExactlyInAnyOrderElementsOf(acknowledged);
+            assertThat(Records.read(client, "greetings"))
+                    .hasSize(601)
+                    .containsExactlyInAnyOrderElementsOf(acknowledged);
         }
     }
 

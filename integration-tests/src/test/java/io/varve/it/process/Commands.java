@@ -32,7 +32,8 @@ public final class Commands {
                 .map(directory -> Path.of(directory, program))
                 .filter(Files::isExecutable)
                 .findFirst();
-        Assumptions.assumeTrue(found.isPresent(), program + " is not installed; dev/checks/tools.sh says where it comes from");
+        Assumptions.assumeTrue(
+                found.isPresent(), program + " is not installed; dev/checks/tools.sh says where it comes from");
         return found.orElseThrow().toString();
     }
 

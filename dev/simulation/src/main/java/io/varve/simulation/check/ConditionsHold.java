@@ -59,7 +59,9 @@ final class ConditionsHold extends Invariant {
     }
 
     private void checkRefusal(PartitionTruth partition, long batchId) {
-        if (stored.contains(batchId) && refused.contains(batchId) && !exempt.getOrDefault(partition.id, Set.of()).contains(batchId)) {
+        if (stored.contains(batchId)
+                && refused.contains(batchId)
+                && !exempt.getOrDefault(partition.id, Set.of()).contains(batchId)) {
             fail(
                     partition.id,
                     "the batch that expects offset " + expected.get(batchId)

@@ -90,7 +90,8 @@ final class GroupTruth {
         members.remove(group);
         remaining.forEach(this::apply);
         programs(group).forEach((member, program) -> {
-            program.isAhead |= !Objects.equals(before.get(member), members(group).get(member));
+            program.isAhead |=
+                    !Objects.equals(before.get(member), members(group).get(member));
         });
     }
 

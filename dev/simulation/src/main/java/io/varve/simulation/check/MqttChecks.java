@@ -214,12 +214,13 @@ public final class MqttChecks implements MqttObserver {
         if (!copies.isEmpty()) {
             truth.count("records appended again");
             // The search of M8 cannot find a record that a trim or a loss has deleted.
-            boolean isHidden =
-                    (isWill || message.getQos() == 2) && copies.stream().allMatch(one -> one.isTrimmed() || truth.isLost(one));
+            boolean isHidden = (isWill || message.getQos() == 2)
+                    && copies.stream().allMatch(one -> one.isTrimmed() || truth.isLost(one));
             if (isHidden) {
                 truth.count("records appended again after a trim or a loss");
             } else if (isWill || message.getQos() != 1) {
-                truth.fail(isWill ? "I50" : "I51", from.clientId(), logged + " is already in the log as " + copies.get(0));
+                truth.fail(
+                        isWill ? "I50" : "I51", from.clientId(), logged + " is already in the log as " + copies.get(0));
             }
         }
         if (isWill) {
@@ -366,7 +367,10 @@ public final class MqttChecks implements MqttObserver {
                 && answer.reasons().get(0) < ReasonCodes.UNSPECIFIED_ERROR) {
             truth.count("subscriptions");
             if (!state.wasCommitted(connection.inbox.subscribed()) && connection.inbox.isLasting) {
-                truth.fail("M2", connection.clientId(), connection + " has a SUBACK for a subscription that is not committed");
+                truth.fail(
+                        "M2",
+                        connection.clientId(),
+                        connection + " has a SUBACK for a subscription that is not committed");
             }
         } else if (packet instanceof ToDevice.Unsubscribed) {
             connection.inbox.unsubscribed();

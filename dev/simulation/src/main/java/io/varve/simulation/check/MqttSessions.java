@@ -97,7 +97,10 @@ final class MqttSessions {
                     ? 0
                     : Math.max(0, connection.openedMillis - before.getDisconnectedAtMs());
             if (before == null || offlineMillis >= 1000 * before.getExpirySeconds()) {
-                truth.fail("I49", connection.clientId(), connection + " resumes a session that has expired or never existed");
+                truth.fail(
+                        "I49",
+                        connection.clientId(),
+                        connection + " resumes a session that has expired or never existed");
             }
             if (last != null) {
                 last.isWillDue |= offlineMillis >= last.willDelayMillis();
@@ -132,7 +135,10 @@ final class MqttSessions {
         }
         for (MqttConnection earlier : client(connection.clientId()).opened) {
             if (earlier.order < connection.order && lacksWill(earlier)) {
-                truth.fail("I50", connection.clientId(), connection + " is accepted before the will of " + earlier + " is in the log");
+                truth.fail(
+                        "I50",
+                        connection.clientId(),
+                        connection + " is accepted before the will of " + earlier + " is in the log");
             }
         }
     }
@@ -151,7 +157,8 @@ final class MqttSessions {
         Client client = client(of.clientId());
         truth.count(of.willDelayMillis() == 0 ? "wills" : "wills with a delay");
         if (of.isDisconnectConfirmed || isCurrent(of)) {
-            truth.fail("I50", of.clientId(), of + " is connected or has ended with DISCONNECT, but its will is published");
+            truth.fail(
+                    "I50", of.clientId(), of + " is connected or has ended with DISCONNECT, but its will is published");
         } else if (of.order > 0
                 && truth.copiesOf(will.message()).isEmpty()
                 && client.opened.stream().anyMatch(later -> later.order > of.order && later.isAccepted)) {
@@ -168,7 +175,8 @@ final class MqttSessions {
     void disconnectConfirmed(MqttConnection connection) {
         connection.isDisconnectConfirmed = true;
         if (!truth.copiesOf(connection.connect.getWill()).isEmpty()) {
-            truth.fail("I50", connection.clientId(), connection + " has ended with DISCONNECT, but its will is published");
+            truth.fail(
+                    "I50", connection.clientId(), connection + " has ended with DISCONNECT, but its will is published");
         }
     }
 
@@ -177,7 +185,8 @@ final class MqttSessions {
         Client client = client(connection.clientId());
         boolean hasRival = client.last != connection || (!isCurrent(connection) && client.hasUnrecorded());
         if (isGraceful && connection.isAccepted && !connection.isEndedByDevice && !hasRival) {
-            truth.fail("M12", connection.clientId(), connection + " did not survive the restart of another node: " + how);
+            truth.fail(
+                    "M12", connection.clientId(), connection + " did not survive the restart of another node: " + how);
         }
     }
 

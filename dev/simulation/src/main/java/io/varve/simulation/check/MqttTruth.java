@@ -81,7 +81,8 @@ final class MqttTruth {
         return retained.values().stream()
                 .filter(all -> all.stream()
                         .map(Logged::partition)
-                        .allMatch(one -> one.deleted || one == all.get(all.size() - 1).partition()))
+                        .allMatch(one ->
+                                one.deleted || one == all.get(all.size() - 1).partition()))
                 .map(all -> all.get(all.size() - 1))
                 .filter(last -> !last.isTrimmed() && !isLost(last))
                 .toList();
@@ -114,9 +115,8 @@ final class MqttTruth {
 
     /** A routed partition has lost records, or it or its route was deleted or has returned. */
     void lose(LossTracker.Change change) {
-        lostOffsets
-                .computeIfAbsent(change.partition(), unused -> new BitSet())
-                .set((int) change.fromOffset(), (int) change.endOffset());
+        lostOffsets.computeIfAbsent(change.partition(), unused -> new BitSet()).set((int) change.fromOffset(), (int)
+                change.endOffset());
         if (change.isTruncation()) {
             Objects.requireNonNull(logs.get(change.partition())).removeIf(one -> one.offset() >= change.fromOffset());
         }
@@ -125,7 +125,9 @@ final class MqttTruth {
     /** Whether a record is lost, or has the offset of a lost one. A shard notices a truncation only while the log ends below its position. */
     boolean isLost(Logged logged) {
         BitSet offsets = lostOffsets.get(logged.partition());
-        return logged.partition().deleted || unrouted.contains(logged.partition()) || (offsets != null && offsets.get(logged.offset()));
+        return logged.partition().deleted
+                || unrouted.contains(logged.partition())
+                || (offsets != null && offsets.get(logged.offset()));
     }
 
     boolean hasHadLoss() {

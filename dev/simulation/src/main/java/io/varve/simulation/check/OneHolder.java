@@ -97,7 +97,8 @@ final class OneHolder extends QueueInvariant {
         }
         byEpoch.put(next.receipt().stateEpoch(), new Lock(next, session));
         if (previous == null
-                || truth.isExempt(history, next.offset(), previous.getValue().acquisition.receipt())) {
+                || truth.isExempt(
+                        history, next.offset(), previous.getValue().acquisition.receipt())) {
             return;
         }
         Lock lock = previous.getValue();

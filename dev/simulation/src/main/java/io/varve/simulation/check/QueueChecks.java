@@ -164,7 +164,8 @@ final class QueueChecks implements QueueEvents {
         }
         history.comparedEpochs.put(head.getStateEpoch(), history.comparedEpoch);
         if (head.getSequence() == 0 && history.checkedFromOffset == PartitionTruth.NEVER) {
-            history.checkedFromOffset = evidence.partition(history.log).committed.endOffset();
+            history.checkedFromOffset =
+                    evidence.partition(history.log).committed.endOffset();
             invariants.forEach(invariant -> invariant.reopened(history));
         }
     }

@@ -350,7 +350,8 @@ final class TransactionTruth {
     Map<String, Long> counts() {
         Map<String, Long> all = new TreeMap<>(counts);
         for (Transaction one : transactions) {
-            all.merge("transactions " + (isExempt(one) || !one.lostIn.isEmpty() ? "exempted" : "checked"), 1L, Long::sum);
+            all.merge(
+                    "transactions " + (isExempt(one) || !one.lostIn.isEmpty() ? "exempted" : "checked"), 1L, Long::sum);
         }
         return all;
     }

@@ -78,12 +78,7 @@ final class NodeTiering {
                 Duration.ofSeconds(4),
                 Duration.ofSeconds(8));
         return new TieringSettings(
-                OBJECT_BYTES,
-                OBJECT_BYTES / 3,
-                3,
-                UPLOAD_BYTES,
-                Duration.ofMillis(intervalMillis),
-                timers);
+                OBJECT_BYTES, OBJECT_BYTES / 3, 3, UPLOAD_BYTES, Duration.ofMillis(intervalMillis), timers);
     }
 
     private void checkBounds() {

@@ -26,7 +26,8 @@ import picocli.CommandLine.Option;
         name = "dev/sim",
         description =
                 "Runs whole clusters in virtual time, one for each seed, and checks the invariants after every event.",
-        footer = {"", "Exit status: 0 passed; 1 a violation, too many exemptions or a missed rare event; 2 wrong usage."},
+        footer = {"", "Exit status: 0 passed; 1 a violation, too many exemptions or a missed rare event; 2 wrong usage."
+        },
         sortOptions = false,
         mixinStandardHelpOptions = true)
 public final class SimMain implements Callable<Integer> {

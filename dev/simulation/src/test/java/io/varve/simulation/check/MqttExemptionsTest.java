@@ -64,19 +64,28 @@ class MqttExemptionsTest {
     }
 
     private MqttConnection subscribe(String clientId) {
-        MqttConnection connection = checks.newConnection(AttachConnection.newBuilder().setClientId(clientId), true);
-        MqttSubscription.Builder options = MqttSubscription.newBuilder().setFilter("#").setQos(1);
+        MqttConnection connection =
+                checks.newConnection(AttachConnection.newBuilder().setClientId(clientId), true);
+        MqttSubscription.Builder options =
+                MqttSubscription.newBuilder().setFilter("#").setQos(1);
         checks.subscribing(connection, 1, options);
         MqttRecord.Builder value = MqttRecord.newBuilder();
         value.getSubscriptionsBuilder().addSubscriptionsBuilder().setSubscription(options);
-        MqttRecordKey key = MqttRecordKey.newBuilder().setSubscriptions(clientId).build();
-        store(logs.shard, MqttNode.STATE_TOPIC, LossyLogs.batchOf(key.toByteArray(), value.build().toByteArray()));
+        MqttRecordKey key =
+                MqttRecordKey.newBuilder().setSubscriptions(clientId).build();
+        store(
+                logs.shard,
+                MqttNode.STATE_TOPIC,
+                LossyLogs.batchOf(key.toByteArray(), value.build().toByteArray()));
         checks.arrived(connection, new ToDevice.Subscribed(1, List.of(1)));
         return connection;
     }
 
     private void publish(MqttConnection from, PartitionTruth partition) {
-        MqttMessage.Builder message = MqttMessage.newBuilder().setClientId(from.clientId()).setTopic("a").setQos(1);
+        MqttMessage.Builder message = MqttMessage.newBuilder()
+                .setClientId(from.clientId())
+                .setTopic("a")
+                .setQos(1);
         checks.publishing(from, checks.newMessage(message), message);
         BatchBuilder batch = new BatchBuilder(BatchCodec.NONE, 1 << 10);
         batch.tryAppend(1, new byte[] {'a'}, new byte[1], MqttRecords.headers(message.build(), "a", null));

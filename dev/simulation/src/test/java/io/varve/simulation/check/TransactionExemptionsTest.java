@@ -120,7 +120,8 @@ class TransactionExemptionsTest {
         events.commits(transaction);
         record(TransactionRecord.newBuilder()
                 .setState(TransactionState.TRANSACTION_STATE_PREPARE_COMMIT)
-                .setDecision(StoredDecision.newBuilder().setWriter(storedProducer()).setCommit(true)));
+                .setDecision(
+                        StoredDecision.newBuilder().setWriter(storedProducer()).setCommit(true)));
     }
 
     private StoredProducer.Builder storedProducer() {

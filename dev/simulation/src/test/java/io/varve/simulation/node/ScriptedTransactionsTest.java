@@ -31,8 +31,8 @@ import io.varve.transaction.machine.TransactionSettings;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Schedules that produced anomalies in other systems, on a whole simulated cluster. Each assertion names the rule that prevents its anomaly. */

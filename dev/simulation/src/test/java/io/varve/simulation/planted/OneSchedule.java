@@ -32,11 +32,12 @@ final class OneSchedule {
     static List<String> existing(List<String> tests) {
         TestPlan plan = LauncherFactory.create().discover(request(tests));
         List<String> found = new ArrayList<>();
-        plan.getRoots().forEach(root -> plan.getDescendants(root).forEach(test -> {
-            if (test.getSource().orElse(null) instanceof MethodSource method) {
-                found.add(method.getJavaClass().getSimpleName() + "." + method.getMethodName());
-            }
-        }));
+        plan.getRoots()
+                .forEach(root -> plan.getDescendants(root).forEach(test -> {
+                    if (test.getSource().orElse(null) instanceof MethodSource method) {
+                        found.add(method.getJavaClass().getSimpleName() + "." + method.getMethodName());
+                    }
+                }));
         return found;
     }
 

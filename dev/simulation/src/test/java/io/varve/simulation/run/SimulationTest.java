@@ -40,7 +40,9 @@ class SimulationTest {
         List<Chunk> leaked = new ArrayList<>();
         Runnable leak = () -> leaked.add(Chunk.of(Unpooled.wrappedBuffer(BatchFilter.empty(0, 1, 0, 0))));
         SeedRun.Options onAnotherThread = new SeedRun.Options(
-                1, event -> CompletableFuture.runAsync(leak, task -> new Thread(task).start()).join());
+                1,
+                event -> CompletableFuture.runAsync(leak, task -> new Thread(task).start())
+                        .join());
 
         SeedResult innocent = Worlds.cluster().run(plan, onAnotherThread);
         SeedResult leaking = Worlds.cluster().run(plan, new SeedRun.Options(1, event -> leak.run()));
