@@ -4,7 +4,7 @@ package io.varve.simulation.check;
 import io.varve.queue.core.Ack;
 import io.varve.queue.core.Receipt;
 
-/** An invariant of queues. It hears only about partitions that are not exempt. */
+/** An invariant of queues. It cannot fail for an offset that is exempt. */
 abstract class QueueInvariant {
     final QueueTruth truth;
     private final Evidence evidence;
@@ -20,8 +20,13 @@ abstract class QueueInvariant {
     }
 
     final void fail(QueueHistory history, long offset, String text) {
-        evidence.report(id, history.log, history.describe(offset) + " " + text);
+        if (!truth.isExempt(history, offset)) {
+            evidence.report(id, history.log, history.describe(offset) + " " + text);
+        }
     }
+
+    /** The state is opened after its loss. State epochs may repeat, because they are offsets of the coordinator's log. */
+    void reopened(QueueHistory history) {}
 
     /** A write or an open is committed. */
     void stored(QueueHistory history, QueueHistory.State before, QueueHistory.State after) {}
