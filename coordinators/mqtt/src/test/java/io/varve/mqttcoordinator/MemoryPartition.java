@@ -63,6 +63,14 @@ final class MemoryPartition implements CoordinatorLog {
         }
     }
 
+    /** Empties the log, as an unclean election can. */
+    void loseAllRecords() {
+        batches.clear();
+        readers.clear();
+        endOffset = 0;
+        committedOffset = 0;
+    }
+
     List<LogRecord> records() {
         List<LogRecord> records = new ArrayList<>();
         batches.values().forEach(batch -> BatchReader.of(batch, 1 << 20).forEachRemaining(records::add));

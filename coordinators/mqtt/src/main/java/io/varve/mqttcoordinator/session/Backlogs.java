@@ -130,6 +130,7 @@ final class Backlogs {
             if (isLowered) { // The subscriptions of one SUBSCRIBE share their offsets.
                 session.pages.changedAll();
             }
+            RetainedMessages.truncateCursors(session, partition, endOffset);
             shard.writer.changed(session);
         }
         shard.channels.values().forEach(channel -> channel.liveFrom.set(partition, endOffset));

@@ -7,6 +7,7 @@ import io.varve.coordinator.core.Entry;
 import io.varve.mqttcoordinator.link.Calls;
 import io.varve.mqttcoordinator.link.MqttObserver;
 import io.varve.mqttcoordinator.link.Responder;
+import io.varve.mqttcoordinator.route.DataPartition;
 import io.varve.mqttcoordinator.route.Route;
 import io.varve.proto.MqttFilters;
 import io.varve.proto.coordinator.v1.LoggedMessage;
@@ -191,6 +192,18 @@ final class RetainedMessages {
             }
         }
         return page;
+    }
+
+    /** A cursor whose end is beyond the log would wait for it, and hold back all other deliveries of its session. */
+    static void truncateCursors(Session session, DataPartition partition, long endOffset) {
+        for (RetainedCursor cursor : List.copyOf(session.retained.values())) {
+            Offsets ends = Offsets.of(cursor.getEndsList());
+            if (ends.get(partition) > endOffset) {
+                ends.set(partition, endOffset);
+                session.pages.moveCursor(
+                        cursor.toBuilder().clearEnds().addAllEnds(ends.encode()).build());
+            }
+        }
     }
 
     /** Asks for the next page of the session's first cursor. */
