@@ -83,6 +83,7 @@ final class Coverage {
             case HEALING ->
                 List.of(
                         "healing: reassignments of the operator",
+                        "healing: corrected reassignments",
                         "healing: replaced replicas",
                         "healing: moves for balance");
             case MIRRORING ->
