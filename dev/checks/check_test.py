@@ -85,8 +85,19 @@ class CheckTest(unittest.TestCase):
         self.write("b/new", "")
         self.assertEqual(self.check("changed"), (0, "b"))
         self.commit()
-        self.assertEqual(self.check("changed"), (0, "b"))
         self.assertEqual(self.check("changed"), (0, ""))
+        self.write("b/new", "edited")
+        self.commit()
+        self.assertEqual(self.check("changed"), (0, "b"))
+
+    def test_a_verdict_holds_only_for_the_uncommitted_changes_that_it_saw(self) -> None:
+        self.job("a")
+        self.assertEqual(self.check("smoke"), (0, "a"))
+        self.write("a/fix", "")
+        self.assertEqual(self.check("smoke"), (0, "a"))
+        self.assertEqual(self.check("smoke"), (0, ""))
+        (self.home / "a/fix").unlink()
+        self.assertEqual(self.check("changed"), (0, "a"))
 
     def test_a_job_that_did_not_fit_goes_first_after_the_next_commit(self) -> None:
         self.job("a")
