@@ -8,11 +8,13 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Evaluates the alerting rules with promtool, for a Prometheus that scrapes several clusters. */
+@Tag("release")
 class AlertRulesIT {
     private static final Path SOURCES = Path.of(System.getProperty("varve.sources"));
 

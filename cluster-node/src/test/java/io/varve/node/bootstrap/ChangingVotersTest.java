@@ -36,7 +36,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Votes in the metadata quorum come and go while the nodes run: four nodes in one process, three of which vote. */
 @Timeout(240)
-@Tag("slow")
+@Tag("release")
 class ChangingVotersTest {
 
     private static final Duration LIMIT = Duration.ofSeconds(30);

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Real voters, in one process, that have to find together. */
 @Timeout(120)
-@Tag("slow")
+@Tag("release")
 class QuorumStepTest {
 
     private static final Duration LIMIT = Duration.ofSeconds(40);

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Voters come and go while the others decide. */
 @Timeout(180)
-@Tag("slow")
+@Tag("release")
 class ChangingVotersTest {
 
     @TempDir

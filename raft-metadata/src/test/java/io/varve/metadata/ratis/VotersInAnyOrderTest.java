@@ -21,7 +21,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Adds, removes, lost disks, kills and old disks that come back, in an order that a seed decides. */
 @Timeout(300)
-@Tag("slow")
+@Tag("release")
 class VotersInAnyOrderTest {
 
     private static final int NODES = 6;
