@@ -61,7 +61,7 @@ final class Liveness {
     boolean hasOnlyDamagedCopy(PartitionTruth partition) {
         PartitionImage p = partition.image;
         return p != null
-                && partition.uncleanEpoch() > 0
+                && partition.awaitsSecondCopy
                 && p.isr().equals(List.of(p.leader()))
                 && evidence.cluster.isDamaged(p.leader(), partition.id);
     }

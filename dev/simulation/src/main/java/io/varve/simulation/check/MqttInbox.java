@@ -174,7 +174,7 @@ final class MqttInbox {
                 if (!seen.contains(MqttTruth.idOf(logged.message())) && !truth.mayBeDropped(logged)) {
                     return logged;
                 }
-                truth.count("owed deliveries verified" + (truth.hasHadLoss() ? " after a loss" : ""));
+                truth.count("owed deliveries verified" + (truth.followsLoss(logged, clientId) ? " after a loss" : ""));
             }
             owed.put(partition, offset + 1);
         }

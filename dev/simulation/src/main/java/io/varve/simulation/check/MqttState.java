@@ -50,6 +50,9 @@ final class MqttState {
             }
         } else if (key.hasConnection()) {
             shardOfSession.put(key.getConnection(), shard);
+            if (!shard.losses().isEmpty()) {
+                truth.sessionsAfterLoss.add(key.getConnection());
+            }
             sessions.committed(
                     key.getConnection(), value.hasConnection() ? value.getConnection() : null, record.timestampMs());
         } else if (key.hasSubscriptions()) {

@@ -47,12 +47,16 @@ final class MqttTruth {
     /** The client ids whose shard has lost records. Such a device and its session may disagree about subscriptions and packet ids. */
     final Set<String> lostSessions = new HashSet<>();
 
+    /** The client ids that have connected to a shard after it lost records. */
+    final Set<String> sessionsAfterLoss = new HashSet<>();
+
     LongSupplier wallMillis = () -> 0;
     boolean hasTrueClocks;
 
     private final Map<String, List<Logged>> copies = new HashMap<>();
     private final Map<String, List<Logged>> retained = new TreeMap<>();
     private final Map<PartitionTruth, BitSet> lostOffsets = new HashMap<>();
+    private final Map<PartitionTruth, Long> lowestLossOffsets = new HashMap<>();
 
     MqttTruth(Evidence evidence) {
         this.evidence = evidence;
@@ -118,6 +122,7 @@ final class MqttTruth {
         lostOffsets.computeIfAbsent(change.partition(), unused -> new BitSet()).set((int) change.fromOffset(), (int)
                 change.endOffset());
         if (change.isTruncation()) {
+            lowestLossOffsets.merge(change.partition(), change.fromOffset(), Math::min);
             Objects.requireNonNull(logs.get(change.partition())).removeIf(one -> one.offset() >= change.fromOffset());
         }
     }
@@ -130,8 +135,10 @@ final class MqttTruth {
                 || (offsets != null && offsets.get(logged.offset()));
     }
 
-    boolean hasHadLoss() {
-        return !lostOffsets.isEmpty() || !lostSessions.isEmpty();
+    /** Whether the record is above a loss in its partition, or the device's shard has had a loss. */
+    boolean followsLoss(Logged logged, String clientId) {
+        return logged.offset() >= lowestLossOffsets.getOrDefault(logged.partition(), Long.MAX_VALUE)
+                || sessionsAfterLoss.contains(clientId);
     }
 
     /** Whether the will was due, or may have been, while its topic had no route. The drop must have been counted (M11). */

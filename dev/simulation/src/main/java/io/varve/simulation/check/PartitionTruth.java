@@ -87,6 +87,9 @@ final class PartitionTruth {
     /** The newest unclean election, 0 for none. */
     private int uncleanEpoch;
 
+    /** Whether there was an unclean election, and no second replica has joined the ISR since. */
+    boolean awaitsSecondCopy;
+
     /** Whether the quorum was re-formed, and the partition has had no leader since. */
     private boolean isRecovering;
 
@@ -228,6 +231,7 @@ final class PartitionTruth {
         minima.put(now.partitionEpoch(), now.effectiveMinIsr());
         before = image;
         image = now;
+        awaitsSecondCopy &= now.isr().size() < 2;
         if (now.lastUncleanEpoch() <= uncleanEpoch) { // else the election is judged first, by what was promised before
             promise(now);
         }
@@ -270,6 +274,7 @@ final class PartitionTruth {
     @Nullable
     String uncleanElection(int epoch, MirrorLog chosen) {
         uncleanEpoch = epoch;
+        awaitsSecondCopy = true;
         MirrorLog kept = isRecovering && isForgotten ? new MirrorLog() : chosen; // Its node may yet delete the old log.
         if (isRecovering) {
             exemptFrom = isForgotten ? 0 : firstLostOffset();

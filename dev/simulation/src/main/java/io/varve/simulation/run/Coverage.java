@@ -13,8 +13,9 @@ final class Coverage {
 
     private static final int BOUND_PERCENT = 5;
 
-    /** The model of a mirror's source truncates its logs in one seed in six. */
-    private static final Map<String, Integer> OTHER_BOUNDS_PERCENT = Map.of("mirroring: copied batches", 8);
+    /** The model of a mirror's source truncates its logs in one seed in six, and a wall clock jumps in one seed in three. */
+    private static final Map<String, Integer> OTHER_BOUNDS_PERCENT =
+            Map.of("mirroring: copied batches", 8, "tiering: purges", 50);
 
     private Coverage() {}
 
@@ -76,7 +77,6 @@ final class Coverage {
                         "queues: POLICY_VIOLATION");
             case MQTT ->
                 List.of(
-                        "MQTT: owed deliveries verified after a loss",
                         "MQTT: records appended again",
                         "MQTT: dropped as RETAINED_LIMIT",
                         "MQTT: seeds with only a rolling restart");

@@ -259,8 +259,7 @@ final class BucketChecks implements Bucket.Watcher {
         }
         backup.spanning().forEach((producer, batch) -> {
             Kind outcome = history.outcome(batch.baseOffset());
-            if (!log.uncertain.contains(batch.baseOffset())
-                    && (outcome == null || outcome != backup.listedOutcome(producer))) {
+            if (checks.isOutcomeChecked(log, batch) && (outcome == null || outcome != backup.listedOutcome(producer))) {
                 checks.fail(
                         "I55",
                         log,
@@ -271,10 +270,14 @@ final class BucketChecks implements Bucket.Watcher {
         if (log.isCompacted()) {
             Map<String, String> stored = history.state(backup.batches(), backup.startOffset(), backup.endOffset());
             Map<String, String> committed = history.state(backup.startOffset(), backup.endOffset());
-            if (!log.certain(stored, backup).equals(log.certain(committed, backup))) {
+            if (!checks.haveSameKeys(log, backup, stored, committed)) {
                 checks.fail("I55", log, name + " and the keys " + stored + ", but committed are " + committed);
             }
         }
+    }
+
+    long removedPrefixCount() {
+        return removals.size();
     }
 
     // ---- faults and the other cluster

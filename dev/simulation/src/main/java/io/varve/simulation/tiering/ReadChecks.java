@@ -67,7 +67,7 @@ final class ReadChecks {
             }
             if (batch.kind() == Kind.ABORT) {
                 aborting.remove(batch.producerId());
-            } else if (batch.kind() == Kind.TRANSACTIONAL && !log.uncertain.contains(batch.baseOffset())) {
+            } else if (batch.kind() == Kind.TRANSACTIONAL && checks.isOutcomeChecked(log, batch)) {
                 Kind seen = aborting.contains(batch.producerId()) ? Kind.ABORT : Kind.COMMIT;
                 if (seen != history.outcome(batch.baseOffset())) {
                     fail(

@@ -181,7 +181,7 @@ public final class RestoreChecks {
         } else if (log.isCompacted()) {
             Map<String, String> restored = log.history.state(start, Long.MAX_VALUE);
             Map<String, String> original = source.history().state(start, source.endOffset());
-            if (!source.log().certain(restored, source).equals(source.log().certain(original, source))) {
+            if (!checks.haveSameKeys(source.log(), source, restored, original)) {
                 checks.fail("I55", log, "is restored with the keys " + restored + " instead of " + original);
             }
         }

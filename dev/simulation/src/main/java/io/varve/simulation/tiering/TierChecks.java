@@ -113,7 +113,31 @@ public final class TierChecks implements UserLogs.Observer {
     }
 
     public Map<String, Long> counts() {
-        return counts;
+        Map<String, Long> all = new TreeMap<>(counts);
+        if (bucketChecks.removedPrefixCount() > 0) {
+            all.put("purges " + (hasClockJumped() ? "exempted" : "checked"), bucketChecks.removedPrefixCount());
+        }
+        return all;
+    }
+
+    /** Returns whether the outcome of this transactional batch is certain, and counts it. */
+    boolean isOutcomeChecked(TierLog log, Batch batch) {
+        boolean isChecked = !log.uncertain.contains(batch.baseOffset());
+        count("outcomes " + (isChecked ? "checked" : "exempted"));
+        return isChecked;
+    }
+
+    /** Compares the values of the certain keys in two states of a backup, and counts the keys. */
+    boolean haveSameKeys(TierLog log, Backup backup, Map<String, String> actual, Map<String, String> expected) {
+        Map<String, String> both = new TreeMap<>(actual);
+        both.putAll(expected);
+        Set<String> certain = log.certain(both, backup).keySet();
+        both.keySet().forEach(key -> count(certain.contains(key) ? "keys checked" : "keys exempted"));
+        return certain.stream().allMatch(key -> Objects.equals(actual.get(key), expected.get(key)));
+    }
+
+    private boolean hasClockJumped() {
+        return earliestMillis() < latestMillis();
     }
 
     public void fail(String invariant, String text) {
@@ -321,8 +345,7 @@ public final class TierChecks implements UserLogs.Observer {
                     "resets its log to offset " + offset + " and gives up " + last + ", although it lacks no marker");
         }
         past.undecided().stream()
-                .filter(batch ->
-                        batch.endOffset() > backup.startOffset() && !log.uncertain.contains(batch.baseOffset()))
+                .filter(batch -> batch.endOffset() > backup.startOffset() && isOutcomeChecked(log, batch))
                 .findFirst()
                 .ifPresent(batch ->
                         fail("I55", log, "resets its log to offset " + offset + ", and leaves " + batch + " open"));
@@ -375,7 +398,7 @@ public final class TierChecks implements UserLogs.Observer {
                 return new Violation("L14", log.id, log + " " + lack + "; its leader reports " + status);
             }
         }
-        if (earliestMillis() < latestMillis()) {
+        if (hasClockJumped()) {
             return null; // A wall clock that has jumped can delay a purge beyond the end of the run.
         }
         String left = image.removedPrefixes().isEmpty()
