@@ -133,16 +133,21 @@ def verify_compacted(run: Run, varve: SchemaVarve, ledger: Ledger) -> None:
     for query in ("", "?permanent=true"):
         rest.call("DELETE", f"/subjects/ProbeHighest{query}")
 
-    def compacted_records() -> int:
-        keys = varve.shell(f"kcat -b {varve.bootstrap} -C -t {TOPIC} -e -q -f '%k\\n'", shown=False).splitlines()
-        return 0 if any("ProbeHighest" in key and '"SCHEMA"' in key for key in keys) else len(keys)
+    def is_compacted() -> bool:
+        """Reads the files, because a node's tail cache still serves the batches as they were appended."""
+        for node in varve.nodes:
+            stored = b"".join(path.read_bytes() for path in varve.directory.glob(f"node-{node}/data/logs/*/*.log"))
+            if b'{"maxId":%d}' % highest not in stored or b"ProbeHighest" in stored:
+                return False
+        return True
 
-    records = run.wait("the compaction", compacted_records, interval=3)
-    run.say(f"compaction has left {records} of {run.ask('end', varve.bootstrap, TOPIC)} records")
+    run.wait("the compaction", is_compacted)
     verify(run, varve, ledger)
     varve.restart_with({})
-    run.say("restarted all nodes")
     verify(run, varve, ledger)
+    keys = varve.shell(f"kcat -b {varve.bootstrap} -C -t {TOPIC} -e -q -f '%k\\n'", shown=False).splitlines()
+    require(not any("ProbeHighest" in key for key in keys), "the compacted log still has the deleted subject")
+    run.say(f"all nodes have restarted on {len(keys)} of {run.ask('end', varve.bootstrap, TOPIC)} records")
     following = run.wait("a registration", lambda: rest.register("ProbeLast", sample("AVRO", "ProbeLast")))
     require(following > highest, f"a new schema got the id {following}, although {highest} had been used")
 
