@@ -147,7 +147,7 @@ final class FetchPosition implements ReadHandle.Listener {
     }
 
     long logStartOffset() {
-        return logStartOffset < 0 ? handle.logStartOffset() : logStartOffset;
+        return Math.max(logStartOffset, handle.logStartOffset());
     }
 
     /**

@@ -143,6 +143,17 @@ class FetchTest extends DataListenerFixture {
                 .containsExactly(0L, 2L, 2L);
     }
 
+    @Test
+    void shouldReportATrimToAConsumerThatWaitsAtTheLogEnd() throws IOException { // X12
+        start();
+        node.fill(0, 2, 1_000);
+        assertThat(offsets(ask(fetch(NAME, 0).setMinBytes(2 * BATCH)))).containsExactly(0L, 1L);
+
+        node.partition(0).trim(1).join();
+
+        assertThat(ask(fetch(NAME, 2).setMaxWaitMs(10)).logStartOffset()).isEqualTo(1);
+    }
+
     @ParameterizedTest
     @CsvSource({
         "orders, 0, 9, -1, OFFSET_OUT_OF_RANGE",
