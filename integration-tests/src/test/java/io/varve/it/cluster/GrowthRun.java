@@ -2,6 +2,7 @@
 package io.varve.it.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.varve.client.Listen;
 import io.varve.client.NodeDescription;
@@ -129,12 +130,12 @@ public final class GrowthRun {
 
     /** Plans, and returns when everything has arrived. */
     private void move(PlacementGoal goal) {
-        ReassignmentPlan plan = client.admin().placement().plan(goal).join();
-        if (!plan.problems().isEmpty()) {
-            throw new AssertionError("no plan for " + goal + ": " + plan.problems());
-        }
-        Runs.requireAll(client.admin().placement().move(plan.replicas()).join());
         var placement = client.admin().placement();
+        // Any node plans from its own metadata, in which the previous reassignments may not have ended yet.
+        ReassignmentPlan plan = await("a plan for " + goal)
+                .atMost(DEADLINE)
+                .until(() -> placement.plan(goal).join(), p -> p.problems().isEmpty());
+        Runs.requireAll(placement.move(plan.replicas()).join());
         assertThat(Pauses.until(DEADLINE, TICK, () -> placement.list().join().isEmpty()))
                 .as(() -> "still moving: " + placement.list().join())
                 .isTrue();
