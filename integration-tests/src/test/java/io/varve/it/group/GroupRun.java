@@ -24,7 +24,7 @@ import java.util.concurrent.CompletionException;
 
 /**
  * Three nodes, 2,000 records/s, a group of members in processes of their own, and for so many minutes everything that may become of them: members join,
- * leave, are killed and hang, and the node that looks after the group is killed. Exit code 1 when a promise was broken. Started by {@code dev/failover-run group}.
+ * leave, are killed and hang, and the group coordinator is killed. The exit code is 1 if a guarantee was violated. Started by {@code dev/failover-run group}.
  */
 public final class GroupRun {
     private static final String GROUP = "billing";
