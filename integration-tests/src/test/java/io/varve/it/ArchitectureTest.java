@@ -146,6 +146,7 @@ class ArchitectureTest {
                 "io.varve.metadata.controller..",
                 "io.varve.metadata.broker..",
                 "io.varve.metadata.stream..",
+                "io.varve.metadata.progress..",
                 "io.varve.coordinator.core..",
                 "io.varve.transaction.machine..",
                 "io.varve.queue.core..",

@@ -4,7 +4,9 @@ package io.varve.metadata;
 import io.varve.metadata.command.MetadataCommand;
 import io.varve.metadata.image.MetadataDelta;
 import io.varve.metadata.image.MetadataImage;
+import io.varve.metadata.progress.Backlog;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /** One voter of the metadata quorum, which replicates the metadata log. <i>Thread-safe.</i> */
@@ -49,8 +51,26 @@ public interface MetadataQuorum extends MetadataSource, AutoCloseable {
         });
     }
 
-    /** Returns what this voter knows about the quorum's leader. */
+    /** Returns what this voter knows about the quorum's leader. It never blocks, even while the disk hangs. */
     LeaderInfo leader();
+
+    /** Returns the indexes up to which this voter's log is appended and flushed. It never blocks. */
+    default Backlog flushes() {
+        return Backlog.NONE;
+    }
+
+    /** Returns the thread that is applying an entry or a snapshot, or writing a snapshot, at this moment. It never blocks. */
+    default Optional<Thread> applyingThread() {
+        return Optional.empty();
+    }
+
+    /**
+     * Makes this voter ignore another one's requests to lead or to be elected, which Raft cannot tell from lost messages (P67). The other voter can
+     * still follow and vote. It never blocks.
+     *
+     * @param nodeId replaces the previous one; 0 for none
+     */
+    default void shun(int nodeId) {}
 
     /** Returns the state of the quorum for display. The list of voters is empty if this voter does not know it. */
     default QuorumState state() {

@@ -7,7 +7,7 @@ import io.varve.broker.error.Futures;
 import io.varve.broker.peer.LeaderRouter;
 import io.varve.coordinator.CoordinatorLog;
 import io.varve.group.GroupCoordinator;
-import io.varve.loop.LoopThread;
+import io.varve.loop.Loop;
 import io.varve.memory.StateMemory;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.proto.internal.v1.ForwardTransactionCallRequest;
@@ -47,14 +47,14 @@ public final class NodeTransactions implements AutoCloseable {
     private final WriteAdmissions admissions;
 
     /** @param memory is charged for the transactional ids */
-    public record Limits(TransactionSettings settings, StateMemory memory) {}
+    public record Resources(TransactionSettings settings, StateMemory memory, Loop.Factory loops) {}
 
     /**
      * @param replicas returns this node's replica of a partition, or null
      * @param logs wraps a partition of the coordinator's topic that this node leads
      */
     public NodeTransactions(
-            Limits limits,
+            Resources resources,
             Supplier<MetadataImage> image,
             LeaderRouter router,
             BiFunction<UUID, Integer, @Nullable Partition> replicas,
@@ -70,13 +70,13 @@ public final class NodeTransactions implements AutoCloseable {
                 (shard, epoch, marker, position) -> groups.get().writeMarker(shard, epoch, marker, position),
                 System::nanoTime);
         this.coordinator = new TransactionCoordinator(
-                limits.settings(),
-                limits.memory(),
+                resources.settings(),
+                resources.memory(),
                 producerIds,
                 shard -> LocalTransactions.uncleanEpoch(image.get(), shard),
                 new MarkerRoutes(image, router.peers(), markers),
                 observer,
-                LoopThread.factory(),
+                resources.loops(),
                 (doing, cause) -> LOG.error("{} failed", doing, cause));
         this.local = new LocalTransactions(
                 coordinator,

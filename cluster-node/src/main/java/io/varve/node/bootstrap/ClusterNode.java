@@ -24,7 +24,6 @@ import io.varve.node.upkeep.TaskHealth;
 import io.varve.proto.Release;
 import io.varve.storage.file.FileStore;
 import io.varve.storage.file.RealFiles;
-import io.varve.storage.file.TimedFiles;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -72,7 +71,7 @@ public final class ClusterNode implements AutoCloseable {
         threads.stateMemory().limitLoading(StoredStateCheck.ceilingBytes(), this::stateTooLarge);
         this.disk = diskWatch(threads);
         var calls = new CallMetrics(metrics.registry());
-        var data = new DataDirectoryStep(config, new TimedFiles(files, metrics.times()::flushed));
+        var data = new DataDirectoryStep(config, files, metrics.times()::flushed, threads.watch());
 
         var peers = new PeerListenerStep(config, addresses, threads, certificate);
         var quorum =
@@ -104,8 +103,9 @@ public final class ClusterNode implements AutoCloseable {
         List<NodeStep> sequence = new ArrayList<>(List.of(certificate, http, addresses, threads, data, peers));
         sequence.addAll(List.of(new StatusStep(base, push, health), quorum, metadata, controller, broker, push));
         sequence.addAll(features.all);
-        sequence.addAll(
-                List.of(partitions, upkeep, scrub, new LatencyStep(base, push, tasks), access, services, listeners));
+        var latency = new LatencyStep(base, push, tasks);
+        sequence.addAll(List.of(partitions, upkeep, scrub, latency, new ProgressStep(base, push, latency, health)));
+        sequence.addAll(List.of(access, services, listeners));
         sequence.add(new ConsoleStep(config.network(), http, services, access, calls));
         this.steps = new StepSequence(
                 sequence, step -> health.report(COMPONENT, "STARTING", "the node is starting: " + step));

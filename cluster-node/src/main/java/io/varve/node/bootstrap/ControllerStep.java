@@ -2,7 +2,6 @@
 package io.varve.node.bootstrap;
 
 import io.varve.broker.diagnostics.NodeProblems;
-import io.varve.loop.LoopThread;
 import io.varve.metadata.Controller;
 import io.varve.metadata.MetadataQuorum;
 import io.varve.metadata.MetadataSource;
@@ -23,6 +22,7 @@ import io.varve.proto.Uuids;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
@@ -88,7 +88,7 @@ final class ControllerStep implements NodeStep, QuorumStep.Listener {
         metadata.known().listen(asked::changed);
         MetadataSource source = metadata.source();
         ControllerClient asking =
-                ControllerClient.start(LoopThread.factory(), asked, source, PATIENCE, threads.tasks());
+                ControllerClient.start(threads.watch().loops(), asked, source, PATIENCE, threads.tasks());
         client = asking;
         controller = new Controller(asking::execute, source::image, Uuids::random);
     }
@@ -102,7 +102,7 @@ final class ControllerStep implements NodeStep, QuorumStep.Listener {
         var settings = ControllerSettings.ofSession(membership.sessionTimeout())
                 .with(SlowNodeSettings.ofThreshold(membership.slowThreshold()));
         ControllerLoop loop = ControllerLoop.start(
-                LoopThread.factory(),
+                threads.watch().loops(),
                 quorum,
                 config.identity().id(),
                 UUID.randomUUID(),
@@ -175,6 +175,11 @@ final class ControllerStep implements NodeStep, QuorumStep.Listener {
     boolean isActive() {
         ControllerLoop own = here;
         return own != null && own.isActive();
+    }
+
+    /** Returns this node's controller, whether it is active or not, or empty on an observer. */
+    Optional<ControllerLoop> own() {
+        return Optional.ofNullable(here);
     }
 
     ControllerClient client() {

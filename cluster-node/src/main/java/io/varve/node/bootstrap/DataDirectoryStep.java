@@ -4,6 +4,7 @@ package io.varve.node.bootstrap;
 import io.varve.metadata.topic.PartitionCosts;
 import io.varve.node.config.MemoryConfig;
 import io.varve.node.config.NodeConfig;
+import io.varve.node.progress.ThreadWatch;
 import io.varve.node.registration.BrokerEpochs;
 import io.varve.storage.DataDirectory;
 import io.varve.storage.DirectoryIdentity;
@@ -11,10 +12,12 @@ import io.varve.storage.DirectorySettings;
 import io.varve.storage.JournalSettings;
 import io.varve.storage.LogException;
 import io.varve.storage.file.FileStore;
+import io.varve.storage.file.TimedFiles;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Objects;
 import java.util.concurrent.ExecutorService;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -27,13 +30,21 @@ final class DataDirectoryStep implements NodeStep {
     private final NodeConfig config;
     private final FileStore files;
     private final ExecutorService io;
+    private final ThreadWatch watch;
+    private volatile long lastFlushNanos = System.nanoTime(); // volatile: written by the I/O threads
+
     private @Nullable DataDirectory directory;
     private @Nullable BrokerEpochs epochs;
     private boolean stoppedCleanly;
 
-    DataDirectoryStep(NodeConfig config, FileStore files) {
+    /** @param onFlush receives the duration of each flush in nanoseconds */
+    DataDirectoryStep(NodeConfig config, FileStore files, LongConsumer onFlush, ThreadWatch watch) {
+        this.watch = watch;
         this.config = config;
-        this.files = files;
+        this.files = new TimedFiles(files, nanos -> {
+            lastFlushNanos = System.nanoTime();
+            onFlush.accept(nanos);
+        });
         this.io = ThreadPools.fixed("log-io", config.threads().io());
     }
 
@@ -57,7 +68,9 @@ final class DataDirectoryStep implements NodeStep {
             // one that has it took it long ago.
             stoppedCleanly = epochs.takeCleanStop();
             directory = DataDirectory.open(
-                    files, path, DirectorySettings.of(io).withJournal(journalSettings(config.memory())));
+                    files,
+                    path,
+                    DirectorySettings.of(watch.watchFileIo(io)).withJournal(journalSettings(config.memory())));
         } catch (LogException e) {
             throw StorageFailures.toStartFailure(path, e);
         } catch (IOException e) {
@@ -82,6 +95,11 @@ final class DataDirectoryStep implements NodeStep {
 
     DataDirectory directory() {
         return Objects.requireNonNull(directory);
+    }
+
+    /** Returns when a flush last finished. */
+    long lastFlushNanos() {
+        return lastFlushNanos;
     }
 
     BrokerEpochs epochs() {

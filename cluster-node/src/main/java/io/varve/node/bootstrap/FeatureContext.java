@@ -12,6 +12,7 @@ import io.varve.broker.peer.LeaderRouter;
 import io.varve.coordinator.Coordinator;
 import io.varve.coordinator.CoordinatorLog;
 import io.varve.coordinator.CoordinatorTopic;
+import io.varve.loop.Loop;
 import io.varve.memory.StateMemory;
 import io.varve.metadata.command.BrokerRef;
 import io.varve.metadata.image.MetadataImage;
@@ -100,6 +101,11 @@ public final class FeatureContext {
     /** Returns the heap that stored state is charged to. */
     public StateMemory memory() {
         return base.threads().stateMemory();
+    }
+
+    /** Creates loops on their own threads. If one gets stuck, other nodes take over this node's partitions (P64). */
+    public Loop.Factory loops() {
+        return base.threads().watch().loops();
     }
 
     /** Returns the threads for work that must stay off the loops. */

@@ -11,7 +11,6 @@ import io.varve.broker.group.LocalGroups;
 import io.varve.broker.transaction.WriteAdmissions;
 import io.varve.group.GroupCoordinator;
 import io.varve.group.GroupSettings;
-import io.varve.loop.LoopThread;
 import io.varve.metadata.image.FeatureRange;
 import io.varve.node.inspection.InspectionServices;
 import io.varve.node.metrics.GroupMetrics;
@@ -48,8 +47,7 @@ final class GroupsFeature implements Feature.WithTopic {
 
     @Override
     public void start() {
-        coordinator = new GroupCoordinator(
-                node.config().groups(), node.memory(), LoopThread.factory(), FeatureContext::failed);
+        coordinator = new GroupCoordinator(node.config().groups(), node.memory(), node.loops(), FeatureContext::failed);
         topic = node.topic(coordinator.runtime());
         creator = node.creator(GroupSettings.TOPIC, FeatureRange.GROUPS);
     }

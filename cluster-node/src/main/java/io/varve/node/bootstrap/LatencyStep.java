@@ -15,6 +15,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -31,6 +32,7 @@ final class LatencyStep implements NodeStep {
     /** The probe has its own thread, so that it neither waits behind the logs nor delays the samples. */
     private final SteadyTimer diskThread;
 
+    private LongSupplier diskProbeNanos = () -> 0;
     private boolean wasSlow; // confined to the timer
 
     LatencyStep(CoreSteps base, PushStep push, TaskWatch tasks) {
@@ -52,12 +54,18 @@ final class LatencyStep implements NodeStep {
         }
         LatencySampler sampler =
                 push.timedPeers().sampler(System::nanoTime, () -> CompletableFuture.runAsync(this::flush, diskThread));
+        diskProbeNanos = sampler::diskProbeNanos;
         base.broker().session().reportLatencies(sampler::report);
         timer.every("measuring latencies", LatencySampler.INTERVAL, () -> {
             MetadataImage image = base.image();
             sampler.sample(image);
             image.broker(base.nodeId()).ifPresent(this::logChange);
         });
+    }
+
+    /** Returns the age of the disk probe that is in flight, or 0. */
+    long diskProbeNanos() {
+        return diskProbeNanos.getAsLong();
     }
 
     private void flush() {

@@ -12,7 +12,6 @@ import io.varve.broker.mqtt.PartitionLogs;
 import io.varve.broker.mqtt.admin.MqttAdmin;
 import io.varve.broker.mqtt.device.Devices;
 import io.varve.loop.BoundedPool;
-import io.varve.loop.LoopThread;
 import io.varve.memory.StateShare;
 import io.varve.mqttcoordinator.MqttNode;
 import io.varve.mqttcoordinator.link.MqttView;
@@ -56,7 +55,7 @@ final class MqttFeature implements Feature.WithTopic {
                 node.config().mqtt().cores(),
                 node.memory(),
                 new MqttNode.Ports(network, logs, node.metrics().mqtt()),
-                LoopThread.factory(),
+                node.loops(),
                 FeatureContext::failed);
         mqtt = new NodeMqtt(
                 cores,

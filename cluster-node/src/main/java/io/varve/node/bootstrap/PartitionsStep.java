@@ -14,6 +14,7 @@ import io.varve.node.partition.NodePartitions;
 import io.varve.node.partition.PartitionMemory;
 import io.varve.node.partition.ReplicaReports;
 import io.varve.node.partition.Resignations;
+import io.varve.node.partition.TopicSettings;
 import io.varve.node.registration.BrokerSession;
 import io.varve.replication.NodeFacts;
 import io.varve.replication.Partition;
@@ -112,10 +113,12 @@ final class PartitionsStep implements NodeStep {
                 ReplicaProbe.NONE,
                 base.threads().backlogReads());
         NodePartitions made = new NodePartitions(
+                base.threads().watch().loops(),
                 base.nodeId(),
                 base.data().directory(),
                 runtime,
                 damaged,
+                TopicSettings::of,
                 image -> {
                     push.imageApplied(image);
                     features.imageChanged();

@@ -15,7 +15,6 @@ import io.varve.broker.queue.admin.QueueLeaderCalls;
 import io.varve.broker.queue.state.LocalQueueStates;
 import io.varve.broker.queue.state.QueueStateCalls;
 import io.varve.grpc.data.QueueForwardService;
-import io.varve.loop.LoopThread;
 import io.varve.metadata.image.FeatureRange;
 import io.varve.node.metrics.QueueCounters;
 import io.varve.node.metrics.QueueMetrics;
@@ -52,8 +51,8 @@ final class QueuesFeature implements Feature.WithTopic {
 
     @Override
     public void start() {
-        coordinator = new QueueCoordinator(
-                QueueStates.Limits.DEFAULT, node.memory(), LoopThread.factory(), FeatureContext::failed);
+        coordinator =
+                new QueueCoordinator(QueueStates.Limits.DEFAULT, node.memory(), node.loops(), FeatureContext::failed);
         states = new LocalQueueStates(coordinator, node.nodeId(), node::image, FeatureContext::log, node.calls());
     }
 

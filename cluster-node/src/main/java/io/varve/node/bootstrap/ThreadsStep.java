@@ -7,6 +7,7 @@ import io.varve.metadata.runtime.SteadyTimer;
 import io.varve.metadata.runtime.TaskWatch;
 import io.varve.node.config.MemoryPlan;
 import io.varve.node.config.NodeConfig;
+import io.varve.node.progress.ThreadWatch;
 import io.varve.node.push.NetworkLoop;
 import io.varve.node.upkeep.ProducerEviction;
 import io.varve.replication.BackgroundPace;
@@ -21,6 +22,7 @@ import java.util.Objects;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The threads that several parts share; they outlive all of these. */
@@ -38,6 +40,7 @@ final class ThreadsStep implements NodeStep {
 
     private final NodeConfig config;
     private final ReadCache readCache;
+    private final ThreadWatch watch = new ThreadWatch();
     private final NodePush push =
             new NodePush(CatchUps.PLACES, MemoryPlan.CURRENT.livePushBytes(), MemoryPlan.CURRENT.catchUpPushBytes());
     private final BackgroundPace pace = new BackgroundPace(System::nanoTime);
@@ -74,6 +77,10 @@ final class ThreadsStep implements NodeStep {
         EventLoops carrying = EventLoops.open("network", config.threads().network());
         network = carrying;
         control = EventLoops.open("control", 1);
+        Stream.of(carrying, control)
+                .flatMap(group -> group.afterSockets().stream())
+                .forEach(watch::watchLoop);
+        watch.watchLoop(carrying.acceptor());
         loops = new LoopGroup(
                 config.threads().partitionLoops(),
                 config.memory().tailCacheBytes(),
@@ -101,6 +108,11 @@ final class ThreadsStep implements NodeStep {
         Executor serial = MoreExecutors.newSequentialExecutor(parallel);
         long wantedBytes = HEAP_PER_CODEC_THREAD / 2;
         return task -> (stateMemory.workBytes(wantedBytes) < wantedBytes ? serial : parallel).execute(task);
+    }
+
+    /** Watches the threads without which the node cannot serve its clients or its peers. */
+    ThreadWatch watch() {
+        return watch;
     }
 
     NodePush push() {

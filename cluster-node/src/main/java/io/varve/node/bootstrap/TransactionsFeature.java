@@ -50,7 +50,7 @@ final class TransactionsFeature implements Feature.WithTopic {
         TransactionSettings settings = node.config().cluster().transactions();
         TransactionMetrics observer = new TransactionMetrics(node.metrics().registry());
         NodeTransactions started = new NodeTransactions(
-                new NodeTransactions.Limits(settings, node.memory()),
+                new NodeTransactions.Resources(settings, node.memory(), node.loops()),
                 node::image,
                 node.router(),
                 node::replica,

@@ -104,6 +104,11 @@ public final class LatencySampler {
                 .toList();
     }
 
+    /** Returns the age of the disk probe that is in flight, or 0. */
+    public synchronized long diskProbeNanos() {
+        return disk.endNanos == null || disk.endNanos.isDone() ? 0 : clock.getAsLong() - disk.startNanos;
+    }
+
     /** Returns empty until there are enough samples. */
     public Optional<LatencyReport> report() {
         return report;

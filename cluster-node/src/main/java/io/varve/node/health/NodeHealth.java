@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.health;
 
+import io.varve.metadata.progress.ProgressView;
 import io.varve.proto.internal.v1.LinkFailure;
 import java.time.Duration;
 import java.util.List;
@@ -31,6 +32,8 @@ public final class NodeHealth {
             OptionalLong.empty(); // volatile: set by a timer, read by diagnostics
     private volatile Supplier<List<LinkFailure>> linkFailures =
             List::of; // volatile: set at the start, read by diagnostics
+
+    private volatile ProgressView progress = ProgressView.HEALTHY; // volatile: set by the progress monitor
 
     /**
      * One thing that is wrong.
@@ -91,6 +94,15 @@ public final class NodeHealth {
         return nanos.isEmpty()
                 ? Optional.empty()
                 : Optional.of(Duration.ofNanos(System.nanoTime() - nanos.getAsLong()));
+    }
+
+    public void progressChanged(ProgressView view) {
+        progress = view;
+    }
+
+    /** Returns the node's stalled parts, and whether it is cut off. */
+    public ProgressView progress() {
+        return progress;
     }
 
     public void watchLinks(Supplier<List<LinkFailure>> failures) {

@@ -3,24 +3,32 @@ package io.varve.node.health;
 
 import io.varve.loop.Loop;
 import io.varve.node.push.PeerTransport;
+import io.varve.replication.link.LinkSettings;
 import io.varve.replication.link.PeerFrame;
 import io.varve.replication.protocol.PeerStream;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicLongArray;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import java.util.stream.LongStream;
 
 /**
- * A transport that times the heartbeats of the replication links. Only the control stream counts, because on the others a heartbeat waits behind
+ * A transport that times the heartbeats of the replication links. Only the control stream counts for round trips, because on the others a heartbeat waits behind
  * records. <i>Thread-safe.</i>
  */
 public final class TimedPeers implements PeerTransport {
     private final PeerTransport transport;
     private final List<Loop> loops = new CopyOnWriteArrayList<>();
+
+    /** By node and kind of stream, when the last response after the handshake arrived. A new connection does not reset it. */
+    private final Map<Integer, AtomicLongArray> responseNanos = new ConcurrentHashMap<>();
+
     private Map<Integer, Long> shortestNanos = new HashMap<>(); // guarded by this
 
     public TimedPeers(PeerTransport transport) {
@@ -30,6 +38,18 @@ public final class TimedPeers implements PeerTransport {
     /** Returns a sampler of these links, and of the disk that {@code flush} writes to. */
     public LatencySampler sampler(LongSupplier clock, Supplier<CompletableFuture<Void>> flush) {
         return new LatencySampler(clock, flush, this::visitLoops, this::takeRoundTrips);
+    }
+
+    /** Returns by node for how long a response has been overdue on any stream. Each stream has a heartbeat, so even an idle one responds (P64). */
+    public Map<Integer, Long> waitNanos(long nowNanos) {
+        Map<Integer, Long> waits = new HashMap<>();
+        responseNanos.forEach((node, streams) -> {
+            for (int i = 0; i < streams.length(); i++) {
+                long nanos = nowNanos - streams.get(i) - LinkSettings.Times.DEFAULT.heartbeatIntervalNanos();
+                waits.merge(node, Math.max(0, nanos), Math::max);
+            }
+        });
+        return waits;
     }
 
     private CompletableFuture<Void> visitLoops() {
@@ -62,11 +82,15 @@ public final class TimedPeers implements PeerTransport {
 
     @Override
     public Dialled dial(Loop loop, int node, PeerStream kind, long streamId, Events events) {
-        return transport.dial(
-                loop, node, kind, streamId, kind == PeerStream.CONTROL ? timed(loop, node, events) : events);
+        return transport.dial(loop, node, kind, streamId, timed(loop, node, kind, events));
     }
 
-    private Events timed(Loop loop, int node, Events events) {
+    private Events timed(Loop loop, int node, PeerStream kind, Events events) {
+        AtomicLongArray responses = responseNanos.computeIfAbsent(
+                node,
+                id -> new AtomicLongArray(LongStream.generate(loop::nowNanos)
+                        .limit(PeerStream.values().length)
+                        .toArray()));
         return new Events() {
             @Override
             public void onReady(Dialled stream) {
@@ -75,7 +99,10 @@ public final class TimedPeers implements PeerTransport {
 
             @Override
             public void onFrame(Dialled stream, PeerFrame frame) {
-                if (frame instanceof PeerFrame.PulseAnswer answer) {
+                if (!(frame instanceof PeerFrame.HelloAnswer)) {
+                    responses.lazySet(kind.ordinal(), loop.nowNanos());
+                }
+                if (kind == PeerStream.CONTROL && frame instanceof PeerFrame.PulseAnswer answer) {
                     answered(node, loop.nowNanos() - answer.sentNanos());
                 }
                 events.onFrame(stream, frame);

@@ -2,7 +2,6 @@
 package io.varve.node.partition;
 
 import io.varve.loop.Loop;
-import io.varve.loop.LoopThread;
 import io.varve.metadata.MetadataSource;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.TopicImage;
@@ -27,23 +26,11 @@ public final class NodePartitions implements AutoCloseable {
     private final RoleTransitions roles;
 
     /**
-     * @param damaged hears from the replicas' runtime which of them are
-     * @param onChange hears every image that was taken up; must not block
-     * @param onFatal hears when the metadata can be followed no further
-     */
-    public NodePartitions(
-            int nodeId,
-            DataDirectory directory,
-            PartitionRuntime runtime,
-            DamagedReplicas damaged,
-            Consumer<MetadataImage> onChange,
-            Consumer<Throwable> onFatal) {
-        this(LoopThread.factory(), nodeId, directory, runtime, damaged, TopicSettings::of, onChange, onFatal);
-    }
-
-    /**
      * @param loops for the one on which metadata is followed
      * @param settings what a topic's configs mean on a node
+     * @param damaged learns from the runtime which replicas are damaged
+     * @param onChange receives every image that was applied; it must not block
+     * @param onFatal is called when the metadata can be followed no further
      */
     public NodePartitions(
             Loop.Factory loops,

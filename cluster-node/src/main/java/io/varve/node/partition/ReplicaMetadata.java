@@ -75,6 +75,12 @@ public final class ReplicaMetadata {
         }
 
         @Override
+        public boolean isStalled(int nodeId) {
+            BrokerImage broker = brokers.get(nodeId);
+            return broker != null && broker.isStalled();
+        }
+
+        @Override
         public boolean isDrained(int nodeId) {
             BrokerImage broker = brokers.get(nodeId);
             return broker != null && broker.duty() == Duty.FOLLOW;

@@ -43,7 +43,8 @@ public final class PeerChannels implements AutoCloseable {
         DATA,
         CATCH_UP,
         CONTROL,
-        MQTT
+        MQTT,
+        PROGRESS
     }
 
     private record Key(int nodeId, Use use) {}
@@ -134,7 +135,7 @@ public final class PeerChannels implements AutoCloseable {
         if (address == null || closed) {
             return Optional.empty();
         }
-        ChannelFactory channels = use == Use.CALLS ? forCalls : factory;
+        ChannelFactory channels = use == Use.CALLS || use == Use.PROGRESS ? forCalls : factory;
         Kept found = kept.computeIfAbsent(
                 new Key(nodeId, use),
                 key -> new Kept(address, new ReconnectingChannel(channels.create(address.host(), address.port()))));

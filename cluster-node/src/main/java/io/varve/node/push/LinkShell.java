@@ -101,8 +101,12 @@ final class LinkShell implements PeerLinkPort, PeerTransport.Events {
         loop.post(() -> link.registered(brokerEpoch, loop.nowNanos()));
     }
 
-    void targetChanged(OptionalLong brokerEpoch) {
-        loop.post(() -> link.targetChanged(brokerEpoch, loop.nowNanos()));
+    /** @param stalled whether either end is marked as stalled */
+    void targetChanged(OptionalLong brokerEpoch, boolean stalled) {
+        loop.post(() -> {
+            link.padHeartbeats(stalled);
+            link.targetChanged(brokerEpoch, loop.nowNanos());
+        });
     }
 
     /** Completes when every stream has ended. */

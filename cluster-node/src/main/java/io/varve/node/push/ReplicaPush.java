@@ -101,7 +101,8 @@ public final class ReplicaPush implements PeerPort, AutoCloseable {
                 links.put(node, newLink(node));
             }
         }
-        links.forEach((node, link) -> link.targetChanged(members.brokerEpoch(node)));
+        links.forEach((node, link) -> link.targetChanged(
+                members.brokerEpoch(node), members.isStalled(node) || members.isStalled(self.nodeId())));
         inbox.imageApplied(members);
     }
 

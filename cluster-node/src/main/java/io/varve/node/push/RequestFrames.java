@@ -41,6 +41,9 @@ final class RequestFrames {
         } else if (frame instanceof PeerFrame.Pulse pulse) {
             var said = io.varve.proto.internal.v1.Pulse.newBuilder().setSentNanos(pulse.sentNanos());
             pulse.commits().forEach(commit -> said.addCommits(message(commit, batches)));
+            if (pulse.paddingBytes() > 0) {
+                said.setPadding(ByteString.copyFrom(new byte[pulse.paddingBytes()]));
+            }
             head.setPulse(said);
         } else if (frame instanceof PeerFrame.Hello hello) {
             head.setHello(hello(hello));

@@ -76,6 +76,7 @@ public final class BrokerSession implements AutoCloseable {
     private Supplier<Optional<LatencyReport>> latencies = Optional::empty; // confined to the loop
     private Supplier<OptionalLong> partitionLimit = OptionalLong::empty; // confined to the loop
     private LongConsumer onPartitionsRefused = bytes -> {}; // confined to the loop
+    private volatile long answeredNanos; // volatile: written by the loop, read by the progress monitor
     private final Loop loop;
     private volatile boolean closed; // volatile: any thread closes
 
@@ -166,6 +167,17 @@ public final class BrokerSession implements AutoCloseable {
     /** Returns whether the node's lease is valid now. After a pause, this knows sooner than {@link Owner#isolated} reports it. */
     public CompletableFuture<Boolean> hasLease() {
         return CompletableFuture.supplyAsync(() -> lifecycle.hasLease(loop.nowNanos()), loop::post);
+    }
+
+    /** Returns for how long a controller's response to a heartbeat has been overdue. The node must be registered. */
+    public long heartbeatWaitNanos(long nowNanos) {
+        return Math.max(
+                0, nowNanos - answeredNanos - membership.heartbeatInterval().toNanos());
+    }
+
+    /** Suspends the lease, or allows it again (P69). */
+    public void superseded(boolean now) {
+        post(core -> core.onSuperseded(now, loop.nowNanos()));
     }
 
     /** Completes when this node has applied an image in which it is unfenced. */
@@ -280,7 +292,10 @@ public final class BrokerSession implements AutoCloseable {
 
     private void heard(SendHeartbeat send, VoterAnswer<HeartbeatReply> answer) {
         if (answer instanceof VoterAnswer.Given<HeartbeatReply> given) {
-            post(core -> core.onHeartbeatAnswered(send.request(), given.value(), loop.nowNanos()));
+            post(core -> {
+                answeredNanos = loop.nowNanos();
+                return core.onHeartbeatAnswered(send.request(), given.value(), loop.nowNanos());
+            });
             long refusedBytes = given.value().refusedPartitionBytes();
             if (refusedBytes > 0) {
                 loop.post(() -> onPartitionsRefused.accept(refusedBytes));
@@ -308,6 +323,7 @@ public final class BrokerSession implements AutoCloseable {
                 brokerEpoch,
                 registration.previousBrokerEpoch());
         BrokerRef now = new BrokerRef(registration.nodeId(), brokerEpoch);
+        answeredNanos = loop.nowNanos();
         current = now;
         registered.complete(now);
         step(core -> core.onEpochStored(brokerEpoch, loop.nowNanos()));

@@ -6,6 +6,7 @@ import io.varve.metadata.runtime.TaskWatch;
 import io.varve.node.config.ConfigException;
 import io.varve.node.config.NodeConfig;
 import io.varve.node.health.NodeHealth;
+import io.varve.node.progress.ThreadWatch;
 import io.varve.proto.Ports;
 import io.varve.proto.Uuids;
 import io.varve.storage.file.RealFiles;
@@ -33,7 +34,7 @@ final class VoterNode implements AutoCloseable {
     VoterNode(NodeConfig config) {
         var addresses = new AddressesStep(config);
         var threads = new ThreadsStep(config, TaskWatch.NONE);
-        var data = new DataDirectoryStep(config, new RealFiles());
+        var data = new DataDirectoryStep(config, new RealFiles(), nanos -> {}, new ThreadWatch());
         certificate = new CertificateStep(config, new NodeHealth(), TaskWatch.NONE);
         var peers = new PeerListenerStep(config, addresses, threads, certificate);
         quorum = new QuorumStep(config, addresses, threads, data, peers, health, () -> stopWanted, fatal::add);

@@ -64,6 +64,11 @@ public final class EventLoops implements AutoCloseable {
         return new EventLoops(boss, workers.next(), nativeTransport);
     }
 
+    /** Returns the thread that accepts connections. */
+    public Executor acceptor() {
+        return boss;
+    }
+
     EventLoopGroup boss() {
         return boss;
     }

@@ -70,6 +70,7 @@ public final class BrokerLifecycle {
     private boolean due = true; // whether nextSendNanos has no say yet
     private long heardNanos; // send time of the newest heartbeat whose answer counts for the lease
     private boolean isolated;
+    private boolean superseded;
     private long leavingNanos;
     private long flushingNanos;
     private OptionalLong duplicateSince = OptionalLong.empty();
@@ -105,6 +106,16 @@ public final class BrokerLifecycle {
      */
     public boolean hasLease(long nowNanos) {
         return isMember() && !isolated && nowNanos - heardNanos <= settings.leaseNanos();
+    }
+
+    /** P69: a node has no lease while it knows that others may have taken over its roles, even if a controller still answers it. */
+    public List<BrokerAction> onSuperseded(boolean now, long nowNanos) {
+        superseded = now;
+        if (!now || isolated || !isMember()) {
+            return List.of();
+        }
+        isolated = true;
+        return List.of(new Isolated());
     }
 
     public void voters(List<Integer> order) {
@@ -284,7 +295,7 @@ public final class BrokerLifecycle {
             // When it was sent, not when it was answered: the controller's session cannot have begun earlier.
             heardNanos = sent.sentNanos();
         }
-        if (isolated && nowNanos - heardNanos <= settings.leaseNanos()) {
+        if (isolated && !superseded && nowNanos - heardNanos <= settings.leaseNanos()) {
             isolated = false;
             actions.add(new Connected());
         }

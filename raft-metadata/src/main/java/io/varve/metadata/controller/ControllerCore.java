@@ -12,7 +12,6 @@ import io.varve.metadata.command.CommandBody.BeginShutdown;
 import io.varve.metadata.command.CommandBody.ElectLeaders;
 import io.varve.metadata.command.CommandBody.ElectionType;
 import io.varve.metadata.command.CommandBody.FenceBrokers;
-import io.varve.metadata.command.CommandBody.NoOp;
 import io.varve.metadata.command.CommandBody.PartitionToElect;
 import io.varve.metadata.command.CommandBody.RaiseFeatureLevel;
 import io.varve.metadata.command.CommandBody.RegisterBroker;
@@ -25,13 +24,13 @@ import io.varve.metadata.controller.CommandPort.Completion;
 import io.varve.metadata.image.BrokerImage;
 import io.varve.metadata.image.BrokerImage.Duty;
 import io.varve.metadata.image.FeatureRange;
-import io.varve.metadata.image.ImageCrc;
 import io.varve.metadata.image.MetadataError;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.ReplicaId;
 import io.varve.metadata.image.RequestId;
 import io.varve.metadata.machine.FeatureLevels;
 import io.varve.metadata.machine.Generations;
+import io.varve.metadata.progress.Findings;
 import io.varve.proto.v1.ErrorReason;
 import io.varve.proto.v1.Outcome;
 import java.util.ArrayList;
@@ -62,9 +61,6 @@ public final class ControllerCore {
     private static final String GONE =
             "its peer port refused two connections, or did not respond after its connection closed";
 
-    // After a comparison that was not made; doubles, because a busy cluster may pass over many.
-    private static final long COMPARE_AGAIN_NANOS = 1_000_000_000L;
-
     private final int nodeId;
     private final UUID incarnation;
     private final CommandPort port;
@@ -77,8 +73,7 @@ public final class ControllerCore {
     private final BalancedRecovery recovery;
     private final LeaderBalance balance;
     private final SlowNodePolicy slowNodes;
-    private final long compareNanos;
-    private final ImageCrc crc = new ImageCrc();
+    private final ImageComparison comparison;
 
     // Invariant: at most one of the two is not NONE.
     private long activatingTerm = NONE;
@@ -97,9 +92,7 @@ public final class ControllerCore {
     private boolean begun;
     // A cluster that has never been whole: its first topic may come before its last voter.
     private boolean forming;
-    private long nextCompareNanos;
-    private long comparedIndex;
-    private long compareAgainNanos = COMPARE_AGAIN_NANOS;
+    private boolean marking;
 
     /** @param image gives the newest that was applied on this node */
     public ControllerCore(
@@ -118,7 +111,7 @@ public final class ControllerCore {
         this.recovery = new BalancedRecovery(brokers);
         this.balance = new LeaderBalance(settings.session().toNanos());
         this.slowNodes = new SlowNodePolicy(settings.slowNodes());
-        this.compareNanos = settings.compareInterval().toNanos();
+        this.comparison = new ImageComparison(port, settings.compareInterval().toNanos());
     }
 
     /** Somebody's operation under way; forgotten when leadership is lost. */
@@ -201,7 +194,7 @@ public final class ControllerCore {
         var now = image.get();
         liveness.reset(now, nowNanos);
         begunIndex = now.index();
-        nextCompareNanos = nowNanos + compareNanos;
+        comparison.begin(nowNanos);
         // Heartbeats that broke off before nobody has told us about.
         FencingPolicy.unfenced(now).forEach(broker -> dialling.suspect(broker, nowNanos));
     }
@@ -215,6 +208,7 @@ public final class ControllerCore {
         deciding.clear();
         fencing.clear();
         electing = false;
+        marking = false;
         balancing = false;
         fencedIndex.clear();
         dialling.clear();
@@ -374,6 +368,25 @@ public final class ControllerCore {
         }
     }
 
+    /** Acts on what this voter has concluded from the nodes' progress reports. */
+    public void onFindings(Findings findings, long nowNanos) {
+        if (activeTerm == NONE) {
+            return;
+        }
+        begin(nowNanos);
+        // P68: a node's silence began before this term, so it gets no new session.
+        fence(
+                findings.unreachable().stream().filter(contacts::isUnheard).toList(),
+                "most nodes have not reached it for a session timeout");
+        slowNodes.found(findings).filter(mark -> !marking).ifPresent(mark -> {
+            marking = true;
+            decide(mark, () -> {
+                marking = false;
+                fencedIndex.put(mark.broker(), image.get().index()); // P66: no lease until the node has applied this.
+            });
+        });
+    }
+
     /** To be called {@link ControllerSettings#tick} after the last call. */
     public void tick(long nowNanos) {
         tick(nowNanos, 0);
@@ -404,7 +417,7 @@ public final class ControllerCore {
             });
         }
         raiseFeatureLevel(now);
-        compareImages(nowNanos);
+        comparison.tick(image.get(), activeTerm, nowNanos);
     }
 
     /** A new cluster has nothing that an older release could want back, and begins with the highest level. */
@@ -440,38 +453,6 @@ public final class ControllerCore {
             electing = true;
             decide(new ElectLeaders(ElectionType.UNCLEAN, elections), () -> electing = false);
         }
-    }
-
-    /** I23: every voter compares its image with this one. A quiet cluster writes nothing. */
-    private void compareImages(long nowNanos) {
-        var now = image.get();
-        if (nowNanos - nextCompareNanos < 0 || now.index() <= comparedIndex) {
-            return;
-        }
-        nextCompareNanos = nowNanos + compareNanos;
-        comparedIndex = Long.MAX_VALUE;
-        long againNanos = nowNanos + compareAgainNanos;
-        Runnable again = () -> {
-            comparedIndex = NONE;
-            nextCompareNanos = againNanos;
-            compareAgainNanos = Math.min(2 * compareAgainNanos, compareNanos);
-        };
-        port.submit(MetadataCommand.decidedBy(activeTerm, new NoOp(crc.of(now), now.index())), new Completion() {
-            @Override
-            public void applied(ApplyReply reply) {
-                if (reply.result().rejection().isPresent()) {
-                    again.run(); // a command came between, so nothing was compared
-                } else {
-                    comparedIndex = reply.index();
-                    compareAgainNanos = COMPARE_AGAIN_NANOS;
-                }
-            }
-
-            @Override
-            public void failed(MetadataRejection rejection) {
-                again.run();
-            }
-        });
     }
 
     private void decide(CommandBody body) {

@@ -64,14 +64,18 @@ final class FencingPolicy {
                 silent.add(broker);
             }
         }
-        if (isMass(silent.size(), unfenced.size(), nowNanos)) {
+        // P68: nodes that fell silent together reach their timeouts up to a heartbeat apart.
+        long fading = unfenced.stream()
+                .filter(b -> nowNanos - contacts.last(b).orElse(nowNanos) > allowedNanos - sessionNanos / 3)
+                .count();
+        if (isMass(silent.isEmpty() ? 0 : fading, unfenced.size(), nowNanos)) {
             return List.of();
         }
         silent.sort(Comparator.comparingLong(b -> contacts.last(b).orElse(nowNanos) - nowNanos));
         return silent.subList(0, Math.min(FENCED_PER_PASS, silent.size()));
     }
 
-    private boolean isMass(int silent, int unfenced, long nowNanos) {
+    private boolean isMass(long silent, int unfenced, long nowNanos) {
         if (silent < MASS_MIN || silent * 100 <= MASS_PERCENT * unfenced) {
             inGrace = false;
             return false;

@@ -7,6 +7,7 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.OptionalLong;
+import java.util.Set;
 
 /**
  * When each registration was heard of last, in nanoseconds of the controller's clock. Soft state of the active controller, never in the log.
@@ -15,10 +16,17 @@ import java.util.OptionalLong;
 final class LastHeartbeats {
 
     private final Map<BrokerRef, Long> nanos = new LinkedHashMap<>();
+    private final Set<BrokerRef> unheard = new HashSet<>();
 
     /** Heard at this time. An older time than the last one changes nothing. */
     void touch(BrokerRef broker, long at) {
         nanos.merge(broker, at, (a, b) -> a - b > 0 ? a : b);
+        unheard.remove(broker);
+    }
+
+    /** Returns whether the node was unfenced when this controller became active, and has sent no heartbeat since. */
+    boolean isUnheard(BrokerRef broker) {
+        return unheard.contains(broker);
     }
 
     OptionalLong last(BrokerRef broker) {
@@ -35,6 +43,8 @@ final class LastHeartbeats {
     void reset(Collection<BrokerRef> brokers, long at) {
         nanos.clear();
         brokers.forEach(b -> touch(b, at));
+        unheard.clear();
+        unheard.addAll(brokers);
     }
 
     /** Forgets everybody else. */

@@ -115,7 +115,8 @@ final class LeaderBalance {
                     wellSince.remove(ref); // P52
                 }
                 long since = wellSince.computeIfAbsent(ref, b -> nowNanos);
-                if (broker.duty() == Duty.ALL) {
+                if (broker.duty() == Duty.ALL && !broker.isStalled()) { // P66
+
                     able.put(
                             broker.id(),
                             new Able(ref, nowNanos - since >= wellNanos, broker.isSlow(), nearlyFull.contains(ref)));

@@ -10,6 +10,7 @@ import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.Slowness;
 import io.varve.metadata.image.TopicsImage;
+import io.varve.metadata.progress.Findings;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -36,6 +37,7 @@ final class SlowNodePolicy {
     private final Map<Integer, Long> suspectedSince = new HashMap<>();
     private final Map<Integer, History> histories = new HashMap<>();
     private final Set<Integer> hosts = new HashSet<>();
+    private List<Integer> progressing = List.of();
     private TopicsImage scannedTopics = TopicsImage.EMPTY;
 
     /** What is remembered of a node that has a mark, or recently had one. */
@@ -53,6 +55,15 @@ final class SlowNodePolicy {
         reports.clear();
         suspectedSince.clear();
         histories.clear();
+        progressing = List.of();
+    }
+
+    /** Returns the mark that a stall calls for (P66). It is returned again until the image has it. */
+    Optional<SetSlowness> found(Findings findings) {
+        progressing = findings.recovered();
+        return findings.stall()
+                .filter(stall -> !stall.onlyAsController())
+                .map(stall -> new SetSlowness(stall.broker(), Optional.of(stall.mark())));
     }
 
     void heard(BrokerHeartbeat heartbeat) {
@@ -86,7 +97,7 @@ final class SlowNodePolicy {
         histories.forEach((node, history) ->
                 history.marked &= image.broker(node).filter(BrokerImage::isSlow).isPresent());
         for (BrokerImage broker : image.brokers().values()) {
-            if (broker.isSlow() && staysRecovered(broker.id(), comparison, nowNanos)) {
+            if (broker.isSlow() && (staysRecovered(broker, comparison, nowNanos) || isNeeded(broker, image))) {
                 changes.add(change(broker, Optional.empty()));
             }
         }
@@ -112,13 +123,22 @@ final class SlowNodePolicy {
                 : Map.of();
     }
 
-    private boolean staysRecovered(int node, LatencyComparison comparison, long nowNanos) {
+    /** P66: a node that has recovered from a stall does not wait while half of the nodes are marked as stalled. */
+    private boolean isNeeded(BrokerImage broker, MetadataImage image) {
+        long stalled =
+                image.brokers().values().stream().filter(BrokerImage::isStalled).count();
+        return progressing.contains(broker.id())
+                && 2 * stalled >= image.brokers().size();
+    }
+
+    private boolean staysRecovered(BrokerImage broker, LatencyComparison comparison, long nowNanos) {
+        int node = broker.id();
         History history = histories.computeIfAbsent(node, id -> new History());
         if (!history.marked) {
             history.marked = true;
             history.marks++;
             history.lastSlowNanos = nowNanos;
-        } else if (!comparison.hasRecovered(node)) {
+        } else if (!(broker.isStalled() ? progressing.contains(node) : comparison.hasRecovered(node))) {
             history.lastSlowNanos = nowNanos;
         }
         long periodNanos = settings.recovery().toNanos() << Math.min(history.marks - 1, MAX_DOUBLINGS);

@@ -152,6 +152,11 @@ public record BrokerImage(
         return liveness.slowness().isPresent();
     }
 
+    /** Returns whether its mark is that of a stall (P66). A stalled node also counts as slow. */
+    public boolean isStalled() {
+        return liveness.slowness().filter(Slowness::isStall).isPresent();
+    }
+
     public BrokerImage withSlowness(Optional<Slowness> slowness) {
         return with(new Liveness(
                 liveness.fenced(),

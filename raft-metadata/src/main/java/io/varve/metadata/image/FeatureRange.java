@@ -65,8 +65,11 @@ public record FeatureRange(int min, int max) {
     /** From here on a topic can hold the schema registry (R1), topics can validate schema ids, and there are ACLs for subjects. */
     public static final int SCHEMAS = 12;
 
+    /** From here on nodes exchange progress reports, and the metadata marks stalled nodes (P64, P66). */
+    public static final int STALLS = 13;
+
     /** What this software understands. */
-    public static final FeatureRange SUPPORTED = new FeatureRange(1, SCHEMAS);
+    public static final FeatureRange SUPPORTED = new FeatureRange(1, STALLS);
 
     public boolean contains(int level) {
         return min <= level && level <= max;

@@ -33,6 +33,7 @@ import io.varve.proto.metadata.v1.BrokerDuty;
 import io.varve.proto.metadata.v1.ImageRecord;
 import io.varve.proto.metadata.v1.PartitionMove;
 import io.varve.proto.metadata.v1.ReplicaRef;
+import io.varve.proto.metadata.v1.StallCause;
 import io.varve.proto.metadata.v1.TopicConfig;
 import io.varve.proto.metadata.v1.TopicDurability;
 import io.varve.storage.Durability;
@@ -221,15 +222,36 @@ public final class RecordCodec {
                 .setLatencyMicros(slow.latencyMicros())
                 .setBaselineMicros(slow.baselineMicros())
                 .setSinceMs(slow.sinceMillis())
+                .setStalledPart(slow.stalledPart())
+                .setStallCause(slow.isStall() ? cause(slow.cause()) : StallCause.STALL_CAUSE_UNSPECIFIED)
                 .build();
     }
 
     public static Slowness slowness(io.varve.proto.metadata.v1.Slowness slow) {
         return new Slowness(
-                slow.getLink() ? Cause.LINK : Cause.DISK,
+                slow.getLink() ? Cause.LINK : cause(slow.getStallCause()),
                 slow.getLatencyMicros(),
                 slow.getBaselineMicros(),
-                slow.getSinceMs());
+                slow.getSinceMs(),
+                slow.getStalledPart());
+    }
+
+    public static StallCause cause(Cause cause) {
+        return switch (cause) {
+            case DISK -> StallCause.STALL_CAUSE_DISK;
+            case LINK -> StallCause.STALL_CAUSE_LINK;
+            case THREAD -> StallCause.STALL_CAUSE_THREAD;
+            case METADATA -> StallCause.STALL_CAUSE_METADATA;
+        };
+    }
+
+    public static Cause cause(StallCause cause) {
+        return switch (cause) {
+            case STALL_CAUSE_LINK -> Cause.LINK;
+            case STALL_CAUSE_THREAD -> Cause.THREAD;
+            case STALL_CAUSE_METADATA -> Cause.METADATA;
+            default -> Cause.DISK;
+        };
     }
 
     public static BrokerDuty duty(Duty duty) {

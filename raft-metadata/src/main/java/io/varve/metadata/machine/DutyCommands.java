@@ -10,8 +10,10 @@ import io.varve.metadata.image.CommandResult.Rejected;
 import io.varve.metadata.image.MetadataError;
 import io.varve.metadata.image.MetadataRecord.BrokerRecord;
 import io.varve.metadata.image.MetadataRecord.BrokerRemovedRecord;
+import io.varve.metadata.image.Slowness;
 import io.varve.proto.v1.ErrorReason;
 import java.util.Optional;
+import java.util.function.IntPredicate;
 
 /** Nodes that are to do less, or are gone for good. What follows from a duty, the controller sees to. */
 final class DutyCommands {
@@ -36,8 +38,17 @@ final class DutyCommands {
             return new Rejected(refusal.get());
         }
         var broker = draft.image().broker(c.broker().nodeId()).orElseThrow();
-        if (broker.isSlow() != c.slowness().isPresent()) {
+        boolean stalls =
+                !broker.isStalled() && c.slowness().filter(Slowness::isStall).isPresent();
+        if (stalls || broker.isSlow() != c.slowness().isPresent()) {
             draft.emit(new BrokerRecord(broker.withSlowness(c.slowness().map(slow -> slow.since(nowMillis)))));
+        }
+        if (stalls) {
+            IntPredicate works = node -> draft.image()
+                    .broker(node)
+                    .filter(other -> other.eligible() && !other.isStalled())
+                    .isPresent();
+            draft.eachReplica(broker.id(), (id, p) -> IsrTransitions.bypass(p, broker.id(), works));
         }
         return new Done();
     }

@@ -22,6 +22,7 @@ import io.varve.metadata.image.BrokerImage;
 import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.MetadataError;
 import io.varve.metadata.image.MetadataImage;
+import io.varve.metadata.image.Slowness;
 import io.varve.metadata.topic.TopicConfigCatalog;
 import io.varve.metadata.topic.TopicNames;
 import io.varve.proto.v1.ErrorReason;
@@ -68,8 +69,9 @@ public final class FeatureLevels {
         if (body instanceof AcknowledgeDataLoss) {
             return below(image, FeatureRange.DATA_LOSS_NOTICES);
         }
-        if (body instanceof SetSlowness) {
-            return below(image, FeatureRange.SLOW_NODES);
+        if (body instanceof SetSlowness c) {
+            boolean stall = c.slowness().filter(Slowness::isStall).isPresent();
+            return below(image, stall ? FeatureRange.STALLS : FeatureRange.SLOW_NODES);
         }
         if (body instanceof AlterGroupConfigs) {
             return queueRefusal(image);

@@ -58,6 +58,24 @@ final class IsrTransitions {
         return p;
     }
 
+    /**
+     * P66: a stalled node stops leading if a working replica has all committed records. It leaves the ISR unless that would take the ISR below
+     * its minimum, so that a stall that ends costs nothing more.
+     */
+    static PartitionImage bypass(PartitionImage p, int node, IntPredicate works) {
+        if (!p.isr().contains(node)) {
+            return p;
+        }
+        var next = without(p, Set.of(node), works);
+        if (!next.hasLeader()) {
+            return p;
+        }
+        if (p.isr().size() != p.effectiveMinIsr()) {
+            return next;
+        }
+        return p.leader() == node ? p.next(p.inSync(), next.leadership()) : p;
+    }
+
     /** A node that may have lost records leaves the elr too (P28); call {@link #without} first. */
     static PartitionImage forget(PartitionImage p, int node) {
         if (!p.elr().contains(node)) {

@@ -21,11 +21,14 @@ import io.varve.metadata.controller.DialResult;
 import io.varve.metadata.controller.HeartbeatAnswer;
 import io.varve.metadata.controller.ReplicaAnswer;
 import io.varve.metadata.image.ReplicaId;
+import io.varve.metadata.progress.Backlog;
+import io.varve.metadata.progress.Findings;
 import io.varve.proto.v1.ErrorReason;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -53,6 +56,8 @@ public final class ControllerLoop implements AutoCloseable {
     private volatile long leadingTerm; // volatile: written by whoever applies the log, read by every thread
     private volatile long activeTerm; // volatile: written by the loop, read by every thread
     private volatile boolean closed; // volatile: any thread closes
+    private volatile long supersedingTerm; // volatile: written by the progress monitor, read by every thread
+    private volatile Commits commits = new Commits(); // volatile: replaced in each term, read by the progress monitor
     private LongSupplier lagNanos = () -> 0; // confined to the loop
     private @Nullable Healing healing; // confined to the loop
 
@@ -109,7 +114,37 @@ public final class ControllerLoop implements AutoCloseable {
 
     /** Whether this node is the active controller. May be out of date the moment it is read. */
     public boolean isActive() {
-        return activeTerm != 0 && activeTerm == leadingTerm;
+        return activeTerm != 0 && activeTerm == leadingTerm && activeTerm >= supersedingTerm;
+    }
+
+    /** Passes on this voter's conclusions from the progress reports, if its controller is active. */
+    public void found(Findings findings) {
+        if (isActive()) {
+            loop.offer(() -> core.onFindings(findings, loop.nowNanos()));
+        }
+    }
+
+    /** A peer knows a controller of this term. A voter whose disk hangs cannot record a new term, so its Raft server may never report it (P67). */
+    public void learnTerm(long term) {
+        if (term > supersedingTerm) {
+            supersedingTerm = term;
+            loop.post(() -> {
+                if (core.activeTerm() != 0 && core.activeTerm() < term) {
+                    core.onNotLeader();
+                }
+            });
+        }
+    }
+
+    /** Returns how many commands this controller has submitted and completed since it last gained or lost the leadership. */
+    public Backlog commits() {
+        Commits now = commits;
+        return new Backlog(now.submitted.get(), now.completed.get());
+    }
+
+    private static final class Commits {
+        final AtomicLong submitted = new AtomicLong();
+        final AtomicLong completed = new AtomicLong();
     }
 
     /** Whether this node gave up its vote, or stops: if it votes again, another controller answers. */
@@ -195,8 +230,13 @@ public final class ControllerLoop implements AutoCloseable {
             if (command.body() instanceof FenceBrokers fence) {
                 fence.brokers().forEach(broker -> LOG.info("fencing node {}: {}", broker.nodeId(), fence.reason()));
             }
+            Commits counted = commits;
+            counted.submitted.incrementAndGet();
             var unused = quorum.submit(command.nowMillis() == 0 ? command.at(loop.nowMillis()) : command)
-                    .whenComplete((reply, failure) -> loop.post(() -> answer(completion, reply, failure)));
+                    .whenComplete((reply, failure) -> {
+                        counted.completed.incrementAndGet();
+                        loop.post(() -> answer(completion, reply, failure));
+                    });
         }
 
         @Override
@@ -252,6 +292,7 @@ public final class ControllerLoop implements AutoCloseable {
         @Override
         public void onLeaderReady(long term) {
             leadingTerm = term;
+            commits = new Commits();
             loop.post(() -> {
                 if (!closed) {
                     core.onLeaderReady(term, loop.nowNanos());
@@ -262,6 +303,7 @@ public final class ControllerLoop implements AutoCloseable {
         @Override
         public void onNotLeader() {
             leadingTerm = 0;
+            commits = new Commits();
             loop.post(core::onNotLeader);
         }
 

@@ -192,7 +192,9 @@ final class IsrChanges {
     /** P53. A slow disk need not delay a {@code written} partition, so there the follower stays until it does. */
     private void removeSlow(List<Integer> isr) {
         for (FollowerSession follower : followers.all()) {
-            boolean delaysCommits = durability == Durability.FLUSHED || follower.pace.ackDelayNanos() >= LATE_ACK_NANOS;
+            boolean delaysCommits = durability == Durability.FLUSHED
+                    || follower.pace.ackDelayNanos() >= LATE_ACK_NANOS
+                    || epoch.members().isStalled(follower.node);
             if (delaysCommits && slow.excludes(follower.node)) {
                 remove(isr, follower, Removal.SLOW_NODE);
             }

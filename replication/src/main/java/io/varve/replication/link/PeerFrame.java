@@ -69,10 +69,15 @@ public sealed interface PeerFrame {
      * A heartbeat. On the control stream, it also carries the high watermarks that have moved since the last one.
      *
      * @param sentNanos the sender's clock, which the receiver only echoes
+     * @param paddingBytes makes the frame larger on the wire; the receiver ignores it
      */
-    record Pulse(long sentNanos, List<ReplicaMessage.Commit> commits) implements PeerFrame {
+    record Pulse(long sentNanos, List<ReplicaMessage.Commit> commits, int paddingBytes) implements PeerFrame {
         public Pulse {
             commits = List.copyOf(commits);
+        }
+
+        public Pulse(long sentNanos, List<ReplicaMessage.Commit> commits) {
+            this(sentNanos, commits, 0);
         }
     }
 

@@ -23,6 +23,9 @@ public final class PeerLink {
     private static final PeerStream[] KINDS = PeerStream.values();
     private static final PeerStream[] BULK = {PeerStream.DATA, PeerStream.CATCH_UP};
 
+    /** More than a jumbo frame, so that at least one packet has the full size. */
+    private static final int PADDING_BYTES = 10_000;
+
     private final NodeIdentity self;
     private final int peerNodeId;
     private final LinkSettings settings;
@@ -40,6 +43,7 @@ public final class PeerLink {
     private String lastFailure = "";
     private boolean up;
     private boolean stopped;
+    private boolean padded;
 
     public PeerLink(NodeIdentity self, int peerNodeId, LinkSettings settings, PeerLinkPort port) {
         this.self = self;
@@ -74,6 +78,11 @@ public final class PeerLink {
                             : "node " + peerNodeId + " has registered again, with node epoch " + target,
                     nowNanos);
         }
+    }
+
+    /** Sets whether the heartbeats of the bulk streams are large. A stalled node must show that it passes batches, even if there are none (P66). */
+    public void padHeartbeats(boolean now) {
+        padded = now;
     }
 
     private void reconnect(String why, long nowNanos) {
@@ -302,7 +311,7 @@ public final class PeerLink {
         if (!stream.isProbed && nowNanos - stream.probeNanos >= settings.times().heartbeatIntervalNanos()) {
             stream.isProbed = true;
             stream.probeNanos = nowNanos;
-            write(stream, new PeerFrame.Pulse(nowNanos, List.of()), 0);
+            write(stream, new PeerFrame.Pulse(nowNanos, List.of(), padded ? PADDING_BYTES : 0), 0);
         }
     }
 

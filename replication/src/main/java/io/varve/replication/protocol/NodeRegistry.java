@@ -19,6 +19,11 @@ public interface NodeRegistry {
         return false;
     }
 
+    /** Returns whether the node's mark is that of a stall (P66). */
+    default boolean isStalled(int nodeId) {
+        return false;
+    }
+
     /** Returns whether the cluster's feature level lets a leader send its tombstone horizon (X10). */
     default boolean allowsHorizonInAppends() {
         return false;
