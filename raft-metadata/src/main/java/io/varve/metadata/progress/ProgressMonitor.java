@@ -38,6 +38,7 @@ public final class ProgressMonitor {
     private long tickNanos;
     private long heardNanos;
     private int lastSuspect;
+    private boolean reachesNoPeer;
 
     /**
      * What the node must do after a tick.
@@ -191,10 +192,13 @@ public final class ProgressMonitor {
         boolean lacksController = own.heartbeatWaitNanos() >= stallNanos;
         List<Integer> otherVoters =
                 own.voters().stream().filter(voter -> voter != self).toList();
-        if (!otherVoters.isEmpty()
+        // A deposed controller has answered its own heartbeats until a moment ago, which does not show that it reaches
+        // a peer.
+        reachesNoPeer = !otherVoters.isEmpty()
                 && nowNanos - heardNanos >= stallNanos + settings.confirmNanos()
-                && (lacksController || own.image().controller().nodeId() == self)
-                && own.linkWaitNanos().values().stream().allMatch(nanos -> nanos >= stallNanos)) {
+                && (reachesNoPeer || lacksController || own.image().controller().nodeId() == self)
+                && own.linkWaitNanos().values().stream().allMatch(nanos -> nanos >= stallNanos);
+        if (reachesNoPeer) {
             return refusing.containsAll(otherVoters) ? Contact.PEERS_DOWN : Contact.NO_PEER;
         }
         boolean faulty = lacksController
