@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps the truth and the mirrors up to date with what the world and the clients tell, and has every invariant look.
@@ -483,7 +484,7 @@ public final class Checker implements WorldEvents, ClientEvents {
     }
 
     @Override
-    public void broken(String invariant, LogId id, String text) {
+    public void broken(String invariant, @Nullable LogId id, String text) {
         evidence.report(invariant, id, text);
     }
 }

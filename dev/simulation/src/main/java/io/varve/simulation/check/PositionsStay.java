@@ -132,6 +132,7 @@ final class PositionsStay extends Invariant {
                     fail(null, "group " + group + " is told that this is committed, and it is not: " + result);
                 }
                 history.answered.merge(epoch, found, Math::max);
+                evidence.count("offset commits", 1);
             }
         }
     }

@@ -108,7 +108,7 @@ final class Electorate {
     List<Voter> followers(Voter of) {
         List<Voter> followers = new ArrayList<>();
         for (Voter voter : counting()) {
-            if (voter.up() && (voter == of || connected(of, voter))) {
+            if (voter.up() && (voter == of || follows(voter, of))) {
                 voter.disk()
                         .announceTo(counting().stream()
                                 .filter(other -> other != voter && other.up() && connected(voter, other))
@@ -129,6 +129,10 @@ final class Electorate {
                 voter.disk().recover(commits);
             }
         }
+    }
+
+    boolean follows(Voter voter, Voter leader) {
+        return connected(leader, voter) && voter.supports(leader);
     }
 
     boolean connected(Voter a, Voter b) {

@@ -98,7 +98,12 @@ public enum FaultClass {
      */
     QUORUM_LOSS(1),
     /** For long enough to be noticed, every flush of the node takes {@code amount} ms more, or every round trip to it if that is odd. */
-    SLOW_NODE(1);
+    SLOW_NODE(1),
+    /**
+     * The only fault of a run with {@code --stalls}; {@code amount} is the ordinal of its {@link StallKind}. The nodes are the faulty one and the
+     * other end of its link. They are counted from the controller of that moment, which is 1.
+     */
+    STALL(0);
 
     private final double perMinute;
 

@@ -212,6 +212,7 @@ public final class FaultDriver {
             case DUTY:
             case EVACUATION:
             case VOTERS:
+            case STALL:
                 target.administer(fault);
                 return true;
             default:
@@ -242,6 +243,7 @@ public final class FaultDriver {
                 break;
             case TOPIC_RECREATE:
             case MIN_ISR:
+            case STALL:
             case DUTY:
                 target.administerEnd(fault);
                 break;

@@ -52,6 +52,7 @@ public record FaultPlan(long seed, Shape shape, List<Fault> faults) {
         return seed % 50 >= 40
                 && seed % 50 <= 45
                 && shape.producers() > 0
+                && !shape.stalls()
                 && !classes().contains(FaultClass.WALL_JUMP);
     }
 

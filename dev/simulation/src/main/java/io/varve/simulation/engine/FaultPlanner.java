@@ -19,6 +19,9 @@ public final class FaultPlanner {
     private static final long SECOND = 1000 * MILLI;
     private static final long BEGIN_NANOS = 3 * SECOND;
 
+    /** By then the topics exist, and the nodes have had their time to connect (P65). */
+    private static final long STALL_NANOS = 5 * SECOND;
+
     private final SimRandom random;
     private final Shape shape;
     private final boolean blackouts; // several machines lose their power at once
@@ -79,6 +82,10 @@ public final class FaultPlanner {
     /** The plan of a seed: the same for ever, as long as nobody changes this class. */
     public static FaultPlan plan(long seed, Shape shape) {
         SimRandom random = new SimRandom(seed).stream("plan");
+        if (shape.stalls()) {
+            long at = random.between(STALL_NANOS, STALL_NANOS + SECOND);
+            return new FaultPlan(seed, shape, List.of(new FaultPlanner(random, shape).fault(FaultClass.STALL, at)));
+        }
         if (shape.healing() || shape.mirroring() || shape.tiering()) {
             // A further node lets replicas move and does not vote, but it nearly doubles the cost of a run.
             Shape sized = !shape.healing() && seed % 4 == 0 ? shape.withNodes(shape.nodes() + 1) : shape;
@@ -131,6 +138,7 @@ public final class FaultPlanner {
         int kind = random.nextInt(10);
         List<FaultClass> usual = new ArrayList<>(List.of(FaultClass.values()));
         usual.removeAll(APART);
+        usual.remove(FaultClass.STALL);
         if (kind == 1) {
             on.add(random.pick(usual));
         } else if (kind > 1) {
@@ -197,6 +205,7 @@ public final class FaultPlanner {
             case VOTERS -> new Fault(at, what, some(1), 0, random.nextInt(1 << 10));
             case QUORUM_LOSS ->
                 new Fault(at, what, List.of(1 + random.nextInt(shape.voters())), downNanos(), random.nextInt(3));
+            case STALL -> stall(at);
             case STREAM_BREAK -> new Fault(at, what, some(2), 0, 0);
             case SLOW_LINK -> new Fault(at, what, some(2), lastNanos(), random.logUniform(2_000, 1_000_000));
             case SLOW_DISK -> new Fault(at, what, some(1), lastNanos(), random.logUniform(500, 300_000));
@@ -222,6 +231,13 @@ public final class FaultPlanner {
                 new Fault(at, what, nodesInAnyOrder(), random.logUniform(100 * MILLI, 3 * SECOND), 0);
             case CONTROLLED_RESTART -> new Fault(at, what, some(1), downNanos(), 0);
         };
+    }
+
+    private Fault stall(long at) {
+        List<Integer> ends = random.nextInt(3) == 0 ? List.of(1, 2 + random.nextInt(shape.nodes() - 1)) : some(2);
+        // A node has about ten loops, so that kind is drawn more often.
+        StallKind kind = random.nextInt(6) == 0 ? StallKind.STUCK_LOOP : random.pick(List.of(StallKind.values()));
+        return new Fault(at, FaultClass.STALL, ends, shape.faultsEndNanos() - at, kind.ordinal());
     }
 
     private int powerless() {

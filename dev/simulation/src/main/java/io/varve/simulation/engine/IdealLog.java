@@ -4,7 +4,6 @@ package io.varve.simulation.engine;
 import io.varve.metadata.ApplyReply;
 import io.varve.metadata.QuorumListener;
 import io.varve.metadata.VoterSet;
-import io.varve.metadata.controller.CommandPort;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.machine.Applied;
 import io.varve.metadata.machine.ApplyContext;
@@ -50,6 +49,7 @@ public final class IdealLog {
     private boolean committing;
     private long leaderlessSince;
     private long patienceNanos;
+    private long electionMaxNanos = 1_500_000_000L;
     private double lostReplies;
     private double duplicates;
     private double jumps = 0.02;
@@ -88,7 +88,7 @@ public final class IdealLog {
      *
      * @return where its controller's commands go, until the process ends
      */
-    public CommandPort start(int voter, QuorumListener listener) {
+    public Voter start(int voter, QuorumListener listener) {
         Voter one = voter(voter);
         one.start(listener);
         return one;
@@ -192,7 +192,7 @@ public final class IdealLog {
     /** Whether this voter hears from the leader, so that it cannot be behind without knowing. */
     public boolean isInTouch(int voter) {
         Voter one = electorate.on(voter);
-        return one != null && reaches(one);
+        return one != null && (one.hangs() || reaches(one));
     }
 
     /** Told of every entry at the moment of its commit, in order. */
@@ -296,7 +296,12 @@ public final class IdealLog {
     }
 
     private void drawPatience() {
-        patienceNanos = random.between(300_000_000L, 1_500_000_000L);
+        patienceNanos = random.between(300_000_000L, electionMaxNanos);
+    }
+
+    /** Limits the time for which a quorum that can elect a leader stays without one. */
+    public void electWithin(long nanos) {
+        electionMaxNanos = nanos;
     }
 
     private void elect(@Nullable Voter not) {
@@ -312,7 +317,7 @@ public final class IdealLog {
     }
 
     private boolean canLead(Voter voter) {
-        return electorate.counts(voter) && voter.up() && hasMajority(voter);
+        return electorate.counts(voter) && voter.up() && !voter.hangs() && hasMajority(voter);
     }
 
     private void crown(Voter next) {
@@ -399,7 +404,7 @@ public final class IdealLog {
 
     private void commit() {
         Voter by = leader;
-        if (by == null || !by.up() || !by.believesToLead() || !hasMajority(by)) {
+        if (by == null || !by.up() || by.hangs() || !by.believesToLead() || !hasMajority(by)) {
             return; // the tick tries again, or elects another
         }
         while (!uncommitted.isEmpty()) {
@@ -462,7 +467,7 @@ public final class IdealLog {
             return true;
         }
         // A deposed leader that heard of anything newer would know that it is deposed.
-        return from != null && from.up() && !voter.believesToLead() && electorate.connected(from, voter);
+        return from != null && from.up() && !voter.believesToLead() && electorate.follows(voter, from);
     }
 
     boolean isLeading(Voter voter, long inTerm) {

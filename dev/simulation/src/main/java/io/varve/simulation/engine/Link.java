@@ -59,6 +59,10 @@ final class Link {
     /** What is to be tried again now; empty while another fault still blocks the link. */
     List<Runnable> unblock() {
         blocks = Math.max(0, blocks - 1);
+        return takeStalled();
+    }
+
+    List<Runnable> takeStalled() {
         if (blocks > 0) {
             return List.of();
         }

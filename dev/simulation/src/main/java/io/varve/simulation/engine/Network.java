@@ -30,6 +30,7 @@ public final class Network {
     private final Map<Long, LateHold> lateHolds = new TreeMap<>(); // by link
     private final Set<Pipe> busy = new LinkedHashSet<>(); // in the order in which something was sent into them
     private long lost;
+    private Filter filter = Filter.NONE;
 
     public Network(Scheduler scheduler, SimRandom random, Transfer transfer, Latency latency) {
         this.scheduler = scheduler;
@@ -45,6 +46,14 @@ public final class Network {
     }
 
     private record LateHold(boolean answers, int delivered, long nanos) {}
+
+    /** Stops some of the traffic on links that otherwise work. A message that is stopped holds back the rest of its stream. */
+    public interface Filter {
+        Filter NONE = (dialler, listener, sizeBytes) -> false;
+
+        /** Is asked for the messages of both directions, and with a size of 0 for a new connection. */
+        boolean stops(int dialler, int listener, int sizeBytes);
+    }
 
     /** Takes streams that others dial. */
     public interface Acceptor {
@@ -76,8 +85,8 @@ public final class Network {
     public NetStream dial(int from, int to, StreamKind kind, Object hello, StreamHandler handler) {
         NetStream near = new NetStream(this, host(from), kind, to);
         NetStream far = new NetStream(this, host(to), kind, from);
-        near.connect(far, new Pipe(this, link(from, to), kind + " from " + from, near, far));
-        far.connect(near, new Pipe(this, link(to, from), kind + " from " + from + " back", far, near));
+        near.connect(far, new Pipe(this, link(from, to), kind + " from " + from, near, far, true));
+        far.connect(near, new Pipe(this, link(to, from), kind + " from " + from + " back", far, near, false));
         near.handle(handler);
         open.add(near);
         long until = scheduler.now() + DIAL_TIMEOUT_NANOS;
@@ -95,7 +104,10 @@ public final class Network {
             return;
         }
         NodeProcess host = far.process();
-        if (!host.powered() || isBlocked(near.node(), near.peer()) || isBlocked(near.peer(), near.node())) {
+        if (!host.powered()
+                || isBlocked(near.node(), near.peer())
+                || isBlocked(near.peer(), near.node())
+                || filter.stops(near.node(), near.peer(), 0)) {
             if (scheduler.now() >= until) {
                 near.ended(Closed.TIMED_OUT);
             } else {
@@ -217,6 +229,16 @@ public final class Network {
 
     public boolean isBlocked(int from, int to) {
         return link(from, to).blocked();
+    }
+
+    /** Replaces the filter, and retries what the previous one has stopped. */
+    public void setFilter(Filter next) {
+        filter = next;
+        List.copyOf(links.values()).forEach(link -> retry(link.takeStalled()));
+    }
+
+    Filter filter() {
+        return filter;
     }
 
     /** Both directions. */

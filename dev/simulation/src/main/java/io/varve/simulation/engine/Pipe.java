@@ -12,6 +12,7 @@ final class Pipe {
     private final String label;
     private final NetStream sender;
     private final NetStream receiver;
+    private final boolean fromDialler;
     private final ArrayDeque<Item> items = new ArrayDeque<>();
     private long queuedBytes;
     private long lastArrival;
@@ -22,7 +23,8 @@ final class Pipe {
     private boolean moving; // an event, a link or a paused process will call move()
     private boolean waiting; // it is a paused process
 
-    Pipe(Network network, Link link, String label, NetStream sender, NetStream receiver) {
+    Pipe(Network network, Link link, String label, NetStream sender, NetStream receiver, boolean fromDialler) {
+        this.fromDialler = fromDialler;
         this.network = network;
         this.link = link;
         this.label = label;
@@ -86,7 +88,7 @@ final class Pipe {
         long now = network.scheduler().now();
         if (heldUntil > now) {
             go();
-        } else if (link.blocked()) {
+        } else if (stops(head.sizeBytes)) {
             moving = true;
             link.stall(this::later);
         } else if (receiver.isAbandoned()) {
@@ -186,6 +188,11 @@ final class Pipe {
     }
 
     boolean isBlocked() {
-        return link.blocked();
+        return stops(0);
+    }
+
+    private boolean stops(int sizeBytes) {
+        NetStream dialler = fromDialler ? sender : receiver;
+        return link.blocked() || network.filter().stops(dialler.node(), dialler.peer(), sizeBytes);
     }
 }

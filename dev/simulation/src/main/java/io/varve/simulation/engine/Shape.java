@@ -27,6 +27,7 @@ public record Shape(
     private static final String WITH_HEALING = " healing";
     private static final String WITH_MIRRORING = " mirroring";
     private static final String WITH_TIERING = " tiering";
+    private static final String WITH_STALLS = " stalls";
 
     /**
      * Five nodes, three voters, eight partitions; faults for half a minute, then more than the 37 s that the slowest rules need together: a connection that
@@ -38,26 +39,26 @@ public record Shape(
      * Four nodes, whose only clients are MQTT devices and the operator. A run ends as soon as it has settled. The limit allows for a shared subscription, which
      * may notice only after a minute that a member is gone.
      */
-    public static final Shape MQTT =
-            new Shape(4, 3, 2, 0, 0, 20 * SECOND, 150 * SECOND, new Extras(0, false, false, true, false, false, false));
+    public static final Shape MQTT = new Shape(
+            4, 3, 2, 0, 0, 20 * SECOND, 150 * SECOND, new Extras(0, false, false, true, false, false, false, false));
 
     /**
      * Four nodes, of which one is lost for good, and a fifth that joins. The scenario has its own topics and clients, and a run ends as soon as the
      * cluster has healed and stayed so.
      */
-    public static final Shape HEALING =
-            new Shape(5, 3, 8, 0, 0, 16 * SECOND, 150 * SECOND, new Extras(0, false, false, false, true, false, false));
+    public static final Shape HEALING = new Shape(
+            5, 3, 8, 0, 0, 16 * SECOND, 150 * SECOND, new Extras(0, false, false, false, true, false, false, false));
 
     /**
      * Three nodes that mirror a model source; the plans of some seeds add a fourth. The scenario has its own topics and clients, and a run ends as
      * soon as it has settled.
      */
-    public static final Shape MIRRORING =
-            new Shape(3, 3, 3, 0, 0, 16 * SECOND, 150 * SECOND, new Extras(0, false, false, false, false, true, false));
+    public static final Shape MIRRORING = new Shape(
+            3, 3, 3, 0, 0, 16 * SECOND, 150 * SECOND, new Extras(0, false, false, false, false, true, false, false));
 
     /** Three nodes with an object store, or four in some seeds. As with {@link #MIRRORING}, the scenario has its own topics and clients. */
-    public static final Shape TIERING =
-            new Shape(3, 3, 3, 0, 0, 16 * SECOND, 110 * SECOND, new Extras(0, false, false, false, false, false, true));
+    public static final Shape TIERING = new Shape(
+            3, 3, 3, 0, 0, 16 * SECOND, 110 * SECOND, new Extras(0, false, false, false, false, false, true, false));
 
     /**
      * The clients that only some runs have.
@@ -69,6 +70,7 @@ public record Shape(
      * @param healing whether the scenario of healing replaces the usual topics and clients
      * @param mirroring whether the scenario of mirroring does
      * @param tiering whether the scenario of tiered storage does
+     * @param stalls whether the run has one lasting fault, during which liveness is checked
      */
     public record Extras(
             int members,
@@ -77,7 +79,8 @@ public record Shape(
             boolean mqtt,
             boolean healing,
             boolean mirroring,
-            boolean tiering) {}
+            boolean tiering,
+            boolean stalls) {}
 
     /** Without groups, transactions and queues. */
     public Shape(
@@ -90,7 +93,7 @@ public record Shape(
                 consumers,
                 faultsEndNanos,
                 endNanos,
-                new Extras(0, false, false, false, false, false, false));
+                new Extras(0, false, false, false, false, false, false, false));
     }
 
     /**
@@ -99,6 +102,37 @@ public record Shape(
      */
     public static Shape usual(long seed) {
         return USUAL.withTransactions(seed % 4 == 2).withQueues(seed % 8 == 3 || seed % 8 == 6);
+    }
+
+    /**
+     * Returns a cluster with light traffic for one lasting fault. Groups, transactions, queues and MQTT each run in one seed in sixteen, and
+     * in another the fault outlasts the periods of P67.
+     */
+    public static Shape forStall(long seed) {
+        SimRandom random = new SimRandom(seed).stream("shape");
+        int nodes = random.nextInt(3) == 0 ? 5 : 3;
+        int voters = random.nextBoolean() ? nodes : 3;
+        long variant = seed % 16;
+        boolean mqtt = variant == 12;
+        long faultsEndNanos = (variant == 15 ? 50 : variant % 4 == 0 ? 22 : 18) * SECOND;
+        return new Shape(
+                nodes,
+                voters,
+                mqtt ? 2 : 4,
+                mqtt ? 0 : 1,
+                0,
+                faultsEndNanos,
+                faultsEndNanos + (mqtt ? 130 : 60) * SECOND,
+                new Extras(variant == 0 ? 2 : 0, variant == 4, variant == 8, mqtt, false, false, false, true));
+    }
+
+    /** Returns the time from which clients behave well, and no request is delayed or lost on purpose. */
+    public long calmNanos() {
+        return stalls() ? 0 : faultsEndNanos;
+    }
+
+    public boolean stalls() {
+        return extras.stalls();
     }
 
     public int members() {
@@ -130,15 +164,17 @@ public record Shape(
     }
 
     public Shape withMembers(int newMembers) {
-        return with(new Extras(newMembers, transactions(), queues(), mqtt(), healing(), mirroring(), tiering()));
+        return with(
+                new Extras(newMembers, transactions(), queues(), mqtt(), healing(), mirroring(), tiering(), stalls()));
     }
 
     public Shape withTransactions(boolean enabled) {
-        return with(new Extras(members(), enabled, queues(), mqtt(), healing(), mirroring(), tiering()));
+        return with(new Extras(members(), enabled, queues(), mqtt(), healing(), mirroring(), tiering(), stalls()));
     }
 
     public Shape withQueues(boolean enabled) {
-        return with(new Extras(members(), transactions(), enabled, mqtt(), healing(), mirroring(), tiering()));
+        return with(
+                new Extras(members(), transactions(), enabled, mqtt(), healing(), mirroring(), tiering(), stalls()));
     }
 
     private Shape with(Extras changed) {
@@ -172,7 +208,8 @@ public record Shape(
                 + (mqtt() ? WITH_MQTT : "")
                 + (healing() ? WITH_HEALING : "")
                 + (mirroring() ? WITH_MIRRORING : "")
-                + (tiering() ? WITH_TIERING : "");
+                + (tiering() ? WITH_TIERING : "")
+                + (stalls() ? WITH_STALLS : "");
     }
 
     static Shape parse(String text) {
@@ -183,6 +220,7 @@ public record Shape(
                 .replace(WITH_HEALING, "")
                 .replace(WITH_MIRRORING, "")
                 .replace(WITH_TIERING, "")
+                .replace(WITH_STALLS, "")
                 .trim()
                 .split(" +", -1);
         String[] names = {"nodes", "voters", "partitions", "producers", "consumers", "faultsEnd", "end", "members"};
@@ -209,6 +247,7 @@ public record Shape(
                         text.contains(WITH_MQTT),
                         text.contains(WITH_HEALING),
                         text.contains(WITH_MIRRORING),
-                        text.contains(WITH_TIERING)));
+                        text.contains(WITH_TIERING),
+                        text.contains(WITH_STALLS)));
     }
 }

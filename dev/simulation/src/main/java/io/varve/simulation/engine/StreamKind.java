@@ -13,6 +13,8 @@ public enum StreamKind {
     METADATA,
     /** From a node to the controller: heartbeats and requests. */
     CONTROLLER,
+    /** From a node to a voter: progress reports. */
+    PROGRESS,
     /** From a client to a node: batches. */
     PRODUCE,
     /** From a client to a node: everything else. */

@@ -9,13 +9,14 @@ import io.varve.metadata.command.CommandCodec;
 import io.varve.metadata.command.MetadataCommand;
 import io.varve.metadata.controller.CommandPort;
 import io.varve.metadata.image.MetadataImage;
+import io.varve.metadata.progress.Backlog;
 import io.varve.proto.v1.ErrorReason;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** One voter of the {@link IdealLog}, across its processes: what it has applied, and whether it believes that it leads. */
-final class Voter implements CommandPort {
+public final class Voter implements CommandPort {
     private static final int RAFT_PORT = 7173;
     private static final int PEER_PORT = 7172;
 
@@ -33,7 +34,18 @@ final class Voter implements CommandPort {
     private boolean ready;
     private boolean pumping;
     private long slowNanos;
+    private int shunned;
+    private Hang hang = Hang.NONE;
     private long toldVoters; // index of what it was told last
+
+    /** Why a voter that still exchanges Raft's heartbeats neither stores nor commits entries. If it leads, it keeps that role. */
+    public enum Hang {
+        NONE,
+        /** Its flushes do not end, so it cannot record a later term either. */
+        DISK,
+        /** The entries are too large for its network. */
+        ENTRIES
+    }
 
     /** @param grant number of the vote that it was given; 0 for those that the quorum was formed of */
     Voter(IdealLog log, NodeProcess process, SimRandom random, int grant) {
@@ -86,6 +98,29 @@ final class Voter implements CommandPort {
         return believesToLead() && ready;
     }
 
+    public void hang(Hang now) {
+        hang = now;
+    }
+
+    boolean hangs() {
+        return hang != Hang.NONE;
+    }
+
+    /** Ignores this node as a leader and as a candidate (P67); 0 for none. */
+    public void shun(int node) {
+        shunned = node;
+    }
+
+    /** Returns whether it would vote for that voter, and store its entries. */
+    boolean supports(Voter leader) {
+        return !hangs() && shunned != leader.node();
+    }
+
+    /** Returns the entries that it has appended and flushed. A working disk flushes at once. */
+    public Backlog flushes() {
+        return hang == Hang.DISK ? new Backlog((long) log.size() + waiting.size(), disk.stored()) : Backlog.NONE;
+    }
+
     /** Commits are applied that much later, on average. */
     void setSlowNanos(long nanos) {
         slowNanos = nanos;
@@ -99,6 +134,7 @@ final class Voter implements CommandPort {
         ready = false;
         pumping = false;
         toldVoters = 0;
+        shunned = 0;
         waiting.clear();
         disk.begin(startedAs);
         applied = Math.max(0, Math.min(applied, disk.stored()) - random.nextInt(20));
@@ -239,6 +275,10 @@ final class Voter implements CommandPort {
     /** It hears, or finds out, that it no longer leads in this term. */
     void stepDown(long term) {
         if (believedTerm != term) {
+            return;
+        }
+        if (hang == Hang.DISK) {
+            process.afterVirtual(IdealLog.RETRY_NANOS, "deposed", term, () -> stepDown(term));
             return;
         }
         believedTerm = 0;

@@ -57,6 +57,7 @@ final class ClientWorkload implements World.Administration {
     private final @Nullable HealingTraffic healing;
     private final @Nullable MirroringTraffic mirroring;
     private final @Nullable TieringTraffic tiering;
+    private final @Nullable StallScenario stalls;
     private int created;
     private boolean hasStopped;
 
@@ -88,6 +89,7 @@ final class ClientWorkload implements World.Administration {
         this.healing = world.plan().shape().healing() ? new HealingTraffic(world, view, operator, nodes()) : null;
         this.mirroring = world.plan().shape().mirroring() ? new MirroringTraffic(world, view, operator, nodes()) : null;
         this.tiering = world.plan().shape().tiering() ? new TieringTraffic(world, operator, nodes()) : null;
+        this.stalls = world.plan().shape().stalls() ? new StallScenario(world, operator, nodes()) : null;
     }
 
     private ProducerSetup setup(int number) {
@@ -132,6 +134,12 @@ final class ClientWorkload implements World.Administration {
         return tiering;
     }
 
+    /** Returns the scenario of a lasting fault, if this run has it. */
+    @Nullable
+    StallScenario stalls() {
+        return stalls;
+    }
+
     /** As soon as there is a cluster. */
     void begin() {
         if (tiering != null) {
@@ -159,7 +167,11 @@ final class ClientWorkload implements World.Administration {
         transactions.begin();
         queues.begin();
         devices.begin();
-        new AccessTraffic(world, view, operator).begin();
+        if (stalls == null) {
+            new AccessTraffic(world, view, operator).begin();
+        } else {
+            stalls.start();
+        }
     }
 
     /** Adds short-lived idempotent producers, which fill the nodes' memory. Every third one returns after it may have been evicted (P57). */

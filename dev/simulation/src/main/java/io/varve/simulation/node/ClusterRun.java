@@ -51,6 +51,7 @@ public final class ClusterRun implements SeedRun {
         private final @Nullable HealingCheck healing;
         private final @Nullable MirroringTraffic mirroring;
         private final @Nullable TieringTraffic tiering;
+        private final @Nullable StallScenario stalls;
         private final Map<LogId, Integer> epochs = new HashMap<>();
         private long elections;
         private SeedResult.@Nullable Failure failure;
@@ -64,7 +65,8 @@ public final class ClusterRun implements SeedRun {
             this.checker = world.checker();
             this.slowNodes = new SlowNodeCheck(plan);
             this.traffic = new ClientWorkload(world, world.operatorView());
-            world.administration(traffic);
+            this.stalls = traffic.stalls();
+            world.administration(stalls == null ? traffic : stalls);
             HealingTraffic scenario = traffic.healing();
             this.healing = scenario == null ? null : scenario.check();
             this.mirroring = traffic.mirroring();
@@ -139,6 +141,9 @@ public final class ClusterRun implements SeedRun {
                 checker.mqtt().imageCommitted(image);
             }
             slowNodes.committed(image, scheduler.now());
+            if (stalls != null) {
+                stalls.committed(image);
+            }
             if (healing != null) {
                 healing.committed(image, scheduler.now());
             }
@@ -152,9 +157,9 @@ public final class ClusterRun implements SeedRun {
             }
         }
 
-        /** A run with transactions, queues, MQTT, healing, mirroring or tiering stops waiting in the first second in which the condition holds and no request can be in limbo. */
+        /** A run with transactions, queues, MQTT, healing, mirroring, tiering or a stall stops waiting in the first second in which the condition holds and no request can be in limbo. */
         private void until(long limitNanos, BooleanSupplier condition) {
-            boolean isScenario = healing != null || mirroring != null || tiering != null;
+            boolean isScenario = healing != null || mirroring != null || tiering != null || stalls != null;
             long limboNanos = isScenario ? 0 : RequestLimbo.DELAY_MAX_NANOS;
             long nanos = Math.max(plan.shape().faultsEndNanos() + limboNanos, scheduler.now() + SECOND);
             boolean endsEarly = isScenario
@@ -212,13 +217,22 @@ public final class ClusterRun implements SeedRun {
 
         private SeedResult.Stats stats() {
             Map<String, Map<String, Long>> counts = Map.of(
-                    "logs", checker.logCounts(),
-                    "transactions", checker.transactionCounts(),
-                    "queues", checker.queueCounts(),
-                    "MQTT", checker.mqtt().counts(),
-                    "healing", healing == null ? Map.of() : healing.counts(),
-                    "mirroring", mirroring == null ? Map.of() : mirroring.counts(),
-                    "tiering", tiering == null ? Map.of() : tiering.counts());
+                    "logs",
+                    checker.logCounts(),
+                    "transactions",
+                    checker.transactionCounts(),
+                    "queues",
+                    checker.queueCounts(),
+                    "MQTT",
+                    checker.mqtt().counts(),
+                    "healing",
+                    healing == null ? Map.of() : healing.counts(),
+                    "mirroring",
+                    mirroring == null ? Map.of() : mirroring.counts(),
+                    "tiering",
+                    tiering == null ? Map.of() : tiering.counts(),
+                    "stalls",
+                    stalls == null ? Map.of() : stalls.counts());
             return new SeedResult.Stats(
                     scheduler.executed(),
                     scheduler.now(),

@@ -43,6 +43,8 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -219,6 +221,19 @@ final class ControlPlane {
 
     MetadataSource source() {
         return source;
+    }
+
+    Set<Integer> voterIds() {
+        return known.nodes();
+    }
+
+    /** Returns its voter while that has a vote. */
+    Optional<SimQuorum> voter() {
+        return Optional.ofNullable(here == null ? null : own);
+    }
+
+    Optional<ControllerLoop> ownController() {
+        return Optional.ofNullable(here);
     }
 
     boolean isActive() {

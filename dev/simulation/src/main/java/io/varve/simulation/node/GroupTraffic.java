@@ -52,10 +52,7 @@ final class GroupTraffic {
             createTopic();
             members.forEach(SimMember::start);
             world.scheduler()
-                    .at(
-                            world.plan().shape().faultsEndNanos(),
-                            "members are calm",
-                            () -> members.forEach(SimMember::calm));
+                    .at(world.plan().shape().calmNanos(), "members are calm", () -> members.forEach(SimMember::calm));
         }
     }
 

@@ -69,7 +69,7 @@ final class MqttTraffic {
         }
         maintain();
         addDevices("");
-        world.scheduler().at(plan.shape().faultsEndNanos(), "devices are calm", phase::calm);
+        world.scheduler().at(plan.shape().calmNanos(), "devices are calm", phase::calm);
     }
 
     private void addDevices(String prefix) {

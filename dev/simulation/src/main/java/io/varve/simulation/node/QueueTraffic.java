@@ -56,7 +56,7 @@ final class QueueTraffic {
             }
         }
         new SimJobProducer(new RoutedCalls(world.newClient(), view), phase, world.checker()).start();
-        world.scheduler().at(world.plan().shape().faultsEndNanos(), "workers are calm", phase::calm);
+        world.scheduler().at(world.plan().shape().calmNanos(), "workers are calm", phase::calm);
     }
 
     /** This goes on for the whole run, because the operator deletes topics and a recovery of the quorum may forget them. */

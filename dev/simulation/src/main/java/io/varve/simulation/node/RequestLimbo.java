@@ -51,7 +51,7 @@ final class RequestLimbo {
 
     private boolean drawDelay() {
         return !world.plan().faults().isEmpty()
-                && world.scheduler().now() < world.plan().shape().faultsEndNanos()
+                && world.scheduler().now() < world.plan().shape().calmNanos()
                 && random.nextLong(oneIn) == 0;
     }
 }

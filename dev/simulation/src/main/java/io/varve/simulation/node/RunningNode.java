@@ -87,7 +87,7 @@ final class RunningNode implements NodeServices, BrokerSession.Owner, PushDepend
     private final List<VirtualLoop> loops = new ArrayList<>();
     private final NodeReplicas replicas;
     private final SimPeers peers;
-    private final TimedPeers timedPeers;
+    private final NodeProgress progress;
     private final ReplicaPush push;
     private final BrokerSession broker;
     private final ControlPlane control;
@@ -118,7 +118,8 @@ final class RunningNode implements NodeServices, BrokerSession.Owner, PushDepend
         NodeIdentity self = new NodeIdentity(world.clusterId(), host.nodeId(), incarnation, ProtocolRange.CURRENT);
         this.control = new ControlPlane(world, process, this::openLoop, incarnation);
         this.peers = new SimPeers(host.nodeId(), world.network(), this::openLoop);
-        this.timedPeers = new TimedPeers(peers);
+        TimedPeers timedPeers = new TimedPeers(peers);
+        this.progress = new NodeProgress(process, world.network(), control, timedPeers, io, loops);
         LoopGroup partitionLoops =
                 new LoopGroup(PARTITION_LOOPS, TAIL_CACHE_BYTES, this::openLoop, TightLimits.push(host.nodeId()));
         this.push = new ReplicaPush(
@@ -183,9 +184,8 @@ final class RunningNode implements NodeServices, BrokerSession.Owner, PushDepend
             push.registered(self.brokerEpoch());
         });
         broker.start();
-        LatencySampler latencies = timedPeers.sampler(loop::nowNanos, io::probe);
-        broker.reportLatencies(latencies::report);
-        every(LatencySampler.INTERVAL.toNanos(), "sample latencies", () -> latencies.sample(image()));
+        progress.start(this::openLoop, broker);
+        every(LatencySampler.INTERVAL.toNanos(), "sample latencies", () -> progress.sampleLatencies(image()));
         every(TICK_NANOS, "tick", this::tick);
         every(CHECKPOINT_NANOS, "checkpoint", this::checkpoint);
         if (world.plan().shape().endNanos() > 0) { // A scripted run has no end, and its records must stay.
@@ -270,6 +270,7 @@ final class RunningNode implements NodeServices, BrokerSession.Owner, PushDepend
                 hello.equals(SimReach.HELLO)
                         ? SimReach.accept(stream, this::report)
                         : control.voters().accept(stream);
+            case PROGRESS -> progress.accept(stream);
             case MQTT -> groups.mqtt().accept(stream, hello);
             case PRODUCE, CLIENT -> host.clientDoor().accept(stream, loop, front, groups);
         };
@@ -480,6 +481,10 @@ final class RunningNode implements NodeServices, BrokerSession.Owner, PushDepend
     private ReplicaAnswer report(SimReach.Question asked) {
         return new ReplicaReports(directory, replicas.partitions().table(), this::brokerEpoch)
                 .report(asked.broker().brokerEpoch(), asked.replica());
+    }
+
+    NodeProgress progress() {
+        return progress;
     }
 
     SimIo io() {

@@ -71,6 +71,7 @@ public final class SimHost {
                 || world.plan().shape().healing()
                 || world.plan().shape().mirroring()
                 || world.plan().shape().tiering()
+                || world.plan().shape().stalls()
                 || world.random().stream("release").nextInt(4) > 0;
     }
 

@@ -17,6 +17,7 @@ final class SimIo implements IoPool {
     private final Runnable afterStep;
     private final Set<Work> outstanding = new LinkedHashSet<>();
     private boolean waiting;
+    private long lastFlushNanos;
 
     private final class Work implements Runnable {
         private final Runnable task;
@@ -43,6 +44,7 @@ final class SimIo implements IoPool {
         this.pace = pace;
         this.random = random;
         this.afterStep = afterStep;
+        this.lastFlushNanos = process.clock().nowNanos();
     }
 
     @Override
@@ -76,7 +78,12 @@ final class SimIo implements IoPool {
                 }
             });
         } else {
-            work.timer = process.afterVirtual(pace.nanos(step, random), "io", step, work);
+            work.timer = process.afterVirtual(pace.nanos(step, random), "io", step, () -> {
+                if (step == Step.FLUSH) {
+                    lastFlushNanos = process.clock().nowNanos();
+                }
+                work.run();
+            });
         }
     }
 
@@ -112,6 +119,10 @@ final class SimIo implements IoPool {
                 work.timer = process.afterVirtual(pace.nanos(Step.WRITE, random), "io", Step.WRITE, work);
             }
         }
+    }
+
+    long lastFlushNanos() {
+        return lastFlushNanos;
     }
 
     int outstandingTasks() {

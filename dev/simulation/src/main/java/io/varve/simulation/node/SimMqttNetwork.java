@@ -46,7 +46,7 @@ final class SimMqttNetwork implements MqttNetwork {
             peer = new Peer(nodeId);
             peers.put(nodeId, peer);
         }
-        if (world.scheduler().now() >= world.plan().shape().faultsEndNanos() || !random.chance(faultRate)) {
+        if (world.scheduler().now() >= world.plan().shape().calmNanos() || !random.chance(faultRate)) {
             peer.stream.send(frame);
         } else if (random.nextBoolean()) {
             node.events().mqtt().count("frames lost");

@@ -12,7 +12,9 @@ import io.varve.metadata.command.MetadataCommand;
 import io.varve.metadata.controller.CommandPort;
 import io.varve.metadata.image.MetadataDelta;
 import io.varve.metadata.image.MetadataImage;
+import io.varve.metadata.progress.Backlog;
 import io.varve.simulation.engine.IdealLog;
+import io.varve.simulation.engine.Voter;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -21,7 +23,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 final class SimQuorum implements MetadataQuorum {
     private final int nodeId;
     private final IdealLog log;
-    private final CommandPort port;
+    private final Voter port;
     private final List<QuorumListener> listeners = new CopyOnWriteArrayList<>(); // one may join while all are told
     private MetadataImage image = MetadataImage.EMPTY;
     private long leadingTerm; // 0 while it does not lead
@@ -81,6 +83,20 @@ final class SimQuorum implements MetadataQuorum {
                         .map(voter ->
                                 new QuorumState.Voter(voter.nodeId(), "", QuorumState.UNKNOWN, QuorumState.UNKNOWN, 0))
                         .toList());
+    }
+
+    @Override
+    public Backlog flushes() {
+        return port.flushes();
+    }
+
+    @Override
+    public void shun(int node) {
+        port.shun(node);
+    }
+
+    void hang(Voter.Hang how) {
+        port.hang(how);
     }
 
     @Override

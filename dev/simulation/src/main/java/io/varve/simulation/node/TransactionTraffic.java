@@ -61,10 +61,8 @@ final class TransactionTraffic {
         start("transformer-", random.nextBoolean(), name(GroupSettings.TOPIC, "transformers-", random), random);
         new SimCommittedReader(newClient(), topics, events).start();
         new SimConditionalAppender(newClient(), topics, FIRST_PRODUCER - 1, world.checker(), events).start();
-        world.scheduler().at(shape.faultsEndNanos(), "transactions are calm", () -> {
-            topics.calm();
-            events.faultsEnded();
-        });
+        world.scheduler().at(shape.calmNanos(), "transactions are calm", topics::calm);
+        world.scheduler().at(shape.faultsEndNanos(), "transactions must resume", events::faultsEnded);
         long deadline = shape.faultsEndNanos() + SimTransactionalProducer.TIMEOUT_MAX_MILLIS * MILLI + GRACE_NANOS;
         world.scheduler().at(deadline, "transactions are due", events::deadlinePassed);
     }

@@ -22,6 +22,7 @@ final class VirtualLoop implements Loop {
     private boolean scheduled;
     private boolean running;
     private boolean over;
+    private boolean held;
 
     /** @param afterTurn the checks look */
     VirtualLoop(NodeProcess process, SimRandom random, String name, Runnable endOfTurn, Runnable afterTurn) {
@@ -56,12 +57,28 @@ final class VirtualLoop implements Loop {
     public void schedule(long delayNanos, Runnable event) {
         if (!over && process.alive()) {
             process.after(delayNanos, name, null, () -> {
-                if (!over) {
+                if (held) {
+                    queue.add(event);
+                } else if (!over) {
                     queue.addFirst(event);
                     turn();
                 }
             });
         }
+    }
+
+    String name() {
+        return name;
+    }
+
+    boolean isHeld() {
+        return held;
+    }
+
+    /** A loop that is held runs no event, like a thread that is stuck. */
+    void hold(boolean now) {
+        held = now;
+        turnSoon();
     }
 
     private void turnSoon() {
@@ -75,7 +92,7 @@ final class VirtualLoop implements Loop {
     }
 
     private void turn() {
-        if (over || queue.isEmpty()) {
+        if (over || held || queue.isEmpty()) {
             return;
         }
         running = true;

@@ -73,6 +73,8 @@ final class WireTransfer implements Transfer {
                 bytes += FRAME_BYTES + (message instanceof ReplicaMessage.Append append ? append.sizeBytes() : 0);
             }
             return (int) bytes;
+        } else if (payload instanceof PeerFrame.Pulse heartbeat) {
+            return FRAME_BYTES + heartbeat.paddingBytes();
         } else if (payload instanceof Numbered numbered) {
             return sizeBytes(numbered.body());
         } else if (payload instanceof ClientRequest request) {

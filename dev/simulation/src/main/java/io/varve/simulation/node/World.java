@@ -49,6 +49,7 @@ public final class World implements FaultTarget {
     private final Map<Integer, SimHost> hosts = new TreeMap<>();
     private final List<Integer> clients = new ArrayList<>();
     private final FaultDriver faults;
+    private int closedRaftPort;
     private Administration administration = new Administration() {};
 
     /** What an administrator does when the plan says so. */
@@ -71,7 +72,7 @@ public final class World implements FaultTarget {
         this.random = new SimRandom(plan.seed());
         this.scheduler = new Scheduler(random, trace);
         this.network = new Network(scheduler, random, new WireTransfer(), Network.Latency.LOCAL);
-        this.log = new IdealLog(scheduler, random, (from, to) -> !network.isBlocked(from, to));
+        this.log = new IdealLog(scheduler, random, this::reachesRaft);
         this.views = new Views(hosts, log);
         this.checker = new Checker(views);
         log.onCommit(checker::committed);
@@ -97,6 +98,15 @@ public final class World implements FaultTarget {
             hosts.put(node, new SimHost(node, shared, process));
         }
         this.faults = new FaultDriver(scheduler, plan, network, log, processes, this);
+    }
+
+    private boolean reachesRaft(int from, int to) {
+        return to != closedRaftPort && !network.isBlocked(from, to);
+    }
+
+    /** No Raft message reaches this node; 0 for none. */
+    void closeRaftPort(int node) {
+        closedRaftPort = node;
     }
 
     private NodeProcess machine(int node) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.simulation.run;
 
+import io.varve.simulation.engine.StallKind;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -101,6 +102,21 @@ final class Coverage {
                         "tiering: manifests recreated in an emptied prefix",
                         "tiering: compacted partitions restored",
                         "tiering: outages outlasted");
+            case STALLS ->
+                Stream.concat(
+                                Stream.of(
+                                        "controllers replaced",
+                                        "nodes marked",
+                                        "nodes fenced",
+                                        "nodes cut off",
+                                        "sole replicas kept by a marked node",
+                                        "groups resumed",
+                                        "transactions resumed",
+                                        "queues resumed",
+                                        "MQTT resumed"),
+                                Stream.of(StallKind.values()).map(StallKind::name))
+                        .map(event -> "stalls: " + event)
+                        .toList();
         };
     }
 }

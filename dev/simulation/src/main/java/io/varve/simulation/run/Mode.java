@@ -11,13 +11,15 @@ enum Mode {
     MQTT,
     HEALING,
     MIRRORING,
-    TIERING;
+    TIERING,
+    STALLS;
 
     Shape shape(long seed) {
         return switch (this) {
             case DEFAULT -> Shape.usual(seed);
             case TRANSACTIONS -> Shape.usual(seed).withTransactions(true);
             case QUEUES -> Shape.usual(seed).withQueues(true);
+            case STALLS -> Shape.forStall(seed);
             case MQTT -> Shape.MQTT;
             case HEALING -> Shape.HEALING;
             case MIRRORING -> Shape.MIRRORING;

@@ -81,6 +81,9 @@ public final class SimMain implements Callable<Integer> {
             description = "upload to an object store with faults, read from it, and restore from it")
     private boolean tiering;
 
+    @Option(names = "--stalls", description = "inject one lasting fault, and check liveness while it lasts")
+    private boolean stalls;
+
     @Option(names = "--keep-going", description = "continue after a seed fails, and list all failed seeds")
     private boolean keepGoing;
 
@@ -105,22 +108,13 @@ public final class SimMain implements Callable<Integer> {
     @Override
     public Integer call() throws IOException, InterruptedException {
         boolean hasMoreClients = members > 0 || Boolean.TRUE.equals(transactions) || Boolean.TRUE.equals(queues);
-        if (tiering && (mirroring || healing || mqtt || hasMoreClients)) {
+        if (Stream.of(stalls, tiering, mirroring, healing, mqtt, hasMoreClients)
+                        .filter(chosen -> chosen)
+                        .count()
+                > 1) {
             out.println(
-                    "error: --tiering cannot be combined with --mirroring, --healing, --mqtt, --members, --transactions or --queues");
-            return 2;
-        }
-        if (mirroring && (healing || mqtt || hasMoreClients)) {
-            out.println(
-                    "error: --mirroring cannot be combined with --healing, --mqtt, --members, --transactions or --queues");
-            return 2;
-        }
-        if (healing && (mqtt || hasMoreClients)) {
-            out.println("error: --healing cannot be combined with --mqtt, --members, --transactions or --queues");
-            return 2;
-        }
-        if (mqtt && hasMoreClients) {
-            out.println("error: --mqtt cannot be combined with --members, --transactions or --queues");
+                    "error: --stalls, --tiering, --mirroring, --healing and --mqtt cannot be combined with each other,"
+                            + " or with --members, --transactions or --queues");
             return 2;
         }
         if (plan != null) {
@@ -139,6 +133,9 @@ public final class SimMain implements Callable<Integer> {
     }
 
     private Shape shape(long ofSeed) {
+        if (stalls) {
+            return Shape.forStall(ofSeed);
+        }
         if (tiering) {
             return Shape.TIERING;
         }
@@ -225,7 +222,8 @@ public final class SimMain implements Callable<Integer> {
         out.println("again with: dev/sim --seed " + found.plan().seed() + (members == 0 ? "" : " --members " + members)
                 + (transactions == null ? "" : transactions ? " --transactions" : " --no-transactions")
                 + (queues == null ? "" : queues ? " --queues" : " --no-queues") + (mqtt ? " --mqtt" : "")
-                + (healing ? " --healing" : "") + (mirroring ? " --mirroring" : "") + (tiering ? " --tiering" : ""));
+                + (healing ? " --healing" : "") + (mirroring ? " --mirroring" : "") + (tiering ? " --tiering" : "")
+                + (stalls ? " --stalls" : ""));
     }
 
     private static String text(Campaign.Failed failed) {

@@ -43,7 +43,7 @@ class FaultPlanTest {
         }
         assertThat(free).isBetween(3, 20);
         assertThat(single).isBetween(3, 20);
-        assertThat(seen).containsExactlyInAnyOrder(FaultClass.values());
+        assertThat(seen).isEqualTo(EnumSet.complementOf(EnumSet.of(FaultClass.STALL)));
         List<Integer> sorted = java.util.Arrays.stream(counts).sorted().boxed().toList();
         assertThat(sorted.get(50)).as("median of faults").isBetween(10, 60);
     }

@@ -19,14 +19,16 @@ class RegressionSeedsTest {
     @ParameterizedTest
     @MethodSource("seeds")
     void shouldKeepEveryInvariantWithASeedThatOnceFailed(String line) {
+        long seed = Long.parseLong(line.split(" ", 2)[0]);
         Shape shape = switch (line.substring(line.lastIndexOf(' ') + 1)) {
             case "healing" -> Shape.HEALING;
             case "mirroring" -> Shape.MIRRORING;
             case "tiering" -> Shape.TIERING;
+            case "stalls" -> Shape.forStall(seed);
             case "mqtt" -> Shape.MQTT;
             default ->
                 Shape.USUAL.withTransactions(line.contains(" transactions")).withQueues(line.endsWith(" queues"));
         };
-        SimulationTest.check(FaultPlanner.plan(Long.parseLong(line.split(" ", 2)[0]), shape));
+        SimulationTest.check(FaultPlanner.plan(seed, shape));
     }
 }
