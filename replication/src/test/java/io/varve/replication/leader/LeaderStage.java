@@ -41,6 +41,7 @@ final class LeaderStage extends SolePort implements AutoCloseable {
         final TreeMap<Integer, Long> brokerEpochs = new TreeMap<>();
         final TreeSet<Integer> ineligible = new TreeSet<>();
         final TreeSet<Integer> slow = new TreeSet<>();
+        final TreeSet<Integer> stalled = new TreeSet<>();
         final TreeSet<Integer> drained = new TreeSet<>();
         long metadataIndex = 100;
 
@@ -69,6 +70,11 @@ final class LeaderStage extends SolePort implements AutoCloseable {
         @Override
         public boolean isSlow(int nodeId) {
             return slow.contains(nodeId);
+        }
+
+        @Override
+        public boolean isStalled(int nodeId) {
+            return stalled.contains(nodeId);
         }
 
         @Override

@@ -177,4 +177,32 @@ class SlowFollowersTest extends LeaderFixture {
 
         assertThat(stage.lastProposed()).containsExactly(1, 2);
     }
+
+    @Test
+    void shouldNotWaitForAStalledFollowerWhenAMemberIsDrained() {
+        stage.nodes.stalled.add(3);
+        beginTrailing();
+        stage.nodes.drained.add(2);
+        stage.membersChanged().appendDurably(1).ack(2, 51);
+        assertThat(stage.leader.highWatermark()).isEqualTo(51);
+        assertThat(stage.ack(3, 51).proposals).isEmpty();
+    }
+
+    @Test
+    void shouldAdmitAStalledFollowerOnlyBelowTheMinimum() {
+        stage.nodes.stalled.add(3);
+        begin(List.of(1, 2), 2, 3);
+        assertThat(stage.adds(3, 0).proposals).isEmpty();
+
+        stage.nodes.ineligible.add(2);
+        assertThat(stage.lead(List.of(1)).lastProposed()).containsExactly(1, 3);
+    }
+
+    @Test
+    void shouldLeadAloneRatherThanWithAStalledFollower() {
+        stage.nodes.stalled.add(3);
+        stage.nodes.ineligible.add(2);
+        begin(List.of(1), 1, 3);
+        assertThat(stage.passAlive(60 * SECOND, 3).proposals).isEmpty();
+    }
 }
