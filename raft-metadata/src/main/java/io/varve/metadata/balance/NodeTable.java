@@ -53,7 +53,7 @@ final class NodeTable {
         if (node.duty() == Duty.LEAVE || leaving.contains(node.id())) {
             return Role.LEAVES;
         }
-        return node.eligible() && !spared.contains(node.id()) ? Role.TAKES : Role.KEEPS;
+        return node.eligible() && !node.isStalled() && !spared.contains(node.id()) ? Role.TAKES : Role.KEEPS;
     }
 
     private int[] numbered(Racks apart) {

@@ -52,7 +52,7 @@ final class ShutdownWatch {
                 && SlowReplicas.areNeededToReplace(image, broker.id());
     }
 
-    /** Whether it leads nothing that another could lead, and all live nodes know. */
+    /** Whether it leads nothing that another could lead, and all live nodes know. A stalled node may never learn it (P66). */
     boolean mayStop(MetadataImage image, BrokerRef broker) {
         if (leadsWhatAnotherCould(image, broker.nodeId())) {
             handedOver.remove(broker);
@@ -61,7 +61,7 @@ final class ShutdownWatch {
         Long since = handedOver.putIfAbsent(broker, image.index());
         long index = since == null ? image.index() : since;
         return image.brokers().values().stream()
-                .filter(b -> !b.fenced())
+                .filter(b -> !b.fenced() && !b.isStalled())
                 .allMatch(b -> applied.getOrDefault(ref(b), 0L) >= index);
     }
 
@@ -79,7 +79,7 @@ final class ShutdownWatch {
     /** Also one that is not in sync yet: it may catch up while there is time. */
     private static boolean anotherCould(MetadataImage image, PartitionImage p, int node) {
         for (int other : p.replicas()) {
-            if (other != node && image.isEligible(other)) {
+            if (other != node && image.isWorking(other)) {
                 return true;
             }
         }

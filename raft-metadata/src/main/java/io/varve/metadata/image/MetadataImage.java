@@ -164,6 +164,11 @@ public record MetadataImage(
         return broker(brokerId).map(BrokerImage::eligible).orElse(false);
     }
 
+    /** Whether this node is eligible and is not marked as stalled (P66). */
+    public boolean isWorking(int brokerId) {
+        return broker(brokerId).filter(b -> b.eligible() && !b.isStalled()).isPresent();
+    }
+
     /** This image with another position: a command that changed nothing still moves it. */
     public MetadataImage at(long nextIndex, long nextTerm) {
         return new MetadataImage(nextIndex, nextTerm, featureLevel, controller, brokers, topics, answered, policies);

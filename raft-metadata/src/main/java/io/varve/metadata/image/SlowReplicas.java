@@ -16,7 +16,8 @@ public final class SlowReplicas {
 
     /** Returns whether the replica is out of the ISR on purpose. */
     public static boolean isExcluded(MetadataImage image, PartitionImage partition, int node) {
-        return isDispensable(image, partition, node) && canSpareSlowReplicas(image, partition);
+        return isDispensable(image, partition, node)
+                && (!image.isWorking(node) || canSpareSlowReplicas(image, partition));
     }
 
     /** Returns whether a slow replica is out of an ISR that keeps its minimum without it. Nothing should wait for it, as it may never join. */
@@ -46,6 +47,7 @@ public final class SlowReplicas {
                 && image.topics().all().stream()
                         .flatMap(topic -> topic.partitions().stream())
                         .filter(p -> p.isr().contains(node) && p.isr().size() == p.effectiveMinIsr())
-                        .anyMatch(p -> p.outOfSync().stream().anyMatch(other -> isSlow(image, other)));
+                        .flatMap(p -> p.outOfSync().stream())
+                        .anyMatch(other -> isSlow(image, other) && image.isWorking(other));
     }
 }

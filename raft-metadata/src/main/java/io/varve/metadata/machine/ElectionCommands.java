@@ -89,6 +89,13 @@ final class ElectionCommands {
                     one,
                     "node " + first + " is not in sync; the ISR is " + p.isr());
         }
+        if (!draft.image().isWorking(first)) { // P66
+            return refuse(
+                    ErrorReason.ERROR_REASON_ELIGIBLE_LEADERS_NOT_AVAILABLE,
+                    draft,
+                    one,
+                    "node " + first + " is stalled; choose another node, or wait until it has recovered");
+        }
         draft.emit(one.topicId(), p.next(p.inSync(), new Leadership(first, p.leaderEpoch() + 1, stays)));
         return Optional.empty();
     }

@@ -108,6 +108,7 @@ public final class MetadataMachine {
                 ? SecurityCommands.execute(draft, command.principal(), security)
                 : execute(draft, command.body(), command.nowMillis());
         MoveCommands.settle(draft); // P43
+        StalledLeaders.replace(draft); // P66
         var violation = ImageInvariants.violation(draft);
         if (violation.isPresent()) {
             throw new IllegalStateException(violation.get());

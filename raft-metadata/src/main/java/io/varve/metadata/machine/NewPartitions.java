@@ -110,7 +110,10 @@ final class NewPartitions {
             var directories = replicas.stream()
                     .map(n -> draft.image().broker(n).orElseThrow().identity().directoryId())
                     .toList();
-            var isr = replicas.stream().filter(draft.image()::isEligible).toList();
+            var isr = replicas.stream().filter(draft.image()::isWorking).toList();
+            if (isr.isEmpty()) { // P66: only stalled nodes can lead.
+                isr = replicas.stream().filter(draft.image()::isEligible).toList();
+            }
             draft.emit(
                     topic.id(),
                     new PartitionImage(

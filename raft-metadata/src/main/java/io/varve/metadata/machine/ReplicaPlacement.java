@@ -30,7 +30,7 @@ final class ReplicaPlacement {
     ReplicaPlacement(MetadataImage image, long seed) {
         var all = image.brokers().values();
         var staying = all.stream().filter(b -> b.duty() != Duty.LEAVE).toList();
-        var able = staying.stream().filter(BrokerImage::eligible).toList();
+        var able = staying.stream().filter(b -> image.isWorking(b.id())).toList();
         var leading =
                 able.isEmpty() ? all.stream().filter(BrokerImage::eligible).toList() : able;
         this.ring = interleaved(leading);

@@ -36,6 +36,19 @@ class HandOverTest extends ControllerOverLog {
     }
 
     @Test
+    void shouldLetNodeStopWithoutWaitingForAStalledNode() {
+        world.create("t", List.of(2, 3, 4), Map.of());
+        world.create("pair", List.of(2, 3), Map.of("min.insync.replicas", "1"));
+        world.stall(3);
+        image = world.image();
+        lead(1);
+        mayStop(2);
+        applyAll();
+        List.of(1, 4).forEach(this::heartbeat);
+        assertThat(mayStop(2)).isTrue();
+    }
+
+    @Test
     void shouldLetSoleReplicaStopWithoutSuccessor() {
         world.create("t", 1, 1, Map.of());
         image = world.image();

@@ -25,6 +25,7 @@ import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.MetadataRecord.FeatureRecord;
 import io.varve.metadata.image.PartitionImage;
 import io.varve.metadata.image.ReplicaId;
+import io.varve.metadata.image.Slowness;
 import io.varve.proto.v1.ErrorReason;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -130,6 +131,12 @@ public final class World {
     public CommandResult fence(int... ids) {
         return apply(new FenceBrokers(
                 java.util.Arrays.stream(ids).mapToObj(this::ref).toList(), "silent"));
+    }
+
+    /** Marks the node's disk as stalled, at the feature level that this needs. */
+    public void stall(int id) {
+        var mark = Slowness.ofStall(Slowness.Cause.DISK, "disk", 2_000_000_000L);
+        atLevel(FeatureRange.STALLS).apply(new CommandBody.SetSlowness(ref(id), Optional.of(mark)));
     }
 
     /** As if everybody had been upgraded, and a command had said so. */
