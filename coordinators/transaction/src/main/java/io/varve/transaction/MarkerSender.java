@@ -114,7 +114,7 @@ final class MarkerSender {
             if (leader == null || attempt.delivery.isCancelled) {
                 finish(attempt);
             } else if (leader.node() == 0) {
-                retry(attempt, "the partition has no leader");
+                retry(attempt, leader, "the partition has no leader");
             } else {
                 inFlight.put(attempt, leader);
                 Destination to = new Destination(leader.node(), attempt.backoffMillis == 0 ? null : attempt.partition);
@@ -164,13 +164,14 @@ final class MarkerSender {
     }
 
     private void answered(Attempt attempt, @Nullable String problem) {
-        if (inFlight.remove(attempt) == null) {
+        MarkerPort.Leader tried = inFlight.remove(attempt);
+        if (tried == null) {
             return; // T12: only the response to the latest attempt counts.
         }
         if (problem == null) {
             finish(attempt);
         } else {
-            retry(attempt, problem);
+            retry(attempt, tried, problem);
         }
     }
 
@@ -185,12 +186,18 @@ final class MarkerSender {
         }
     }
 
-    private void retry(Attempt failed, String problem) {
+    private void retry(Attempt failed, MarkerPort.Leader tried, String problem) {
         if (!failed.delivery.isCancelled) {
             failed.delivery.pending.put(failed.partition, problem);
-            long backoffMillis = Math.min(BACKOFF_MAX_MILLIS, Math.max(BACKOFF_MIN_MILLIS, 2 * failed.backoffMillis));
+            long doubledMillis = tried.equals(port.leader(failed.partition)) ? 2 * failed.backoffMillis : 0;
+            long backoffMillis = Math.min(BACKOFF_MAX_MILLIS, Math.max(BACKOFF_MIN_MILLIS, doubledMillis));
             Attempt next = new Attempt(failed.delivery, failed.partition, backoffMillis);
-            loop.schedule(TimeUnit.MILLISECONDS.toNanos(backoffMillis), () -> due.add(next));
+            inFlight.put(next, tried); // The leader check also ends a backoff.
+            loop.schedule(TimeUnit.MILLISECONDS.toNanos(backoffMillis), () -> {
+                if (inFlight.remove(next) != null) {
+                    due.add(next);
+                }
+            });
         }
     }
 
