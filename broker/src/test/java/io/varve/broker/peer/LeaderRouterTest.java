@@ -44,6 +44,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -272,5 +273,15 @@ class LeaderRouterTest {
                 CompletableFuture.failedFuture(new PeerCalls.Unreachable("it did not answer", new TimeoutException()));
 
         assertThat(error(start.apply(node)).getOutcome()).isEqualTo(outcome);
+    }
+
+    @Test
+    void shouldEndAChangeAtAReplacedLeaderThatIsStalled() {
+        LeaderRouter router = node.broker.data().router();
+        var call = router.toShard(GroupSettings.TOPIC, 0)
+                .whileLeading(new CompletableFuture<>(), LeaderRouter.Effect.CHANGE);
+        data.image.stalled(2).leader(GroupSettings.TOPIC.name(), 1);
+        router.imageChanged();
+        assertThat(call).isCompletedExceptionally();
     }
 }

@@ -182,11 +182,11 @@ final class TieringFeature implements Feature {
         return identify(null);
     }
 
-    /** Gives a new store an id, and completes with the id once every unfenced node has read it. It fails with a {@link BrokerException}. */
+    /** Gives a new store an id, and completes with the id once every node that is neither fenced nor stalled has read it. It fails with a {@link BrokerException}. */
     CompletableFuture<UUID> checkStore() {
         return identify(Uuids.random()).thenCompose(id -> {
             CompletableFuture<?>[] others = node.image().brokers().values().stream()
-                    .filter(broker -> !broker.fenced() && broker.id() != node.nodeId())
+                    .filter(broker -> !broker.fenced() && !broker.isStalled() && broker.id() != node.nodeId())
                     .map(BrokerImage::id)
                     .map(other -> requireStore(other, id))
                     .toArray(CompletableFuture<?>[]::new);

@@ -107,8 +107,9 @@ public final class LinkCheck {
         for (BrokerImage node : local.brokers().values()) {
             nodes.computeIfAbsent(
                     node.id(),
-                    id -> node.fenced()
-                            ? CompletableFuture.failedFuture(new PeerCalls.Unreachable("it is fenced", null))
+                    id -> node.fenced() || node.isStalled()
+                            ? CompletableFuture.failedFuture(
+                                    new PeerCalls.Unreachable(node.fenced() ? "it is fenced" : "it is stalled", null))
                             : peers.call(id, request, ProbeMirrorSourceResponse.class, PEER_TIMEOUT));
         }
         return nodes;

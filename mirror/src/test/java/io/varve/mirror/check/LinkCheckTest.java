@@ -151,6 +151,12 @@ class LinkCheckTest {
     }
 
     @Test
+    void shouldNotWaitForAStalledNode() throws Exception {
+        image.stalled(2);
+        assertThat(only(check().getWarningsList(), "NODE_NOT_CHECKED")).contains("node 2", "it is stalled");
+    }
+
+    @Test
     void shouldRecognizeItsOwnClusterByATopicId() throws Exception {
         image.topic("orders");
         UUID id = TestImage.topicId("orders");
