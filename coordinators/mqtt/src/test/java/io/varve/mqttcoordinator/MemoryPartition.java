@@ -31,6 +31,9 @@ final class MemoryPartition implements CoordinatorLog {
 
     /** With faults, an append may fail, whether it is in the log or not. */
     CompletableFuture<Long> write(int inEpoch, ByteBuffer batch) {
+        if (inEpoch != epoch && cluster.staleNode >= 0) {
+            return new CompletableFuture<>();
+        }
         if (inEpoch != epoch || cluster.fault()) {
             return CompletableFuture.failedFuture(new IllegalStateException("the append was refused"));
         }

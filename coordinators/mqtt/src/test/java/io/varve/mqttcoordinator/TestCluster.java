@@ -79,6 +79,9 @@ final class TestCluster {
         throw new AssertionError(doing, cause);
     };
 
+    /** This node's disk hangs: it keeps running, but applies no metadata and completes no write. */
+    int staleNode = -1;
+
     private final MqttLimits limits;
     private final MqttObserver observer = new MqttObserver() {
         @Override
@@ -192,7 +195,9 @@ final class TestCluster {
         });
         publishView();
         for (MemoryPartition shard : moved.stream().filter(shards::contains).toList()) {
-            nodes[from].runtime().onLeadingEnded(shards.indexOf(shard), shard.epoch);
+            if (from != staleNode) {
+                nodes[from].runtime().onLeadingEnded(shards.indexOf(shard), shard.epoch);
+            }
             nodes[to].runtime().onLeading(shards.indexOf(shard), shard.epoch, shard);
         }
     }
@@ -214,7 +219,7 @@ final class TestCluster {
                 Map.of(TOPIC, leaders(data)),
                 upgraded,
                 upgraded ? packetBytes : MqttView.PACKET_BYTES_MIN);
-        Arrays.stream(nodes).forEach(node -> node.viewChanged(view));
+        IntStream.range(0, NODES).filter(node -> node != staleNode).forEach(node -> nodes[node].viewChanged(view));
     }
 
     private static List<MqttView.Leader> leaders(List<MemoryPartition> partitions) {

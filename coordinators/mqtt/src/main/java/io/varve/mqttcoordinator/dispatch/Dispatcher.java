@@ -52,7 +52,9 @@ public final class Dispatcher {
     }
 
     public void changeFilters(PeerProcess origin, FilterChange change) {
-        filters.change(origin, change);
+        if (cores.view().isLedBy(change.getShard(), origin)) { // M13
+            filters.change(origin, change);
+        }
     }
 
     public void read(int shard, ReadMessages request, Responder responder) {
@@ -63,7 +65,7 @@ public final class Dispatcher {
                         != cores.view()
                                 .leader(DataPartition.of(request.getPosition()))
                                 .epoch()
-                || cores.view().shards().isEmpty()) {
+                || !cores.view().isLedBy(shard, responder.origin())) { // M13
             responder.retry("the nodes' metadata differs");
             return;
         }

@@ -54,6 +54,11 @@ public record MqttView(
         return partition.partition() < leaders.size() ? leaders.get(partition.partition()) : Leader.NONE;
     }
 
+    /** M13: a replaced leader with stale metadata still runs its shard, and must not compete with its successor. */
+    public boolean isLedBy(int shard, PeerProcess process) {
+        return leader(shard).nodeId() == process.nodeId();
+    }
+
     /** Returns 0 if the topic does not exist or has no route. */
     public int partitionCount(UUID topicId) {
         return topics.getOrDefault(topicId, List.of()).size();

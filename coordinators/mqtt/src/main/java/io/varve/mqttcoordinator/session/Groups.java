@@ -5,6 +5,7 @@ import static java.util.Objects.requireNonNull;
 
 import io.varve.mqttcoordinator.device.ReasonCodes;
 import io.varve.mqttcoordinator.link.Calls;
+import io.varve.mqttcoordinator.link.MqttView;
 import io.varve.mqttcoordinator.link.Responder;
 import io.varve.proto.coordinator.v1.LoggedMessage;
 import io.varve.proto.coordinator.v1.StoredConnection;
@@ -52,7 +53,10 @@ final class Groups {
         Group group = session == null ? null : session.group;
         Group.Member member = group == null ? null : group.members.get(request.getMember());
         boolean pull = request.getKind() == ShareRequest.Kind.KIND_PULL;
-        if (request.getKind() == ShareRequest.Kind.KIND_JOIN || (pull && member == null)) {
+        MqttView view = shard.cores.view();
+        if (pull && !view.isLedBy(view.shardOf(request.getMember()), responder.origin())) { // M13
+            responder.retry("the nodes' metadata differs");
+        } else if (request.getKind() == ShareRequest.Kind.KIND_JOIN || (pull && member == null)) {
             join(request, responder);
         } else if (session != null && group != null && member != null) {
             Set<Ref> refs = request.getPositionsList().stream()
