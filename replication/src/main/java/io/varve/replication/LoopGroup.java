@@ -72,6 +72,11 @@ public final class LoopGroup implements AutoCloseable {
         loops.forEach(loop -> loop.post(() -> loop.replicas().isolated(isolated)));
     }
 
+    /** Sets whether the node is cut off (P69). Leaders that may have been replaced then fail their appends instead of waiting for followers. */
+    public void cutOff(boolean now) {
+        loops.forEach(loop -> loop.post(() -> loop.replicas().cutOff(now)));
+    }
+
     /** Sets why the node's disk is too full for appends, or null if it has room again. Followers reject appends meanwhile (P36). */
     public void diskFull(@Nullable String why) {
         loops.forEach(loop -> loop.post(() -> loop.replicas().diskFull(why)));

@@ -18,6 +18,7 @@ final class LoopReplicas {
     private final Set<Integer> up = new TreeSet<>();
     private final Map<Integer, Long> lastHeartbeats = new TreeMap<>();
     private boolean isolated;
+    private boolean cutOff;
     private @Nullable String diskFull;
 
     void add(ReplicaShell replica) {
@@ -25,6 +26,9 @@ final class LoopReplicas {
         up.forEach(replica::linkUp);
         if (isolated) {
             replica.isolated(true);
+        }
+        if (cutOff) {
+            replica.cutOff(true);
         }
         if (diskFull != null) {
             replica.diskFull(diskFull);
@@ -58,6 +62,11 @@ final class LoopReplicas {
     void isolated(boolean now) {
         isolated = now;
         each(replica -> replica.isolated(now));
+    }
+
+    void cutOff(boolean now) {
+        cutOff = now;
+        each(replica -> replica.cutOff(now));
     }
 
     void diskFull(@Nullable String why) {

@@ -176,6 +176,11 @@ final class ReplicaShell extends LoopMember {
         touched();
     }
 
+    void cutOff(boolean now) {
+        replica.cutOff(now);
+        touched();
+    }
+
     void configure(ReplicaSettings changed) {
         replica.configure(changed);
         LeaderTier tier = tiers.leader();

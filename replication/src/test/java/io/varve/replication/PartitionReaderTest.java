@@ -43,6 +43,24 @@ class PartitionReaderTest extends PartitionFixture {
     }
 
     @Test
+    void shouldFailTheAppendsThatNeedAFollowerWhileTheNodeIsCutOff() { // P69
+        Partition partition = leadWithTailCache(WINDOW);
+        house.loops.cutOff(true);
+        assertThat(get(append(partition, TestBatches.of(2)))).isInstanceOf(AppendResult.Appended.class);
+        house.loops.cutOff(false);
+        List<Integer> both = List.of(1, 2);
+        get(partition.onMetadata(new PartitionState(1, 2, 2, both, both, List.of(), 1, 0), TestNode.REGISTRY));
+        var held = append(partition, TestBatches.of(1));
+
+        house.loops.cutOff(true);
+
+        assertThat(((AppendResult.Indeterminate) get(held)).reason()).isEqualTo(RejectReason.NOT_LEADER_OR_FOLLOWER);
+        assertThat(get(append(partition, TestBatches.of(1)))).isInstanceOf(AppendResult.Rejected.class);
+        CollectingReader reader = read(partition, 0, MUCH, WINDOW);
+        await().until(() -> reader.nextOffset() == 2);
+    }
+
+    @Test
     void shouldServeCommittedRecordsButNotTheEndIfItMayHaveBeenDeposed() { // I11, I12
         Partition partition = leadWithTailCache(WINDOW);
         get(append(partition, TestBatches.of(2)));

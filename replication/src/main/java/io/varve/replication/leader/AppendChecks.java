@@ -55,6 +55,9 @@ final class AppendChecks {
             return epoch.rejection(
                     RejectReason.INVALID_REQUEST, "a batch in a transaction cannot have an expected end offset");
         }
+        if (epoch.isCutOff()) { // P69
+            return epoch.rejection(RejectReason.NOT_LEADER_OR_FOLLOWER, LedEpoch.CUT_OFF);
+        }
         if (append.acks() != AckLevel.ALL && isolated) { // Another leader may be elected at any moment.
             return epoch.rejection(
                     RejectReason.NOT_LEADER_OR_FOLLOWER, "this node has lost contact with the controller");

@@ -264,6 +264,15 @@ public final class Leader {
         isrChanges.work(nowNanos);
     }
 
+    /** Ends the appends that would otherwise wait for their timeouts (P69). The leadership continues, and so do reads. */
+    public void failAppendsIfCutOff() {
+        if (epoch.isCutOff()) {
+            appender.rejectHeld(RejectReason.NOT_LEADER_OR_FOLLOWER, LedEpoch.CUT_OFF);
+            pendingAppends.failAll(
+                    RejectReason.NOT_LEADER_OR_FOLLOWER, LedEpoch.CUT_OFF + "; the batch may or may not survive");
+        }
+    }
+
     /** Sets whether the node has lost contact with the controller. Appends with acks 0 and 1 then fail; acks=all needs no lease. */
     public void isolated(boolean now) {
         if (now && !epoch.isolated) {

@@ -18,6 +18,8 @@ import java.util.List;
  * <i>Confined to the partition loop.</i>
  */
 final class LedEpoch {
+    static final String CUT_OFF = "this node is cut off from the cluster, so another node may be the leader by now";
+
     final String name;
     final LogId partition;
     final int selfId;
@@ -74,6 +76,14 @@ final class LedEpoch {
     /** See {@link Leader#mayBeDeposed}. */
     boolean mayBeDeposed() {
         return isolated && !isOnlyReplica;
+    }
+
+    /**
+     * Returns whether producers should look for another leader (P69). A leader continues if it needs no follower, or if it has kept the partition
+     * although it is marked as stalled (P66).
+     */
+    boolean isCutOff() {
+        return parts.peers().links().isCutOff() && acks.isrSize() > 1 && !members.isStalled(selfId);
     }
 
     String withPartition(String what) {

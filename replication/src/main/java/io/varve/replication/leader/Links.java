@@ -11,6 +11,8 @@ import java.util.stream.IntStream;
 public final class Links {
     private static final int[] NONE = {};
 
+    private boolean cutOff; // P69
+
     private int[] up = NONE; // node ids; an array is smallest, and thousands of replicas have one
     private boolean isolated;
 
@@ -29,6 +31,14 @@ public final class Links {
 
     boolean isIsolated() {
         return isolated;
+    }
+
+    public void cutOff(boolean now) {
+        cutOff = now;
+    }
+
+    boolean isCutOff() {
+        return cutOff;
     }
 
     boolean isUp(int node) {

@@ -257,6 +257,10 @@ public final class Replica {
         });
     }
 
+    public void cutOff(boolean now) { // P69
+        event(() -> roles.cutOff(now));
+    }
+
     /**
      * Sets why the node's disk is too full for appends, or null if it has room. A follower rejects appends meanwhile. The appends for a
      * leader are rejected before they reach the replica.

@@ -255,6 +255,13 @@ final class Roles {
         damage.stopIfReplaceable(current.metadata, members);
     }
 
+    void cutOff(boolean now) {
+        links().cutOff(now);
+        if (current.leader != null) {
+            current.leader.failAppendsIfCutOff();
+        }
+    }
+
     boolean hasOtherCopy() {
         return damage.hasOtherCopy(current.metadata, members);
     }
