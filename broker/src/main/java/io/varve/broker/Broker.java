@@ -23,6 +23,7 @@ import io.varve.broker.security.Authentication;
 import io.varve.broker.security.Caller;
 import io.varve.broker.transaction.TransactionOperations;
 import io.varve.metadata.image.MetadataImage;
+import io.varve.metadata.progress.ProgressView;
 import io.varve.metadata.runtime.TaskWatch;
 import java.util.function.Supplier;
 
@@ -97,7 +98,7 @@ public record Broker(
                 offsetsTopic::ready,
                 groups::requireNoConsumerGroup);
         var queueAdmin = new QueueAdmin(context, queues.states(), queues.cores(), admin, groups, data);
-        var watchers = new MetadataWatchers(context.image(), admin.metadata(), tasks);
+        var watchers = new MetadataWatchers(context.image(), () -> data.progress().isCutOff(), admin.metadata(), tasks);
         var mirrors = new MirrorAdmin(access);
         return new Broker(
                 context.node(),
@@ -114,6 +115,12 @@ public record Broker(
                         mirrors,
                         new BackupAdmin(access)),
                 new Diagnostics(context, groups, transactions, queueAdmin, mqtt, mirrors, access, data.queries()));
+    }
+
+    /** The node calls this when its contact with the cluster changes (P69). It never blocks. */
+    public void progressChanged(ProgressView view) {
+        data.router().progressChanged(view);
+        watchers.sendClientsAway();
     }
 
     /** The node calls this for every new image, on any thread. It never blocks. */

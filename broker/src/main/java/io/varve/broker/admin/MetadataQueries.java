@@ -80,7 +80,7 @@ public final class MetadataQueries {
                             .setHost(endpoint.host())
                             .setPort(endpoint.port())
                             .setRack(broker.rack())
-                            .setFenced(broker.fenced())));
+                            .setFenced(broker.fenced() || broker.isStalled())));
         }
         if (allTopics) {
             visibleTopics(caller, image).forEach(topic -> metadata.addTopics(topic(topic)));

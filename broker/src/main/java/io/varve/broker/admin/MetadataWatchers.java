@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.broker.admin;
 
+import io.varve.broker.error.BrokerException;
 import io.varve.broker.security.Caller;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.runtime.SteadyTimer;
 import io.varve.metadata.runtime.TaskWatch;
 import io.varve.proto.v1.ClusterMetadata;
+import io.varve.proto.v1.ErrorReason;
 import io.varve.proto.v1.WatchMetadataRequest;
 import io.varve.proto.v1.WatchMetadataResponse;
 import java.time.Duration;
@@ -14,6 +16,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -34,7 +37,11 @@ public final class MetadataWatchers implements AutoCloseable {
     /** The retry interval of a heartbeat while the client is not ready. */
     private static final long HEARTBEAT_RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
+    /** A cut-off node serves a new watch for this long, because the client may reach no other node. */
+    private static final Duration CUT_OFF_WATCH = Duration.ofSeconds(2);
+
     private final Supplier<MetadataImage> image;
+    private final BooleanSupplier isCutOff;
     private final MetadataQueries metadata;
     private final Set<Watch> watches = ConcurrentHashMap.newKeySet();
     private final AtomicBoolean roundPlanned = new AtomicBoolean();
@@ -56,11 +63,13 @@ public final class MetadataWatchers implements AutoCloseable {
         /** Sends one response. It is called only after {@link #isReady} has returned true. */
         void send(WatchMetadataResponse response);
 
-        /** Ends the watch after {@link #send} has thrown. */
+        /** Ends the watch after {@link #send} has thrown, or because the node is cut off. */
         void fail(RuntimeException cause);
     }
 
-    public MetadataWatchers(Supplier<MetadataImage> image, MetadataQueries metadata, TaskWatch tasks) {
+    public MetadataWatchers(
+            Supplier<MetadataImage> image, BooleanSupplier isCutOff, MetadataQueries metadata, TaskWatch tasks) {
+        this.isCutOff = isCutOff;
         this.image = image;
         this.metadata = metadata;
         this.thread = new SteadyTimer("metadata-watch", tasks);
@@ -83,10 +92,18 @@ public final class MetadataWatchers implements AutoCloseable {
         Watch watch = new Watch(caller, request, sink);
         watches.add(watch);
         watch.resume();
+        if (isCutOff.getAsBoolean()) {
+            execute(CUT_OFF_WATCH, watch::endIfCutOff);
+        }
         if (request.getSignOfLifeMs() > 0) {
             watch.scheduleHeartbeat(watch.heartbeatNanos);
         }
         return watch;
+    }
+
+    /** Ends the watches if the node is cut off, so that their clients follow another node's metadata (P69). It never blocks. */
+    public void sendClientsAway() {
+        execute(Duration.ZERO, () -> watches.forEach(Watch::endIfCutOff));
     }
 
     /** Ends every watch. The clients continue on another node. */
@@ -131,6 +148,15 @@ public final class MetadataWatchers implements AutoCloseable {
             watches.remove(this);
         }
 
+        private void endIfCutOff() {
+            if (isCutOff.getAsBoolean() && watches.remove(this)) {
+                sink.fail(new BrokerException(
+                        ErrorReason.ERROR_REASON_NETWORK_EXCEPTION,
+                        "this node is cut off from the cluster, so its metadata may be stale",
+                        "watch the metadata on another node"));
+            }
+        }
+
         /** A broken watch ends alone, and its client starts a new one. */
         private void guarded(Runnable send) {
             try {
@@ -142,7 +168,7 @@ public final class MetadataWatchers implements AutoCloseable {
         }
 
         private void sendChange() {
-            if (!sink.isReady()) {
+            if (!watches.contains(this) || !sink.isReady()) {
                 return;
             }
             ClusterMetadata now = metadata.describe(caller, request.getTopicsList(), request.getAllTopics());

@@ -4,6 +4,7 @@ package io.varve.broker.data;
 import io.varve.broker.peer.LeaderRouter;
 import io.varve.broker.security.Caller;
 import io.varve.broker.transaction.WriteAdmissions;
+import io.varve.metadata.progress.ProgressView;
 import java.util.List;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -90,6 +91,11 @@ public final class DataPlane {
 
     public LeaderRouter router() {
         return router;
+    }
+
+    /** Returns this node's contact with the cluster, which decides whether listeners send clients away (P69). */
+    public ProgressView progress() {
+        return router.progress();
     }
 
     public PartitionWriter writer() {

@@ -90,7 +90,10 @@ final class ReadRoute {
     }
 
     private boolean isCandidate(BrokerImage node) {
-        return node.rack().equals(rack) && node.eligible() && node.features().max() >= FeatureRange.FOLLOWER_READS;
+        return node.rack().equals(rack)
+                && node.eligible()
+                && !node.isStalled()
+                && node.features().max() >= FeatureRange.FOLLOWER_READS;
     }
 
     static Error toFollower(String partitionName, int follower) {

@@ -9,6 +9,9 @@ public interface ClientListener extends AutoCloseable {
     /** Returns the port that the listener is bound to. */
     int port();
 
+    /** Ends the connections whose clients should use another node, because this one has become cut off (P69). It must not block. */
+    default void sendClientsAway() {}
+
     /** Stops accepting connections. Requests in flight continue. */
     void drain();
 

@@ -7,6 +7,7 @@ import io.varve.coordinator.CoordinatorTopic;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.PartitionImage;
 import io.varve.metadata.image.TopicImage;
+import io.varve.metadata.progress.ProgressView;
 import io.varve.proto.ErrorReasons;
 import io.varve.proto.v1.Error;
 import io.varve.proto.v1.ErrorReason;
@@ -54,6 +55,7 @@ public final class LeaderRouter {
     private final Supplier<MetadataImage> image;
     private final Set<Watch> watches = ConcurrentHashMap.newKeySet();
     private final Route here = new Route(0, List.of(), false);
+    private volatile ProgressView progress = ProgressView.HEALTHY; // volatile: set by the progress monitor
 
     /** @param image returns the newest metadata of this node */
     public LeaderRouter(PeerCalls peers, Supplier<MetadataImage> image) {
@@ -172,6 +174,20 @@ public final class LeaderRouter {
         watches.forEach(this::check);
     }
 
+    /** The node calls this when its contact with the cluster changes. */
+    public void progressChanged(ProgressView view) {
+        progress = view;
+        watches.forEach(this::check);
+    }
+
+    public ProgressView progress() {
+        return progress;
+    }
+
+    private boolean reachesPeers() {
+        return progress.contact() != ProgressView.Contact.NO_PEER;
+    }
+
     private void check(Watch watch) {
         if (!watch.holds().test(image.get()) && watches.remove(watch)) {
             watch.onChange().run();
@@ -213,18 +229,21 @@ public final class LeaderRouter {
         /** Sends a request over a route that is not local. The future completes on any thread, and fails with a {@link BrokerException}. */
         public <R extends Message> CompletableFuture<R> forward(
                 Message request, Class<R> responseType, Duration timeout, Effect effect) {
+            if (!reachesPeers()) {
+                return CompletableFuture.failedFuture(cutOff(Outcome.OUTCOME_NOT_APPLIED));
+            }
             return whileLeading(peers.forward(node, request, responseType, timeout, effect.ifLost()), effect);
         }
 
         /**
          * Returns the call, and fails it with a retriable error as soon as the node has lost all partitions of this route. A change waits as long as
-         * the node is neither fenced nor slow.
+         * the node is neither fenced nor slow. Every call fails when this node reaches no peer (P69).
          */
         public <R> CompletableFuture<R> whileLeading(CompletableFuture<R> call, Effect effect) {
             during(
                     call,
-                    now -> leadsAny(now) || (effect == Effect.CHANGE && isHealthy(now)),
-                    () -> call.completeExceptionally(replaced(effect)));
+                    now -> reachesPeers() && (leadsAny(now) || (effect == Effect.CHANGE && isHealthy(now))),
+                    () -> call.completeExceptionally(reachesPeers() ? replaced(effect) : cutOff(effect.ifLost())));
             return call;
         }
 
@@ -244,12 +263,23 @@ public final class LeaderRouter {
             return now.partition(one.topicId(), one.partition()).map(PartitionImage::leader);
         }
 
+        private ErrorReason reason() {
+            return isShard ? ErrorReason.ERROR_REASON_NOT_COORDINATOR : ErrorReason.ERROR_REASON_NOT_LEADER_OR_FOLLOWER;
+        }
+
+        private BrokerException cutOff(Outcome outcome) {
+            return new BrokerException(ErrorReasons.error(
+                    reason(),
+                    "node " + peers.self() + " is cut off from the cluster, and cannot reach node " + node,
+                    "use another node",
+                    outcome,
+                    Map.of()));
+        }
+
         private BrokerException replaced(Effect effect) {
             int successor = leader(image.get(), partitions.get(0)).orElse(0);
             return new BrokerException(ErrorReasons.error(
-                    isShard
-                            ? ErrorReason.ERROR_REASON_NOT_COORDINATOR
-                            : ErrorReason.ERROR_REASON_NOT_LEADER_OR_FOLLOWER,
+                    reason(),
                     "node " + node + " was replaced as the leader before it answered",
                     "try again",
                     effect.ifLost(),

@@ -104,7 +104,8 @@ public final class ClusterNode implements AutoCloseable {
         sequence.addAll(List.of(new StatusStep(base, push, health), quorum, metadata, controller, broker, push));
         sequence.addAll(features.all);
         var latency = new LatencyStep(base, push, tasks);
-        sequence.addAll(List.of(partitions, upkeep, scrub, latency, new ProgressStep(base, push, latency, health)));
+        var progress = new ProgressStep(base, push, latency, health, listeners::progressChanged);
+        sequence.addAll(List.of(partitions, upkeep, scrub, latency, progress));
         sequence.addAll(List.of(access, services, listeners));
         sequence.add(new ConsoleStep(config.network(), http, services, access, calls));
         this.steps = new StepSequence(

@@ -6,6 +6,7 @@ import io.varve.broker.listener.CallObserver;
 import io.varve.broker.listener.ClientListener;
 import io.varve.grpc.GrpcListener;
 import io.varve.kafka.KafkaListener;
+import io.varve.metadata.progress.ProgressView;
 import io.varve.mqtt.MqttListener;
 import io.varve.node.config.HostPort;
 import io.varve.node.config.ListenerConfig;
@@ -44,6 +45,8 @@ final class ListenersStep implements NodeStep {
     private final ConnectionLimit limit;
     private final List<ConnectionLimit> listenerLimits = new CopyOnWriteArrayList<>();
     private final Map<ListenerConfig, ClientListener> listeners = new LinkedHashMap<>();
+    private ProgressView progress = ProgressView.HEALTHY; // guarded by this
+    private boolean isStarted; // guarded by this
 
     ListenersStep(CoreSteps base, AddressesStep addresses, ServicesStep services, CallObserver observer) {
         this.observer = observer;
@@ -117,8 +120,25 @@ final class ListenersStep implements NodeStep {
                         failure.getMessage()); // taken since it was looked at
             }
         }
+        started();
         tellTheOwner();
         warnOfOpenPorts();
+    }
+
+    private synchronized void started() {
+        isStarted = true;
+        progressChanged(progress);
+    }
+
+    /** Sends clients away if the node has become cut off (P69). The progress monitor may call this before the listeners have started. */
+    synchronized void progressChanged(ProgressView view) {
+        progress = view;
+        if (isStarted) {
+            services.broker().progressChanged(view);
+            if (view.isCutOff()) {
+                listeners.values().forEach(ClientListener::sendClientsAway);
+            }
+        }
     }
 
     private ConnectionLimit limitOf(ListenerConfig listener) {

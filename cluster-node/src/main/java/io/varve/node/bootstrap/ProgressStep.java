@@ -15,6 +15,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** Starts the exchange of progress reports, by which the voters find a stalled node and a node finds that it is cut off (P64 to P69). */
@@ -23,14 +24,18 @@ final class ProgressStep implements NodeStep, ProgressLoop.Host {
     private final PushStep push;
     private final LatencyStep latency;
     private final NodeHealth health;
+    private final Consumer<ProgressView> onContact;
     private @Nullable GrpcProgress peers;
     private @Nullable ProgressLoop loop;
 
-    ProgressStep(CoreSteps base, PushStep push, LatencyStep latency, NodeHealth health) {
+    /** @param onContact receives the view when the node's contact with the cluster changes, and must not block */
+    ProgressStep(
+            CoreSteps base, PushStep push, LatencyStep latency, NodeHealth health, Consumer<ProgressView> onContact) {
         this.base = base;
         this.push = push;
         this.latency = latency;
         this.health = health;
+        this.onContact = onContact;
     }
 
     @Override
@@ -90,6 +95,11 @@ final class ProgressStep implements NodeStep, ProgressLoop.Host {
 
     @Override
     public void changed(ProgressView view) {
+        ProgressView before = health.progress();
+        if (view.contact() != before.contact() || view.superseded() != before.superseded()) {
+            base.threads().loops().cutOff(view.isCutOff());
+            onContact.accept(view);
+        }
         health.progressChanged(view);
     }
 

@@ -11,6 +11,8 @@ import java.util.OptionalLong;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Why the node is not ready, or not healthy, by component. Ready means that nothing is wrong: the public listeners take
@@ -18,6 +20,8 @@ import java.util.function.Supplier;
  */
 public final class NodeHealth {
 
+    private static final Logger LOG = LoggerFactory.getLogger(NodeHealth.class);
+    private static final String CONTACT = "contact";
     private static final String NO_QUORUM = "QUORUM_UNAVAILABLE";
 
     private final Map<String, Problem> problems = new ConcurrentSkipListMap<>();
@@ -96,8 +100,24 @@ public final class NodeHealth {
                 : Optional.of(Duration.ofNanos(System.nanoTime() - nanos.getAsLong()));
     }
 
+    /** A cut-off node is not ready (P69). It stays alive, because a restart repairs neither a network nor a disk. */
     public void progressChanged(ProgressView view) {
+        boolean wasCutOff = progress.isCutOff();
         progress = view;
+        if (view.isCutOff()) {
+            String why = view.contact() == ProgressView.Contact.NO_PEER
+                    ? "it reaches no other node"
+                    : "the cluster has fenced it or marked it as stalled";
+            String message = "this node sends its clients to other nodes, because " + why
+                    + "; run `varve cluster health` to find the fault";
+            report(CONTACT, "CUT_OFF", message);
+            if (!wasCutOff) {
+                LOG.warn("{}", message);
+            }
+        } else if (wasCutOff) {
+            clear(CONTACT);
+            LOG.info("this node is no longer cut off, and serves clients again");
+        }
     }
 
     /** Returns the node's stalled parts, and whether it is cut off. */

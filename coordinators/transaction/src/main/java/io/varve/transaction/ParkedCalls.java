@@ -45,6 +45,10 @@ final class ParkedCalls {
         }
     }
 
+    void wakeAll() {
+        List.copyOf(byId.keySet()).forEach(this::wake);
+    }
+
     private void scheduleSweep() {
         if (isSweepScheduled || byId.isEmpty()) {
             return;

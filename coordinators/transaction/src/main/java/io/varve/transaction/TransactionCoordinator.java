@@ -79,10 +79,14 @@ public final class TransactionCoordinator implements AutoCloseable {
                 memory,
                 loops,
                 this::endOfTurn,
-                isolation -> {},
+                isolation -> onIsolated(),
                 onFailure);
         this.markers = new MarkerSender(runtime.loop(), cluster);
         this.parked = new ParkedCalls(runtime.loop());
+    }
+
+    private void onIsolated() {
+        parked.wakeAll(); // P69: the retries are refused, so their clients look for another coordinator.
     }
 
     private TransactionMachine newMachine(int shard, Timers timers) {

@@ -39,6 +39,11 @@ public final class FrameServer implements AutoCloseable {
         server.drain();
     }
 
+    /** Closes the open connections without blocking, and keeps accepting new ones. */
+    public void closeConnections() {
+        server.closeConnections();
+    }
+
     @Override
     public void close() {
         server.close();

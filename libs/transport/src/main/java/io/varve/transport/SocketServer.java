@@ -120,6 +120,13 @@ public final class SocketServer implements AutoCloseable {
         return connections;
     }
 
+    /** Closes each open connection without blocking. Closing the group would also close all later ones. */
+    public void closeConnections() {
+        for (Channel connection : connections) {
+            var unused = connection.close();
+        }
+    }
+
     /** Takes no new connections. */
     public void drain() {
         socket.close().awaitUninterruptibly();

@@ -62,6 +62,7 @@ import io.varve.kafka.transactions.WriteTxnMarkers;
 import io.varve.kafka.wire.ApiVersions;
 import io.varve.kafka.wire.Apis;
 import io.varve.kafka.wire.KafkaConnection;
+import io.varve.kafka.wire.RefusedPartitions;
 import io.varve.transport.EventLoops;
 import io.varve.transport.FrameLimits;
 import io.varve.transport.FrameServer;
@@ -80,8 +81,10 @@ public final class KafkaListener implements ClientListener {
 
     private final FrameServer server;
     private final ShareSessions sessions;
+    private final Broker broker;
 
-    private KafkaListener(FrameServer server, ShareSessions sessions) {
+    private KafkaListener(FrameServer server, ShareSessions sessions, Broker broker) {
+        this.broker = broker;
         this.server = server;
         this.sessions = sessions;
     }
@@ -100,6 +103,7 @@ public final class KafkaListener implements ClientListener {
             CallObserver traffic)
             throws IOException {
         ShareSessions sessions = new ShareSessions(broker.queues());
+        RefusedPartitions refused = new RefusedPartitions(broker.image(), System::nanoTime);
         Apis apis = apis(broker, policy.name(), sessions);
         int frameBytesMax = (int)
                 Math.min(Integer.MAX_VALUE, Math.max(FRAME_BYTES_MIN, (long) maxBatchBytes * BATCHES_PER_REQUEST));
@@ -115,9 +119,9 @@ public final class KafkaListener implements ClientListener {
                         Math.max(frameBytesMax, produceBytesMax),
                         Math.max(PARTIAL_BYTES_MAX, frameBytesMax),
                         FRAME_TIMEOUT),
-                connection ->
-                        new KafkaConnection(connection, apis, policy, broker.authentication(), broker.data(), traffic));
-        return new KafkaListener(server, sessions);
+                connection -> new KafkaConnection(
+                        connection, apis, policy, broker.authentication(), broker.data(), refused, traffic));
+        return new KafkaListener(server, sessions, broker);
     }
 
     /** Every key that works in all of its versions; `docs/kafka.md` tells people. */
@@ -215,6 +219,17 @@ public final class KafkaListener implements ClientListener {
     @Override
     public int port() {
         return server.port();
+    }
+
+    /**
+     * Responses are ordered, so one request that waits for a rebalance, a peer or the disk would hold up the refusals behind it. With current
+     * metadata, the changes of leadership end such requests instead.
+     */
+    @Override
+    public void sendClientsAway() {
+        if (broker.data().progress().superseded()) {
+            server.closeConnections();
+        }
     }
 
     @Override

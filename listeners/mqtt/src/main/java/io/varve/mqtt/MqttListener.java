@@ -56,11 +56,19 @@ public final class MqttListener implements ClientListener {
         server.drain();
     }
 
+    @Override
+    public void sendClientsAway() {
+        disconnect(DeviceRefusal.cutOff());
+    }
+
+    private void disconnect(DeviceRefusal why) {
+        server.connections().forEach(channel -> channel.pipeline().fireUserEventTriggered(why));
+    }
+
     /** Disconnects the clients, and waits until their sessions have recorded that. */
     @Override
     public void awaitIdle(long nanos) throws InterruptedException {
-        DeviceRefusal shutdown = new DeviceRefusal(DeviceRefusal.SHUTTING_DOWN, "the node is shutting down");
-        server.connections().forEach(channel -> channel.pipeline().fireUserEventTriggered(shutdown));
+        disconnect(new DeviceRefusal(DeviceRefusal.SHUTTING_DOWN, "the node is shutting down"));
         server.connections().newCloseFuture().await(nanos, TimeUnit.NANOSECONDS);
     }
 

@@ -13,6 +13,7 @@ import io.varve.broker.listener.ListenerPolicy;
 import io.varve.broker.mqtt.device.DeviceLimits;
 import io.varve.broker.mqtt.device.DeviceObserver;
 import io.varve.metadata.access.ClientPrincipal;
+import io.varve.metadata.progress.ProgressView;
 import io.varve.mqttcoordinator.device.FromDevice;
 import io.varve.proto.v1.MqttMessage;
 import io.varve.transport.ConnectionLimit;
@@ -145,6 +146,24 @@ class MqttListenerTest {
         assertThat(node.data.readBudget().usedBytes()).isLessThan(1_000_000);
         send(healthy, "32['a' 0001]");
         expect(healthy, "40[0001]");
+    }
+
+    @Test
+    void shouldDisconnectAndRefuseClientsWhileTheNodeIsCutOff() throws Exception { // P69
+        listen(false, false);
+        Socket client = open();
+        send(client, CONNECT_5);
+        assertThat(Packets.reason(client.getInputStream().readNBytes(16))).isZero();
+
+        node.data.cutOff(ProgressView.Contact.NO_PEER);
+        listener.sendClientsAway();
+
+        assertThat(Packets.reason(client.getInputStream().readAllBytes())).isEqualTo(0x89);
+        Socket next = open();
+        send(next, CONNECT_5);
+        assertThat(Packets.reason(next.getInputStream().readAllBytes())).isEqualTo(0x88);
+        node.data.router.progressChanged(ProgressView.HEALTHY);
+        connect();
     }
 
     @Test

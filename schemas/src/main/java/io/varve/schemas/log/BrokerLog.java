@@ -57,6 +57,10 @@ public record BrokerLog(DataPlane data, Controller controller, Supplier<Completa
 
     @Override
     public CompletableFuture<Void> confirmMetadata() {
+        if (data.progress().isCutOff()) { // P69
+            return CompletableFuture.failedFuture(
+                    new BrokerException(ErrorReason.ERROR_REASON_QUORUM_UNAVAILABLE, "it is cut off from the cluster"));
+        }
         MetadataImage image = data.router().image();
         if (SchemaTopic.find(image) == null && image.featureLevel() >= FeatureRange.SCHEMAS) {
             // Another node may just have created the topic. A validation writes nothing, and completes when this node

@@ -150,6 +150,12 @@ public final class RestListener implements ClientListener {
         return server.port();
     }
 
+    /** A load balancer keeps an open connection on its node even when that node is no longer ready. */
+    @Override
+    public void sendClientsAway() {
+        server.closeConnections();
+    }
+
     @Override
     public void drain() {
         server.drain();

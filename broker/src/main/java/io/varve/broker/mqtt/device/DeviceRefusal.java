@@ -29,6 +29,12 @@ public final class DeviceRefusal extends RuntimeException {
         this.reason = reason;
     }
 
+    /** Sends a client to another node (P69). */
+    public static DeviceRefusal cutOff() {
+        return new DeviceRefusal(
+                ReasonCodes.SERVER_UNAVAILABLE, "this node is cut off from the cluster: connect to another node");
+    }
+
     public static DeviceRefusal malformed(String why) {
         return new DeviceRefusal(MALFORMED_PACKET, why);
     }

@@ -45,6 +45,7 @@ public final class Devices {
     final Map<String, Device.Listener> byClientId = new ConcurrentHashMap<>();
     final SystemTopics systemTopics;
     private final DeviceLimits limits;
+    private final DataPlane data;
     private final StateMemory memory;
     private final StateMemory.Account socketsAccount;
     private final Authentication authentication;
@@ -62,6 +63,7 @@ public final class Devices {
             Supplier<MetadataImage> image,
             DeviceObserver observer) {
         this.limits = limits;
+        this.data = data;
         this.memory = memory;
         this.socketsAccount = memory.open(StateShare.MQTT, "connections");
         this.sessions = sessions;
@@ -120,9 +122,10 @@ public final class Devices {
     /**
      * Takes one of the node's connections.
      *
-     * @throws DeviceRefusal if the node has too many, or no memory for another
+     * @throws DeviceRefusal if the node is cut off, has too many, or has no memory for another
      */
     void acquireConnection() {
+        refuseIfCutOff();
         if (!memory.admit(StateShare.MQTT, -overdraftBytes())) {
             throw new DeviceRefusal(
                     ReasonCodes.QUOTA_EXCEEDED,
@@ -134,6 +137,12 @@ public final class Devices {
                     ReasonCodes.QUOTA_EXCEEDED,
                     "the node has reached its limit of " + limits.connections()
                             + " MQTT connections: use another node, or raise mqtt.max.connections");
+        }
+    }
+
+    private void refuseIfCutOff() {
+        if (data.progress().isCutOff()) {
+            throw DeviceRefusal.cutOff();
         }
     }
 
@@ -176,6 +185,7 @@ public final class Devices {
     }
 
     private CompletableFuture<Caller> authenticate(Login login) {
+        refuseIfCutOff();
         Origin origin = new Origin(login.policy().name(), login.address());
         String user = login.user();
         ByteString password = login.password();

@@ -63,6 +63,11 @@ public final class HttpServer implements AutoCloseable {
         socket.drain();
     }
 
+    /** Closes the open connections without blocking, and keeps accepting new ones. */
+    public void closeConnections() {
+        socket.closeConnections();
+    }
+
     public int port() {
         return socket.port();
     }

@@ -32,6 +32,7 @@ import io.varve.grpc.data.QueueServices;
 import io.varve.metadata.access.AclEntry;
 import io.varve.metadata.access.ClientPrincipal;
 import io.varve.metadata.command.CommandBody;
+import io.varve.metadata.progress.ProgressView;
 import io.varve.proto.v1.Authorization;
 import io.varve.proto.v1.ChangeVotersRequest;
 import io.varve.proto.v1.ChangeVotersResponse;
@@ -49,9 +50,11 @@ import io.varve.proto.v1.TopicMetadata;
 import io.varve.proto.v1.WatchMetadataRequest;
 import io.varve.proto.v1.WatchMetadataResponse;
 import io.varve.proto.v1.WorkRequest;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -133,6 +136,19 @@ class ControlServicesTest {
             assertThat(node.security.audit).as(schema(method).getName()).anyMatch(line -> line.contains("allowed"));
         }
         assertThat(changing).map(method -> schema(method).getName()).contains("Redrive", "AbortTransaction");
+    }
+
+    @Test
+    void shouldEndAWatchWhenTheNodeIsCutOff() { // P69
+        TestCall<?, ?> watch = start(method("WatchMetadata"), WatchMetadataRequest.getDefaultInstance());
+        watch.listener.onHalfClose();
+        assertThat(watch.<WatchMetadataResponse>next().hasMetadata()).isTrue();
+
+        node.broker.progressChanged(new ProgressView(ProgressView.Contact.NO_PEER, true, List.of(), Optional.empty()));
+
+        assertThat(watch.status.thenApply(Status::getCode))
+                .succeedsWithin(Duration.ofSeconds(30))
+                .isEqualTo(Status.Code.UNAVAILABLE);
     }
 
     @Test

@@ -32,7 +32,7 @@ public record DescribeTopicPartitions(Broker broker) implements Handler<Describe
     @Override
     public void handle(Call call, DescribeTopicPartitionsRequestData request) {
         MetadataImage image = broker.image().get();
-        Brokers brokers = Brokers.of(image, call.caller().origin().listener());
+        Brokers brokers = Brokers.of(broker, image, call.caller().origin().listener());
         DescribeTopicPartitionsResponseData answer = new DescribeTopicPartitionsResponseData();
         DescribeTopicPartitionsRequestData.Cursor from = request.cursor();
         if (from != null && from.partitionIndex() < 0) {

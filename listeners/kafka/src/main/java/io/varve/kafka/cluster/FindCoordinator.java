@@ -4,10 +4,14 @@ package io.varve.kafka.cluster;
 import io.varve.broker.Broker;
 import io.varve.broker.error.BrokerException;
 import io.varve.broker.error.Futures;
+import io.varve.coordinator.CoordinatorTopic;
+import io.varve.group.GroupSettings;
 import io.varve.kafka.wire.Call;
 import io.varve.kafka.wire.Codes;
 import io.varve.kafka.wire.Handler;
 import io.varve.metadata.image.Endpoint;
+import io.varve.metadata.image.MetadataImage;
+import io.varve.transaction.machine.TransactionSettings;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -41,7 +45,7 @@ public record FindCoordinator(Broker broker) implements Handler<FindCoordinatorR
             return (isGroup
                             ? broker.groups().findCoordinator(call.caller(), key)
                             : broker.transactions().findCoordinator(call.caller(), key))
-                    .thenApply(node -> encode(call, isGroup ? "group" : "transactional id", key, node));
+                    .thenApply(node -> encode(call, isGroup, key, node));
         } catch (BrokerException refusal) {
             // T24: below the feature level of transactions, clients fail at once with INVALID_REQUEST and show its
             // message.
@@ -53,10 +57,20 @@ public record FindCoordinator(Broker broker) implements Handler<FindCoordinatorR
         }
     }
 
-    private Coordinator encode(Call call, String kind, String key, int leader) {
-        Optional<Endpoint> endpoint = Brokers.of(
-                        broker.image().get(), call.caller().origin().listener())
-                .endpoint(leader);
+    private Coordinator encode(Call call, boolean isGroup, String key, int known) {
+        String kind = isGroup ? "group" : "transactional id";
+        MetadataImage image = broker.image().get();
+        Brokers brokers = Brokers.of(broker, image, call.caller().origin().listener());
+        int leader = known;
+        // P69: after an error, the client would ask this node again. A wrong guess costs it one NOT_COORDINATOR.
+        if (known == broker.node().id() && broker.data().progress().superseded()) {
+            CoordinatorTopic topic = isGroup ? GroupSettings.TOPIC : TransactionSettings.TOPIC;
+            leader = image.topic(topic.name())
+                    .flatMap(found -> found.partition(topic.shardOf(key)))
+                    .map(brokers::guessSuccessor)
+                    .orElse(known);
+        }
+        Optional<Endpoint> endpoint = brokers.endpoint(leader);
         return endpoint.isEmpty()
                 ? refused(key, Errors.COORDINATOR_NOT_AVAILABLE, kind + " " + key + " currently has no coordinator")
                 : new Coordinator()

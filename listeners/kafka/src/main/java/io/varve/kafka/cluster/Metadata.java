@@ -9,6 +9,7 @@ import io.varve.kafka.wire.Call;
 import io.varve.kafka.wire.Codes;
 import io.varve.kafka.wire.Handler;
 import io.varve.kafka.wire.Ids;
+import io.varve.kafka.wire.RefusedPartitions;
 import io.varve.metadata.image.BrokerImage;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.PartitionImage;
@@ -18,6 +19,7 @@ import io.varve.proto.v1.ErrorReason;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.apache.kafka.common.Uuid;
@@ -36,6 +38,9 @@ public record Metadata(Broker broker) implements Handler<MetadataRequestData> {
 
     /** Later responses of the connection wait behind this one, so a slow creation is reported as LEADER_NOT_AVAILABLE. */
     private static final long CREATION_WAIT_SECONDS = 3;
+
+    /** The time that a client gets to read its last response before a cut-off node closes the connection. */
+    private static final long CLOSE_MILLIS = 100;
 
     @Override
     public void handle(Call call, MetadataRequestData request) {
@@ -63,10 +68,10 @@ public record Metadata(Broker broker) implements Handler<MetadataRequestData> {
     private MetadataResponseData describe(
             Call call, MetadataRequestData request, Map<String, CompletableFuture<ErrorReason>> created) {
         MetadataImage image = broker.image().get();
-        Brokers brokers = Brokers.of(image, call.caller().origin().listener());
+        Brokers brokers = Brokers.of(broker, image, call.caller().origin().listener());
         MetadataResponseData answer = new MetadataResponseData()
                 .setClusterId(Ids.kafka(broker.node().clusterId()).toString())
-                .setControllerId(broker.node().id()); // Every node forwards to the controller.
+                .setControllerId(brokers.controller());
         brokers.byId()
                 .forEach((id, endpoint) -> answer.brokers()
                         .add(new MetadataResponseBroker()
@@ -90,7 +95,36 @@ public record Metadata(Broker broker) implements Handler<MetadataRequestData> {
         if (request.includeClusterAuthorizedOperations()) {
             answer.setClusterAuthorizedOperations(AuthorizedOperations.ofCluster(call));
         }
+        sendAway(call, image, brokers, answer);
         return answer;
+    }
+
+    /**
+     * P69: Kafka's clients ask their least loaded connection for metadata, which is that of a node that refuses everything. Such a node therefore
+     * names another replica as the leader of what it has refused to this client, and disconnects a client that it has nothing left to serve. The
+     * leader epoch stays, so a client that knows the real successor ignores the guess.
+     */
+    private void sendAway(Call call, MetadataImage image, Brokers brokers, MetadataResponseData answer) {
+        RefusedPartitions refused = call.connection().refusedPartitions();
+        if (refused == null || answer.topics().isEmpty()) {
+            return;
+        }
+        int self = broker.node().id();
+        boolean servesAny = false;
+        for (MetadataResponseTopic topic : answer.topics()) {
+            UUID id = Ids.ours(topic.topicId());
+            for (MetadataResponsePartition partition : topic.partitions()) {
+                int index = partition.partitionIndex();
+                if (partition.leaderId() == self && refused.contains(call.caller(), id, index)) {
+                    partition.setLeaderId(
+                            brokers.guessSuccessor(image.partition(id, index).orElseThrow()));
+                }
+                servesAny |= partition.leaderId() == self;
+            }
+        }
+        if (!servesAny) {
+            call.connection().closeUnlessUsed(CLOSE_MILLIS);
+        }
     }
 
     private static @Nullable String rack(MetadataImage image, int node) {

@@ -17,6 +17,7 @@ import io.varve.kafka.wire.Call;
 import io.varve.kafka.wire.Codes;
 import io.varve.kafka.wire.Handler;
 import io.varve.kafka.wire.Ids;
+import io.varve.kafka.wire.RefusedPartitions;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.topic.TopicNames;
 import io.varve.proto.ErrorReasons;
@@ -283,6 +284,10 @@ public final class Produce implements Handler<ProduceRequestData> {
                 result.setLogStartOffset(logStartOffset()); // Java's producer needs it to reset its sequences.
             }
             if (error == Errors.NOT_LEADER_OR_FOLLOWER) {
+                RefusedPartitions refused = response.call.connection().refusedPartitions();
+                if (refused != null && response.acks == Acks.ACKS_NONE) {
+                    refused.add(response.call.caller(), topic.id(), result.index());
+                }
                 synchronized (response.message) { // Partitions on different loops share the response's endpoints.
                     hints.add(response.message, result, topic.id(), response.call.version());
                 }

@@ -14,6 +14,8 @@ import org.jspecify.annotations.Nullable;
 /** Gives an idempotent producer an id, or starts an instance of a transactional one (T5). From version 3, a producer can ask for its next epoch. */
 public record InitProducerId(Broker broker) implements Handler<InitProducerIdRequestData> {
 
+    private static final long CUT_OFF_WAIT_MILLIS = 500;
+
     @Override
     public void handle(Call call, InitProducerIdRequestData request) {
         if (request.transactionalId() == null) {
@@ -36,8 +38,16 @@ public record InitProducerId(Broker broker) implements Handler<InitProducerIdReq
     private void idempotent(Call call, InitProducerIdRequestData request) {
         var next = broker.data().producerIds().of(call.caller());
         var unused = identity(request); // It must be valid, but an idempotent producer always gets a new id.
-        call.answer(next.get()
-                .handle((id, failure) -> failure == null
+        var producerId = next.get();
+        if (broker.data().progress().superseded()) { // P69: after an error, the client would ask this node again.
+            Runnable leave = () -> {
+                if (!producerId.isDone() || producerId.isCompletedExceptionally()) {
+                    call.connection().network().close();
+                }
+            };
+            call.connection().schedule(leave, CUT_OFF_WAIT_MILLIS);
+        }
+        call.answer(producerId.handle((id, failure) -> failure == null
                         ? new InitProducerIdResponseData().setProducerId(id).setProducerEpoch((short) 0)
                         : new InitProducerIdResponseData()
                                 .setErrorCode(Errors.COORDINATOR_NOT_AVAILABLE.code()))); // Clients retry it.

@@ -112,6 +112,10 @@ public final class Call {
         if (!done) {
             done = true;
             answer = message;
+            RefusedPartitions refused = connection.refusedPartitions();
+            if (refused != null && message != null) {
+                refused.onResponse(permissions, message);
+            }
             connection.answered();
         }
     }

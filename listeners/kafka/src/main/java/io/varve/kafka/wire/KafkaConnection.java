@@ -60,6 +60,7 @@ public final class KafkaConnection implements FrameHandler {
     private final FrameConnection connection;
     private final Apis apis;
     private final DataPlane data;
+    private final RefusedPartitions refused;
     private final CallObserver traffic;
     private final Login login;
     private final Deque<Call> calls = new ArrayDeque<>(); // in flight
@@ -71,6 +72,7 @@ public final class KafkaConnection implements FrameHandler {
     private boolean isReserved; // The frame that is being read is charged to the produce budget.
     private long reservedNanos;
     private boolean isReservationCheckSet;
+    private long dataRequests;
     private int mutes; // The throttle times that are running.
     private boolean isBeginning; // A response may arrive while its request is still being dispatched.
     private boolean isClosed;
@@ -81,10 +83,12 @@ public final class KafkaConnection implements FrameHandler {
             ListenerPolicy policy,
             Authentication authentication,
             DataPlane data,
+            RefusedPartitions refused,
             CallObserver traffic) {
         this.connection = connection;
         this.apis = apis;
         this.data = data;
+        this.refused = refused;
         this.traffic = traffic;
         this.login = new Login(policy, authentication, connection);
         this.idleCheck = connection.schedule(this::closeIfIdle, IDLE_MILLIS);
@@ -117,6 +121,22 @@ public final class KafkaConnection implements FrameHandler {
 
     public FrameConnection network() {
         return connection;
+    }
+
+    /** Returns the listener's record of refusals while the node's roles may have moved without its knowledge (P69), or null. Any thread. */
+    public @Nullable RefusedPartitions refusedPartitions() {
+        return data.progress().superseded() ? refused : null;
+    }
+
+    /** Closes the connection after this time, unless the client produces or fetches meanwhile. */
+    public void closeUnlessUsed(long millis) {
+        long before = dataRequests;
+        Runnable check = () -> {
+            if (dataRequests == before) {
+                connection.close();
+            }
+        };
+        connection.schedule(check, millis);
     }
 
     Login login() {
@@ -179,6 +199,7 @@ public final class KafkaConnection implements FrameHandler {
                 || !login.refusal(ApiKeys.PRODUCE).isEmpty()) {
             return Admission.READ;
         }
+        dataRequests++;
         return apiKey == ApiKeys.PRODUCE.id ? admitProduce(length) : admitFetch();
     }
 
@@ -315,8 +336,8 @@ public final class KafkaConnection implements FrameHandler {
         started(call, batchBytes);
         try {
             api.handler().handle(call, request.data());
-        } catch (BrokerException refused) {
-            call.fail(Codes.known(refused));
+        } catch (BrokerException refusal) {
+            call.fail(Codes.known(refusal));
         } catch (RuntimeException e) {
             if (Errors.forException(e) == Errors.UNKNOWN_SERVER_ERROR) {
                 LOG.error("a {} request from {} failed", api.key(), connection, e);
