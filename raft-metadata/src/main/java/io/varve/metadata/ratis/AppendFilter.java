@@ -25,6 +25,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>And it looks whether the leader's log contradicts what is committed here. Raft never lets that happen; voters that
  * were set back to older copies of their disks do. Ratis would ask and refuse, for ever and in silence.
+ *
+ * <p>It drops a repetition of entries that are not flushed yet. On a new stream, Ratis would acknowledge them at once. On the old stream, it would
+ * keep every copy in memory for as long as the disk hangs.
  */
 final class AppendFilter implements ServerInterceptor {
 
@@ -45,7 +48,7 @@ final class AppendFilter implements ServerInterceptor {
         division = with;
     }
 
-    /** How far the log was committed when a leader last told; {@code INVALID_LOG_INDEX} if none did lately. */
+    /** How far the log was committed when a leader last told; {@code INVALID_LOG_INDEX} if none did lately, or if entries are in transit. */
     long leaderCommit() {
         return System.nanoTime() - heardNanos < SILENCE_NANOS ? leaderCommit : RaftLog.INVALID_LOG_INDEX;
     }
@@ -57,9 +60,31 @@ final class AppendFilter implements ServerInterceptor {
             @Override
             @SuppressWarnings("unchecked") // what comes out is of the class that went in
             public void onMessage(Q message) {
-                super.onMessage(message instanceof AppendEntriesRequestProto append ? (Q) read(append) : message);
+                if (!(message instanceof AppendEntriesRequestProto append)) {
+                    super.onMessage(message);
+                } else if (append.getEntriesCount() == 0) {
+                    super.onMessage((Q) read(append));
+                } else {
+                    // An old and a new stream may deliver the same entries together.
+                    synchronized (AppendFilter.this) {
+                        if (isBeingWritten(append)) {
+                            call.request(1);
+                        } else {
+                            super.onMessage((Q) read(append));
+                        }
+                    }
+                }
             }
         };
+    }
+
+    private boolean isBeingWritten(AppendEntriesRequestProto append) {
+        var own = division;
+        var last = TermIndex.valueOf(append.getEntries(append.getEntriesCount() - 1));
+        return own != null
+                && own.getRaftLog().isOpened()
+                && last.getIndex() > own.getRaftLog().getFlushIndex()
+                && own.getRaftLog().contains(last);
     }
 
     private AppendEntriesRequestProto read(AppendEntriesRequestProto append) {
@@ -92,7 +117,10 @@ final class AppendFilter implements ServerInterceptor {
         for (var info : append.getCommitInfosList()) {
             committed = Math.max(committed, info.getCommitIndex());
         }
-        leaderCommit = committed;
+        // Ratis omits the previous entry from a heartbeat while entries are in transit. If those never arrive, as with
+        // a wrong MTU, this voter's log is not at fault.
+        boolean inTransit = !append.hasPreviousLog() && append.getEntriesCount() == 0;
+        leaderCommit = inTransit ? RaftLog.INVALID_LOG_INDEX : committed;
         heardNanos = System.nanoTime();
         if (append.hasPreviousLog()) {
             compare(TermIndex.valueOf(append.getPreviousLog()), append, own);

@@ -4,6 +4,7 @@ package io.varve.metadata.ratis;
 import io.varve.metadata.LeaderInfo;
 import io.varve.metadata.QuorumState;
 import io.varve.metadata.QuorumState.Voter;
+import io.varve.metadata.progress.Backlog;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -13,6 +14,8 @@ import org.apache.ratis.proto.RaftProtos.ServerRpcProto;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.raftlog.RaftLogBase;
+import org.apache.ratis.util.TimeDuration;
 
 /** What a Ratis division tells about its quorum. */
 final class DivisionState {
@@ -54,6 +57,24 @@ final class DivisionState {
         }
         voters.sort(Comparator.comparingInt(Voter::nodeId));
         return new QuorumState(leader, commitIndex, Math.max(0, snapshotIndex), voters);
+    }
+
+    /**
+     * Never waits for the log's lock: when the queue of a hung disk is full, an appending thread keeps that lock. A lock that is taken therefore
+     * counts as one unflushed entry.
+     */
+    static Backlog flushes(RaftServer.Division division) {
+        var log = (RaftLogBase) division.getRaftLog();
+        long flushed = log.getFlushIndex();
+        try (var lock = log.tryWriteLock(TimeDuration.ZERO)) {
+            if (lock == null) {
+                return new Backlog(flushed + 1, flushed);
+            }
+            return log.isOpened() ? new Backlog(log.getNextIndex() - 1, flushed) : Backlog.NONE;
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            return Backlog.NONE;
+        }
     }
 
     /**

@@ -30,13 +30,13 @@ final class DurableVotes implements ServerInterceptor {
      *
      * @param other that reads along; Ratis takes one customizer
      */
-    static Parameters parameters(String voter, LogNames names, ServerInterceptor other) {
+    static Parameters parameters(RequestGate gate, LogNames names, ServerInterceptor other) {
         var parameters = new Parameters();
         GrpcConfigKeys.Server.setServicesCustomizer(
                 parameters,
                 (builder, types) -> builder.intercept(new DurableVotes(names))
                         .intercept(other)
-                        .intercept(new RecipientCheck(voter))
+                        .intercept(gate)
                         .intercept(new VotersOnly()));
         return parameters;
     }

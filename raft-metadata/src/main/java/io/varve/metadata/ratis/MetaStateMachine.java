@@ -12,6 +12,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.util.Collection;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
@@ -30,6 +31,7 @@ import org.apache.ratis.statemachine.impl.SingleFileSnapshotInfo;
 import org.apache.ratis.util.AtomicFileOutputStream;
 import org.apache.ratis.util.LifeCycle;
 import org.apache.ratis.util.MD5FileUtil;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -53,6 +55,8 @@ final class MetaStateMachine extends BaseStateMachine {
     private volatile long snapshotImageIndex;
     // Volatile: set by whoever closes this voter, so that the end of the division is not taken for a death.
     private volatile boolean closing;
+    // Volatile: written by the updater thread, read by the progress monitor.
+    private volatile @Nullable Thread applying;
 
     MetaStateMachine(MetadataMachine machine, Listeners listeners, RaftDirectory directory) throws IOException {
         this.machine = machine;
@@ -94,8 +98,17 @@ final class MetaStateMachine extends BaseStateMachine {
     public void reinitialize() throws IOException {
         getLifeCycle().startAndTransition(() -> {
             storage.loadLatestSnapshot();
-            load();
+            applying = Thread.currentThread();
+            try {
+                load();
+            } finally {
+                applying = null;
+            }
         });
+    }
+
+    Optional<Thread> applyingThread() {
+        return Optional.ofNullable(applying);
     }
 
     private void load() throws IOException {
@@ -115,7 +128,15 @@ final class MetaStateMachine extends BaseStateMachine {
 
     @Override
     public CompletableFuture<Message> applyTransaction(TransactionContext transaction) {
-        LogEntryProto entry = transaction.getLogEntry();
+        applying = Thread.currentThread();
+        try {
+            return apply(transaction.getLogEntry());
+        } finally {
+            applying = null;
+        }
+    }
+
+    private CompletableFuture<Message> apply(LogEntryProto entry) {
         var context = new ApplyContext(entry.getIndex(), entry.getTerm());
         var bytes = entry.getStateMachineLogEntry().getLogData().toByteArray();
         var applied = machine.apply(listeners.image(), context, bytes);
@@ -136,6 +157,15 @@ final class MetaStateMachine extends BaseStateMachine {
     /** On the updater thread: the image is the one at the last applied index. */
     @Override
     public long takeSnapshot() throws IOException {
+        applying = Thread.currentThread();
+        try {
+            return writeSnapshot();
+        } finally {
+            applying = null;
+        }
+    }
+
+    private long writeSnapshot() throws IOException {
         TermIndex last = getLastAppliedTermIndex();
         if (last.getIndex() < 0) {
             return last.getIndex();

@@ -12,11 +12,14 @@ import io.varve.metadata.VoterSet;
 import io.varve.metadata.VoterSet.Voter;
 import io.varve.metadata.command.CommandCodec;
 import io.varve.metadata.command.MetadataCommand;
+import io.varve.metadata.image.BrokerImage;
 import io.varve.metadata.image.MetadataImage;
+import io.varve.metadata.progress.Backlog;
 import io.varve.metadata.ratis.RaftStartException.Kind;
 import io.varve.proto.v1.ErrorReason;
 import java.io.IOException;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
@@ -60,6 +63,7 @@ public final class RatisQuorum implements MetadataQuorum {
     private final VoterConnections connections;
     private final RatisShutdown shutdown;
     private final AppendFilter filter;
+    private final RequestGate gate;
     // Volatile: closed by any thread, read by all.
     private volatile boolean closed;
 
@@ -71,6 +75,7 @@ public final class RatisQuorum implements MetadataQuorum {
         this.directory = parts.directory();
         this.shutdown = parts.shutdown();
         this.filter = parts.filter();
+        this.gate = parts.gate();
         this.watchdog = new Watchdog(new Division(), tuning.snapshotInterval());
         this.connections = new VoterConnections(server, group);
     }
@@ -80,7 +85,8 @@ public final class RatisQuorum implements MetadataQuorum {
             Listeners listeners,
             RaftDirectory directory,
             RatisShutdown shutdown,
-            AppendFilter filter) {}
+            AppendFilter filter,
+            RequestGate gate) {}
 
     /**
      * Starts this voter. Returns when it runs, before there is a leader. The directory must have been formatted with
@@ -180,12 +186,43 @@ public final class RatisQuorum implements MetadataQuorum {
     }
 
     @Override
+    public Backlog flushes() {
+        try {
+            return DivisionState.flushes(division());
+        } catch (IOException e) {
+            return Backlog.NONE;
+        }
+    }
+
+    @Override
+    public Optional<Thread> applyingThread() {
+        return stateMachine.applyingThread();
+    }
+
+    @Override
+    public void shun(int nodeId) {
+        gate.shun(nodeId);
+    }
+
+    /** A voter that is shutting down shuns no other, so the mark counts too. */
+    private boolean isStalled(String voter) {
+        return gate.shuns(voter)
+                || image().broker(VoterPeers.nodeId(voter))
+                        .filter(BrokerImage::isStalled)
+                        .isPresent();
+    }
+
+    @Override
     public QuorumState state() {
         try {
             return DivisionState.of(server.getDivision(group), leader(), stateMachine.snapshotImageIndex());
         } catch (IOException e) {
             return MetadataQuorum.super.state();
         }
+    }
+
+    RaftServer.Division division() throws IOException {
+        return server.getDivision(group);
     }
 
     static int nodeId(RaftPeerId peer) {
@@ -220,6 +257,9 @@ public final class RatisQuorum implements MetadataQuorum {
 
     @Override
     public CompletableFuture<Void> handOver(String voter) {
+        if (isStalled(voter)) {
+            return CompletableFuture.failedFuture(Rejections.stalled(VoterPeers.nodeId(voter)));
+        }
         return asked(() -> server.transferLeadershipAsync(new TransferLeadershipRequest(
                 client, server.getId(), group, CallId.getAndIncrement(), RaftPeerId.valueOf(voter), TRANSFER_MILLIS)));
     }
@@ -315,7 +355,7 @@ public final class RatisQuorum implements MetadataQuorum {
                 }
                 var request = new TransferLeadershipRequest(
                         client, server.getId(), group, CallId.getAndIncrement(), peer, millis);
-                if (await(server.transferLeadershipAsync(request), millis)) {
+                if (!isStalled(peer.toString()) && await(server.transferLeadershipAsync(request), millis)) {
                     return;
                 }
             }
@@ -364,17 +404,8 @@ public final class RatisQuorum implements MetadataQuorum {
 
         @Override
         public boolean behind() {
-            return filter.leaderCommit() > position() && !isWriting();
-        }
-
-        /** A disk that hangs for a while says nothing about the log. */
-        private boolean isWriting() {
-            try {
-                var log = server.getDivision(group).getRaftLog();
-                return log.getFlushIndex() < log.getNextIndex() - 1;
-            } catch (IOException e) {
-                return false;
-            }
+            Backlog flushes = flushes(); // A disk that hangs says nothing about the log.
+            return filter.leaderCommit() > position() && flushes.finished() >= flushes.started();
         }
 
         @Override

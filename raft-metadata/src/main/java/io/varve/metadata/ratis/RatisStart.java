@@ -91,7 +91,8 @@ final class RatisStart {
         // Its own threads are in a group of their own: RatisShutdown must not touch those of another voter.
         var name = directory.voterName();
         var threads = new ThreadGroup("raft-" + name);
-        var parameters = DurableVotes.parameters(name, stateMachine.logNames(), filter);
+        var gate = new RequestGate(name);
+        var parameters = DurableVotes.parameters(gate, stateMachine.logNames(), filter);
         var dialed = settings.tls().map(tls -> RatisTls.add(tls, parameters));
         var builder = RaftServer.newBuilder()
                 .setServerId(RaftPeerId.valueOf(name))
@@ -113,7 +114,7 @@ final class RatisStart {
         dialed.ifPresent(voters -> voters.attach(division));
         var shutdown = new RatisShutdown(
                 server, group, threads, new InetSocketAddress(settings.bindHost(), settings.bindPort()));
-        var parts = new RatisQuorum.Parts(stateMachine, listeners, directory, shutdown, filter);
+        var parts = new RatisQuorum.Parts(stateMachine, listeners, directory, shutdown, filter, gate);
         return new RatisQuorum(server, group, parts, settings.tuning());
     }
 

@@ -52,6 +52,12 @@ final class Rejections {
                 ErrorReason.ERROR_REASON_THROTTLING_QUOTA_EXCEEDED, "too many metadata commands are in flight");
     }
 
+    static MetadataRejection stalled(int nodeId) {
+        return MetadataRejection.notApplied(
+                ErrorReason.ERROR_REASON_QUORUM_UNAVAILABLE,
+                "node " + nodeId + " is stalled and cannot lead the metadata quorum; try again when it has recovered");
+    }
+
     /** @param leader the node that leads; 0 if none is known */
     static MetadataRejection notLeader(int leader) {
         return MetadataRejection.notApplied(

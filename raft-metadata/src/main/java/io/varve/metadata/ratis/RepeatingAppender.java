@@ -41,6 +41,9 @@ class RepeatingAppender extends GrpcLogAppender {
     @Override
     public @Nullable AppendEntriesRequestProto newAppendEntriesRequest(long callId, boolean heartbeat)
             throws RaftLogIOException {
+        if (heartbeat && hasPendingDataRequests() && getHeartbeatWaitTimeMs() > 0) {
+            return null; // Ratis would answer each reply of a follower whose disk hangs with another heartbeat.
+        }
         var follower = getFollower();
         long again = Math.max(firstUnanswered, follower.getMatchIndex() + 1);
         if (again < follower.getNextIndex() && !hasPendingDataRequests() && hasAnsweredSince(follower)) {

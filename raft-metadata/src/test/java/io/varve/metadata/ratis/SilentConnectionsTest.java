@@ -3,12 +3,17 @@ package io.varve.metadata.ratis;
 
 import static org.awaitility.Awaitility.await;
 
+import io.varve.metadata.command.CommandBody.DeleteTopics;
+import io.varve.metadata.command.CommandBody.TopicToDelete;
+import io.varve.metadata.machine.World;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutorService;
@@ -29,6 +34,9 @@ class SilentConnectionsTest {
 
     /** Connections of an earlier generation drop everything. */
     private final AtomicInteger generation = new AtomicInteger();
+
+    /** A connection to this port delivers nothing more after a large packet, as with a wrong MTU. */
+    private final AtomicInteger narrowPort = new AtomicInteger();
 
     @AfterEach
     void close() throws Exception {
@@ -51,6 +59,28 @@ class SilentConnectionsTest {
             await().atMost(VoterGroup.LIMIT.multipliedBy(2))
                     .ignoreExceptions()
                     .untilAsserted(() -> group.voter(group.leader()).create("after"));
+            group.awaitTopicEverywhere("after");
+        }
+    }
+
+    @Test
+    void shouldNotRebuildVoterThatGetsHeartbeatsButNoEntries(@TempDir Path directory) throws Exception {
+        try (var group = new VoterGroup(directory, 3, RaftSettings.Tuning.DEFAULT, this::proxy).startAll()) {
+            await().atMost(VoterGroup.LIMIT)
+                    .ignoreExceptions()
+                    .untilAsserted(() -> group.voter(group.leader()).populate("before"));
+            group.awaitTopicEverywhere("before");
+            int follower = group.followers().get(0);
+            var large = new DeleteTopics(Collections.nCopies(200, new TopicToDelete(World.uuid("none"), "")));
+
+            narrowPort.set(group.settings(follower).bindPort());
+            group.voter(group.leader()).apply(large);
+            group.voter(group.leader()).create("after");
+
+            await().atMost(VoterGroup.LIMIT)
+                    .during(Duration.ofSeconds(18))
+                    .until(() -> !group.voter(follower).fatal.isDone());
+            narrowPort.set(0);
             group.awaitTopicEverywhere("after");
         }
     }
@@ -92,9 +122,11 @@ class SilentConnectionsTest {
 
     private void copy(Socket from, Socket to, int born) {
         byte[] buffer = new byte[8192];
+        boolean blocked = false;
         try {
             for (int read; (read = from.getInputStream().read(buffer)) >= 0; ) {
-                if (generation.get() == born) {
+                blocked |= read > 1_400 && to.getPort() == narrowPort.get();
+                if (generation.get() == born && !blocked) {
                     to.getOutputStream().write(buffer, 0, read);
                 }
             }

@@ -1,0 +1,118 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.metadata.ratis;
+
+import java.util.concurrent.atomic.AtomicInteger;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
+import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
+import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
+import org.apache.ratis.proto.RaftProtos.StartLeaderElectionRequestProto;
+import org.apache.ratis.thirdparty.io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
+import org.apache.ratis.thirdparty.io.grpc.Metadata;
+import org.apache.ratis.thirdparty.io.grpc.ServerCall;
+import org.apache.ratis.thirdparty.io.grpc.ServerCallHandler;
+import org.apache.ratis.thirdparty.io.grpc.ServerInterceptor;
+import org.apache.ratis.thirdparty.io.grpc.Status;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Keeps three kinds of requests from Ratis. <i>Thread-safe.</i>
+ *
+ * <ul>
+ *   <li>Requests for another voter. Ratis does not check the recipient, and a node that lost its disk gets its new vote at the address of the old
+ *       one, so it would confirm entries under both names.
+ *   <li>Requests from the shunned voter (P67). Only leaders and candidates send requests, so it can still follow and vote.
+ *   <li>New calls while many are blocked. Ratis writes a new term under its server lock, so on a hung disk every call would keep another thread.
+ * </ul>
+ */
+final class RequestGate implements ServerInterceptor {
+    static final int MAX_RUNNING = 32;
+
+    private final String name;
+    private final AtomicInteger running = new AtomicInteger();
+    private volatile int shunned; // volatile: written by the progress monitor, read by gRPC's threads
+
+    RequestGate(String name) {
+        this.name = name;
+    }
+
+    /** @param nodeId 0 for none */
+    void shun(int nodeId) {
+        shunned = nodeId;
+    }
+
+    boolean shuns(String voter) {
+        int nodeId = shunned;
+        return nodeId != 0 && voter.startsWith(nodeId + "_");
+    }
+
+    private static @Nullable RaftRpcRequestProto header(Object message) {
+        if (message instanceof AppendEntriesRequestProto append) {
+            return append.getServerRequest();
+        } else if (message instanceof InstallSnapshotRequestProto snapshot) {
+            return snapshot.getServerRequest();
+        } else if (message instanceof RequestVoteRequestProto vote) {
+            return vote.getServerRequest();
+        } else if (message instanceof StartLeaderElectionRequestProto transfer) {
+            return transfer.getServerRequest();
+        }
+        return null;
+    }
+
+    @Override
+    public <Q, A> ServerCall.Listener<Q> interceptCall(
+            ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+        if (running.get() >= MAX_RUNNING) {
+            close(call, "voter " + name + " has " + MAX_RUNNING + " unfinished requests; check its disk");
+            return new ServerCall.Listener<>() {};
+        }
+        return new SimpleForwardingServerCallListener<>(next.startCall(call, headers)) {
+            private boolean refused;
+
+            @Override
+            public void onMessage(Q message) {
+                if (refused) {
+                    return;
+                }
+                RaftRpcRequestProto header = header(message);
+                String recipient = header == null ? name : header.getReplyId().toStringUtf8();
+                String sender = header == null ? "" : header.getRequestorId().toStringUtf8();
+                if (!recipient.equals(name)) {
+                    refuse("this is voter " + name + ", not " + recipient);
+                } else if (!shuns(sender)) {
+                    count(() -> super.onMessage(message));
+                } else if (message instanceof AppendEntriesRequestProto) {
+                    // A leader has two streams, and leaks the other one whenever one fails.
+                    call.request(1);
+                } else {
+                    refuse("voter " + sender + " is stalled, so it may not lead the metadata quorum");
+                }
+            }
+
+            @Override
+            public void onHalfClose() {
+                if (!refused) {
+                    count(super::onHalfClose);
+                }
+            }
+
+            private void refuse(String why) {
+                refused = true;
+                close(call, why);
+            }
+        };
+    }
+
+    private void count(Runnable request) {
+        running.incrementAndGet();
+        try {
+            request.run();
+        } finally {
+            running.decrementAndGet();
+        }
+    }
+
+    private static void close(ServerCall<?, ?> call, String why) {
+        call.close(Status.UNAVAILABLE.withDescription(why), new Metadata());
+    }
+}
