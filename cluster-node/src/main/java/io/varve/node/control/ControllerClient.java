@@ -6,7 +6,9 @@ import io.varve.metadata.ApplyReply;
 import io.varve.metadata.MetadataListener;
 import io.varve.metadata.MetadataRejection;
 import io.varve.metadata.MetadataSource;
+import io.varve.metadata.command.CommandBody.AlterPartition;
 import io.varve.metadata.command.MetadataCommand;
+import io.varve.metadata.image.BrokerImage;
 import io.varve.metadata.image.ControllerImage;
 import io.varve.metadata.image.MetadataDelta;
 import io.varve.metadata.image.MetadataImage;
@@ -15,8 +17,10 @@ import io.varve.proto.v1.ErrorReason;
 import io.varve.proto.v1.Outcome;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.NavigableMap;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -24,12 +28,16 @@ import java.util.concurrent.TimeUnit;
 /**
  * Carries commands to the active controller, wherever it is: to the one that the newest image or a hint names, else to
  * one voter after the other. Asks again only while it is certain that nothing was applied, or when the command carries
- * the name of its request, so that the machine applies it once. <i>Thread-safe.</i> Futures complete on its loop.
+ * the name of its request, so that the machine applies it once. It stops waiting for a voter that the image shows to be
+ * replaced or stalled. <i>Thread-safe.</i> Futures complete on its loop.
  */
 public final class ControllerClient implements AutoCloseable {
 
     private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
     private static final long MAX_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+
+    /** After an orderly handover, the former controller's response is already in transit, and tells the outcome. */
+    private static final long GRACE_NANOS = TimeUnit.MILLISECONDS.toNanos(150);
 
     private final VoterPort voters;
     private final MetadataSource metadata;
@@ -39,6 +47,7 @@ public final class ControllerClient implements AutoCloseable {
 
     // ---- confined to the loop
     private final NavigableMap<Long, List<CompletableFuture<Void>>> awaited = new TreeMap<>(); // by index
+    private final Set<Attempt> attempts = new LinkedHashSet<>(); // unanswered, and not yet in their grace period
     private int target;
     private long epoch; // of the controller that the image named last
 
@@ -99,6 +108,19 @@ public final class ControllerClient implements AutoCloseable {
         while (!awaited.isEmpty() && awaited.firstKey() <= metadata.image().index()) {
             awaited.pollFirstEntry().getValue().forEach(reached -> reached.complete(null));
         }
+        for (Attempt attempt : attempts.stream().filter(this::isObsolete).toList()) {
+            attempts.remove(attempt);
+            loop.schedule(GRACE_NANOS, attempt::abandon);
+        }
+    }
+
+    private boolean isObsolete(Attempt attempt) {
+        ControllerImage named = metadata.image().controller();
+        return attempt.to() != named.nodeId() && (named.epoch() > attempt.epoch() || isStalled(attempt.to()));
+    }
+
+    private boolean isStalled(int voter) {
+        return metadata.image().broker(voter).filter(BrokerImage::isStalled).isPresent();
     }
 
     /** Asks nobody again. */
@@ -122,6 +144,19 @@ public final class ControllerClient implements AutoCloseable {
         List<Integer> all = voters.voters();
         if (target == from) {
             target = hint != from && all.contains(hint) ? hint : all.get((all.indexOf(from) + 1) % all.size());
+            if (target != hint && all.size() > 2 && isStalled(target)) {
+                target = all.get((all.indexOf(target) + 1) % all.size());
+            }
+        }
+    }
+
+    /** One call to one voter, made while the image named the controller of this epoch. Only its first outcome counts. */
+    private record Attempt(int to, long epoch, CompletableFuture<VoterAnswer<ApplyReply>> outcome) {
+        void abandon() {
+            var why = MetadataRejection.indeterminate(
+                    ErrorReason.ERROR_REASON_NOT_CONTROLLER,
+                    "node " + to + " did not respond, and another node is the controller now");
+            outcome.complete(new VoterAnswer.Refused<>(why, 0));
         }
     }
 
@@ -141,7 +176,13 @@ public final class ControllerClient implements AutoCloseable {
 
         void send() {
             int to = target();
-            var unused = voters.execute(to, command).thenAccept(said -> loop.post(() -> take(to, said)));
+            var attempt = new Attempt(to, epoch, voters.execute(to, command).copy());
+            attempts.add(attempt);
+            var unused = attempt.outcome()
+                    .thenAccept(said -> loop.post(() -> {
+                        attempts.remove(attempt);
+                        take(to, said);
+                    }));
         }
 
         private void take(int from, VoterAnswer<ApplyReply> said) {
@@ -181,8 +222,9 @@ public final class ControllerClient implements AutoCloseable {
 
         private void retry(MetadataRejection why) {
             perhapsApplied |= why.outcome() != Outcome.OUTCOME_NOT_APPLIED;
-            if (closed || (perhapsApplied && command.requestId().isEmpty())) {
-                answer.completeExceptionally(why);
+            if (closed || (perhapsApplied && !isRepeatable(why))) {
+                answer.completeExceptionally(
+                        perhapsApplied ? new MetadataRejection(why.error(), Outcome.OUTCOME_INDETERMINATE) : why);
             } else if (loop.nowNanos() - deadlineNanos >= 0) {
                 answer.completeExceptionally(gaveUp(why));
             } else {
@@ -190,6 +232,13 @@ public final class ControllerClient implements AutoCloseable {
                 // The first hint is followed at once; going round in circles is not hurried.
                 loop.schedule(tries == 1 ? 0 : Math.min(MAX_PAUSE_NANOS, PAUSE_NANOS * tries), this::send);
             }
+        }
+
+        /** A leader repeats its ISR proposals anyway (P22), so a new controller gets them at once. A slow one gets no extra copies. */
+        private boolean isRepeatable(MetadataRejection why) {
+            return command.requestId().isPresent()
+                    || (command.body() instanceof AlterPartition
+                            && why.reason() == ErrorReason.ERROR_REASON_NOT_CONTROLLER);
         }
 
         private MetadataRejection gaveUp(MetadataRejection last) {

@@ -22,6 +22,7 @@ import io.varve.metadata.VoterSet.Voter;
 import io.varve.metadata.command.CommandBody;
 import io.varve.metadata.command.MetadataCommand;
 import io.varve.metadata.controller.DialResult;
+import io.varve.metadata.image.BrokerImage;
 import io.varve.metadata.image.MetadataError;
 import io.varve.metadata.machine.FeatureLevels;
 import io.varve.node.config.HostPort;
@@ -300,6 +301,10 @@ public final class VoterChanges {
             }
             for (Voter voter : now.voters()) {
                 if (silence.getOrDefault(voter.nodeId(), QuorumState.UNKNOWN) < SILENT_MILLIS
+                        && quorum.image()
+                                .broker(voter.nodeId())
+                                .filter(BrokerImage::isStalled)
+                                .isEmpty()
                         && NodeDialler.connect(HostPort.parse(voter.raft())) == DialResult.ANSWERED) {
                     reachable.add(voter.nodeId());
                 }

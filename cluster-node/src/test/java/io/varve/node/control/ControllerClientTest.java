@@ -9,6 +9,7 @@ import io.varve.metadata.ApplyReply;
 import io.varve.metadata.MetadataRejection;
 import io.varve.metadata.command.BrokerRef;
 import io.varve.metadata.command.CommandBody.AllocateProducerIds;
+import io.varve.metadata.command.CommandBody.AlterPartition;
 import io.varve.metadata.command.MetadataCommand;
 import io.varve.metadata.image.CommandResult.ProducerIds;
 import io.varve.metadata.image.RequestId;
@@ -111,6 +112,39 @@ class ControllerClientTest {
                 .hasMessageContaining("QUORUM_UNAVAILABLE")
                 .hasMessageContaining("100 ms");
         assertThat(voters.asked).contains(1, 2, 3);
+    }
+
+    @Test
+    void shouldRepeatAtTheNewControllerWhatTheOldOneNeverAnswers() throws Exception {
+        get(executeDuringTakeover(NAMED));
+
+        assertThat(voters.asked).containsExactly(1, 3);
+    }
+
+    @Test
+    void shouldRepeatAnIsrProposalAtTheNewController() throws Exception {
+        get(executeDuringTakeover(MetadataCommand.unfenced(new AlterPartition(new BrokerRef(1, 1), List.of()))));
+
+        assertThat(voters.asked).containsExactly(1, 3);
+    }
+
+    @Test
+    void shouldReportAnUnknownOutcomeWhenTheOldControllerNeverAnswersWhatCannotBeRepeated() {
+        assertThatThrownBy(() -> get(executeDuringTakeover(PLAIN)))
+                .cause()
+                .isInstanceOfSatisfying(
+                        MetadataRejection.class, e -> assertThat(e.outcome()).isEqualTo(Outcome.OUTCOME_INDETERMINATE));
+        assertThat(voters.asked).containsExactly(1);
+    }
+
+    private CompletableFuture<ApplyReply> executeDuringTakeover(MetadataCommand command) throws Exception {
+        voters.then(v -> given(0)).silent.add(1);
+        metadata.controller(1, 7);
+        ControllerClient client = client(Duration.ofSeconds(10));
+        CompletableFuture<ApplyReply> answer = client.execute(command);
+        get(client.reached(0)); // The client's loop has sent the command by now.
+        metadata.controller(3, 8);
+        return answer;
     }
 
     private ControllerClient client(Duration patience) {

@@ -17,6 +17,7 @@ import java.util.function.IntFunction;
 final class ScriptedVoters implements VoterPort {
 
     final List<Integer> asked = new CopyOnWriteArrayList<>();
+    final List<Integer> silent = new CopyOnWriteArrayList<>();
     private final Queue<IntFunction<VoterAnswer<ApplyReply>>> script = new ArrayDeque<>(); // guarded by this
 
     /** @param answer of the next voter that is asked; the last one is repeated */
@@ -38,6 +39,9 @@ final class ScriptedVoters implements VoterPort {
     @Override
     public synchronized CompletableFuture<VoterAnswer<ApplyReply>> execute(int voter, MetadataCommand command) {
         asked.add(voter);
+        if (silent.contains(voter)) {
+            return new CompletableFuture<>();
+        }
         var next = script.size() > 1 ? script.remove() : script.element();
         return CompletableFuture.completedFuture(next.apply(voter));
     }
