@@ -9,14 +9,26 @@ import org.jspecify.annotations.Nullable;
 
 /** Why a call failed, for people: gRPC's own text may hold a stack trace. <i>Stateless.</i> */
 public final class CallFailure {
+    /** The host answered that no process listens on the port. */
+    public static final String REFUSED = "connection refused";
+
+    /** The host did not answer, so the node may well be running. */
+    public static final String TIMED_OUT = "connection timed out";
+
     private static final int CAUSES = 16;
 
     private CallFailure() {}
 
     /** Part of a sentence, on one line. */
     public static String text(Throwable failure) {
-        if (find(failure, ConnectException.class) != null) {
-            return "connection refused";
+        Throwable connect = find(failure, ConnectException.class);
+        if (connect != null) {
+            // Netty and the JDK use this type for every failure to connect, so only the text tells them apart.
+            String message = String.valueOf(connect.getMessage());
+            if (message.contains("timed out")) {
+                return TIMED_OUT;
+            }
+            return message.contains("unreachable") || message.contains("No route") ? "no route to host" : REFUSED;
         }
         if (find(failure, UnknownHostException.class) != null) {
             return "unknown host";

@@ -4,6 +4,7 @@ package io.varve.transport;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grpc.Status;
+import io.netty.channel.ConnectTimeoutException;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.util.concurrent.CompletionException;
@@ -26,6 +27,14 @@ class CallFailureTest {
                 .isEqualTo("io exception (Connection reset)");
         assertThat(CallFailure.text(Status.ABORTED.asRuntimeException())).isEqualTo("ABORTED");
         assertThat(CallFailure.text(new IllegalStateException("closed"))).isEqualTo("closed");
+    }
+
+    @Test
+    void shouldNotCallATimeoutOrAMissingRouteARefusal() {
+        assertThat(CallFailure.text(new ConnectTimeoutException("connection timed out after 1500 ms: n1")))
+                .isEqualTo("connection timed out");
+        assertThat(CallFailure.text(new ConnectException("connect(..) failed: Network is unreachable")))
+                .isEqualTo("no route to host");
     }
 
     @Test
