@@ -113,7 +113,11 @@ final class BatchDispatcher {
 
     /** Sends what a partition can send now, and notes what the rest waits for. */
     void pump(PartitionQueue queue, long now) {
-        if (closed || queue.awaitingMetadata || queue.leader == 0 || now < queue.retryAtNanos || !queue.hasWork()) {
+        if (closed) {
+            return;
+        }
+        identity.renewIfSpent(queue);
+        if (queue.awaitingMetadata || queue.leader == 0 || now < queue.retryAtNanos || !queue.hasWork()) {
             return;
         }
         NodeLink link = links.to(queue.leader);
@@ -135,7 +139,7 @@ final class BatchDispatcher {
         if (queue.broken || (queue.inFlight > 0 && queue.flightNode != queue.leader)) {
             return null;
         }
-        if (settings.idempotent() && identity.spent()) {
+        if (settings.idempotent() && identity.isSpent(queue)) {
             // P40: only what may be stored already goes on, under its old sequence, to learn whether it is.
             return queue.holdsUnknown() ? queue.nextUnsent() : null;
         }
@@ -194,6 +198,9 @@ final class BatchDispatcher {
         batch.flight = flight;
         queue.inFlight++;
         queue.flightNode = link.node;
+        if (queue.lastError != null && Reasons.isFailureToConnect(queue.lastError)) {
+            queue.lastError = null; // It would not explain a timeout of this attempt.
+        }
         if (!port.send(link.node, flight)) {
             link.state = NodeLink.State.BUSY;
         }

@@ -39,7 +39,7 @@ final class BatchRefusals {
             return Reasons.wantsMetadata(error);
         }
         outcomes.settleFailed(batch, error);
-        outcomes.spendFor(batch);
+        outcomes.spendFor(queue, batch);
         return false;
     }
 
@@ -50,9 +50,9 @@ final class BatchRefusals {
             return;
         }
         if (foreign) {
-            identity.spendId();
+            identity.spendId(queue);
         } else {
-            identity.spend();
+            identity.spend(queue);
         }
         batch.epochsRefused++;
         // P40: an earlier attempt may still be stored, so under another sequence the batch could be stored twice.

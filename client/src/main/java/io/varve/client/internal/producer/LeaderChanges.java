@@ -88,12 +88,12 @@ final class LeaderChanges {
             if (queue.nextSequence > 0) {
                 outcomes.lastFailure = TransactionErrors.topicRecreated(queue.topic());
                 queue.broken = true;
-                identity.spend();
+                identity.spend(queue);
             }
         } else if (settings.idempotent()) {
             // Under a new epoch: should the old topic be led to again, it must not take these for ones that it has.
             queue.broken = true;
-            identity.spend();
+            identity.spend(queue);
         } else {
             queue.unadmit();
         }
@@ -109,7 +109,7 @@ final class LeaderChanges {
                 queue.inFlight--;
                 if (b.told) {
                     i.remove();
-                    outcomes.spendFor(b);
+                    outcomes.spendFor(queue, b);
                 }
             }
         }

@@ -43,6 +43,9 @@ final class NodeLink {
     /** The node asked for a pause until then. */
     long holdUntilNanos;
 
+    /** When the node last lost the leadership of a partition. */
+    long replacedNanos;
+
     /** Pauses of earlier failures count no longer. */
     void retryNow(long now) {
         failures = 0;
@@ -82,6 +85,11 @@ final class NodeLink {
 
     void owes(SendAttempt flight) {
         owed.add(flight);
+    }
+
+    /** Returns whether an unanswered attempt is for a partition that the node still leads. */
+    boolean hasAttemptAsLeader() {
+        return owed.stream().anyMatch(flight -> !flight.ended && flight.queue.leader == node);
     }
 
     /** Nothing more comes from the stream. */

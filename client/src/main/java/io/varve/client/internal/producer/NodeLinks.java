@@ -7,6 +7,9 @@ import java.util.TreeMap;
 
 /** The core's streams, by node. <i>Confined to the core's thread.</i> */
 final class NodeLinks {
+    /** A replaced leader that works answers within this time, which spares a producer without idempotence a duplicate. */
+    private static final long REPLACED_TIMEOUT_NANOS = 500_000_000;
+
     private final Map<Integer, NodeLink> links = new TreeMap<>();
     private final CoreSettings settings;
     private final ProducerPort port;
@@ -32,6 +35,14 @@ final class NodeLinks {
         return link == null ? PartitionQueue.NEVER : link.nextChanceNanos(now);
     }
 
+    void leaderReplaced(int node, long now) {
+        NodeLink link = links.get(node);
+        if (link != null && link.unanswered > 0) {
+            link.replacedNanos = now;
+            alarm.at(now + REPLACED_TIMEOUT_NANOS);
+        }
+    }
+
     /**
      * Resets each stream whose response is overdue. That includes a stream whose responses no longer count because the
      * leader moved: until it ends, it may still read the bytes of its batches.
@@ -43,11 +54,15 @@ final class NodeLinks {
             if (since == PartitionQueue.NEVER || !up) {
                 continue;
             }
-            if (now - since >= settings.requestTimeoutNanos()) {
+            long due = since + settings.requestTimeoutNanos();
+            if (!link.hasAttemptAsLeader()) {
+                due = Math.min(due, link.replacedNanos + REPLACED_TIMEOUT_NANOS);
+            }
+            if (now >= due) {
                 link.state = NodeLink.State.RESETTING;
                 port.reset(link.node);
             } else {
-                alarm.at(since + settings.requestTimeoutNanos());
+                alarm.at(due);
             }
         }
     }

@@ -90,16 +90,16 @@ final class Outcomes {
     }
 
     /** Its sequence will never be stored, so those behind it need a new epoch. */
-    void spendFor(Batch batch) {
+    void spendFor(PartitionQueue queue, Batch batch) {
         if (settings.idempotent() && batch.sequence != Batch.NO_SEQUENCE) {
-            identity.spend();
+            identity.spend(queue);
         }
     }
 
     /** The user has long been told; now nothing keeps the batch any more, and its sequence may be a hole. */
     void drop(PartitionQueue queue, Batch batch) {
         queue.admitted.remove(batch);
-        spendFor(batch);
+        spendFor(queue, batch);
     }
 
     /** Behind a batch that this epoch will never take, nothing of unknown fate can be found out by asking again. */
@@ -117,7 +117,7 @@ final class Outcomes {
         for (Batch b : queue.admitted) {
             if (b.flight == null && !b.settled && !b.told) {
                 settleFailed(b, error);
-                spendFor(b);
+                spendFor(queue, b);
             }
         }
         deliver(queue);
@@ -157,7 +157,7 @@ final class Outcomes {
             fail(b, expired(queue), b.fateUnknown || b.flight != null);
             if (b.flight == null) {
                 i.remove();
-                spendFor(b);
+                spendFor(queue, b);
             }
         }
         if (queue.openDeadlineNanos <= now) {

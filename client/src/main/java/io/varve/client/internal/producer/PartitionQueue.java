@@ -28,6 +28,9 @@ final class PartitionQueue {
 
     final ArrayDeque<Batch> waiting = new ArrayDeque<>();
 
+    long producerId = ProducerIdentity.NONE;
+    short producerEpoch;
+    boolean epochSpent;
     int nextSequence;
 
     /** |{b ∈ admitted : b.flight ≠ null}|. */
@@ -123,7 +126,7 @@ final class PartitionQueue {
         return false;
     }
 
-    /** Whether the epoch may not be replaced yet because of this partition (P40). */
+    /** Whether the partition's epoch may not be replaced yet (P40). */
     boolean holdsEpoch() {
         return inFlight > 0 || holdsUnknown();
     }
@@ -134,8 +137,12 @@ final class PartitionQueue {
 
     void admit(Batch batch, @Nullable ProducerIdentity identity) {
         if (identity != null) {
-            batch.producerId = identity.id();
-            batch.producerEpoch = identity.epoch();
+            if (producerId == ProducerIdentity.NONE) {
+                producerId = identity.id();
+                producerEpoch = identity.epoch();
+            }
+            batch.producerId = producerId;
+            batch.producerEpoch = producerEpoch;
             batch.sequence = nextSequence;
             nextSequence = advance(nextSequence, batch.recordCount());
         }
@@ -183,6 +190,7 @@ final class PartitionQueue {
     /** Prepares for the next transaction, whose sequences start at 0. */
     void restart(long now) {
         dropAdmitted();
+        producerId = ProducerIdentity.NONE;
         nextSequence = 0;
         broken = false;
         lastError = null;

@@ -108,7 +108,7 @@ public final class ProducerCore {
     public void flush(long now) {
         unflushed.forEach(queue -> dispatcher.endLinger(queue, now));
         unflushed.clear();
-        settle(now);
+        abandonIfSpent();
     }
 
     public void metadata(TopicView view, long now) {
@@ -119,15 +119,19 @@ public final class ProducerCore {
         topic.asking = false;
         topic.view = view;
         for (PartitionQueue queue : topic.queues.values()) {
+            int leaderBefore = queue.leader;
             int epochBefore = queue.leaderEpoch;
             leaderChanges.apply(queue, view, now);
+            if (queue.leader != leaderBefore) {
+                links.leaderReplaced(leaderBefore, now);
+            }
             if (queue.leaderEpoch > epochBefore) {
                 // Whoever was just elected is alive, whatever became of the last connection to it.
                 links.to(queue.leader).retryNow(now);
             }
             afterChange(queue, now);
         }
-        settle(now);
+        abandonIfSpent();
     }
 
     public void metadataFailed(String name, ErrorDetails error, long now) {
@@ -145,7 +149,7 @@ public final class ProducerCore {
     public void producerId(long id, short epoch, long now) {
         identity.granted(id, epoch);
         pumpAll(now);
-        settle(now);
+        abandonIfSpent();
     }
 
     public void producerIdFailed(ErrorDetails error, long now) {
@@ -164,7 +168,7 @@ public final class ProducerCore {
         if (link.state != NodeLink.State.RESETTING) {
             link.state = NodeLink.State.READY;
             dispatcher.drain(link, now);
-            settle(now);
+            abandonIfSpent();
         }
     }
 
@@ -202,7 +206,7 @@ public final class ProducerCore {
                 afterChange(queue, now);
             }
         }
-        settle(now);
+        abandonIfSpent();
     }
 
     /** The node asks for a pause before it gets more. */
@@ -224,7 +228,7 @@ public final class ProducerCore {
             afterChange(queue, now);
         }
         outcomes.release(flight.batch());
-        settle(now);
+        abandonIfSpent();
     }
 
     /** The node answered that it did not, or may not have, stored a batch. */
@@ -244,7 +248,7 @@ public final class ProducerCore {
             afterChange(flight.queue, now);
         }
         outcomes.release(batch);
-        settle(now);
+        abandonIfSpent();
     }
 
     /** Time has passed, or a group of events has ended. Only a timeout or a retry makes it examine all partitions. */
@@ -268,7 +272,7 @@ public final class ProducerCore {
             }
             afterChange(queue, now);
         }
-        settle(now);
+        abandonIfSpent();
         alarm.at(identity.nextAskNanos(now));
         for (PartitionQueue queue : queues) {
             alarm.at(queue.nextDeadline(now, links.nextChanceNanos(queue.leader, now)));
@@ -359,26 +363,11 @@ public final class ProducerCore {
         dispatcher.pump(queue, now);
     }
 
-    /** Replaces a spent epoch as soon as nothing of unknown fate is outstanding on any partition (P40). */
-    private void settle(long now) {
-        if (closedBy != null || !settings.idempotent() || !identity.spent()) {
-            return;
-        }
-        if (identity.transactional()) { // Only the coordinator gives it a new epoch, at the abort.
+    /** A transaction gets a new epoch only from its coordinator, at the abort. */
+    private void abandonIfSpent() {
+        if (closedBy == null && identity.isTransactionSpent()) {
             abandonTransaction(TransactionErrors.afterFailure(Objects.requireNonNull(outcomes.lastFailure)));
-            return;
         }
-        for (PartitionQueue queue : queues) {
-            if (queue.holdsEpoch()) {
-                return;
-            }
-        }
-        identity.renew();
-        for (PartitionQueue queue : queues) {
-            queue.unadmit();
-            outcomes.deliver(queue);
-        }
-        pumpAll(now);
     }
 
     // ---- lookups ----

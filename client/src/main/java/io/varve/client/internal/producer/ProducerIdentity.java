@@ -2,18 +2,17 @@
 package io.varve.client.internal.producer;
 
 /**
- * Under which id and epoch sequences are given out. An epoch is <i>spent</i> once some partition's sequence has a hole
- * that will never be filled; it is then replaced, as soon as nothing of unknown fate is outstanding anywhere (P40).
- * <i>Confined to the core's thread.</i>
+ * The id and the epochs under which sequences are assigned. An epoch is <i>spent</i> when a sequence has a gap that will
+ * never be filled. Each partition replaces its own epoch, so that it never waits for another partition's leader (P40).
+ * Only a transaction has one epoch for all partitions. <i>Confined to the core's thread.</i>
  */
 final class ProducerIdentity {
-    private static final long NONE = -1;
+    static final long NONE = -1;
 
     private final boolean transactional;
     private long id = NONE;
     private short epoch;
-    private boolean spent;
-    private boolean idUnusable;
+    private boolean transactionSpent;
     private boolean asking;
     private int failures;
     private long retryAtNanos;
@@ -30,16 +29,19 @@ final class ProducerIdentity {
     /** Gives up the identity of a transaction that ends. */
     void revoke() {
         id = NONE;
-        spent = false;
-        idUnusable = false;
+        transactionSpent = false;
     }
 
     boolean present() {
         return id != NONE;
     }
 
-    boolean spent() {
-        return spent;
+    boolean isTransactionSpent() {
+        return transactionSpent;
+    }
+
+    boolean isSpent(PartitionQueue queue) {
+        return transactionSpent || queue.epochSpent || (queue.producerId != NONE && queue.producerId != id);
     }
 
     long id() {
@@ -50,26 +52,37 @@ final class ProducerIdentity {
         return epoch;
     }
 
-    void spend() {
-        spent = true;
-    }
-
-    /** Spends the epoch, and the id with it: someone else uses it. */
-    void spendId() {
-        spent = true;
-        idUnusable = true;
-    }
-
-    /** The next epoch of the same id, or no id at all if it has none left: then ask for another. */
-    void renew() {
-        spent = false;
-        if (idUnusable || epoch == Short.MAX_VALUE) {
-            id = NONE;
-            epoch = 0;
-            idUnusable = false;
+    void spend(PartitionQueue queue) {
+        if (transactional) {
+            transactionSpent = true;
         } else {
-            epoch++;
+            queue.epochSpent = true;
         }
+    }
+
+    /** Spends the partition's producer id on all partitions. */
+    void spendId(PartitionQueue queue) {
+        spend(queue);
+        if (!transactional && queue.producerId == id) {
+            id = NONE;
+        }
+    }
+
+    /** Replaces a spent epoch, unless the partition has a batch whose outcome is unknown (P40). */
+    void renewIfSpent(PartitionQueue queue) {
+        if (transactional || !isSpent(queue) || queue.holdsEpoch()) {
+            return;
+        }
+        if (queue.producerEpoch == Short.MAX_VALUE) {
+            spendId(queue);
+        }
+        if (queue.producerId == id) {
+            queue.producerEpoch++;
+        } else {
+            queue.producerId = NONE;
+        }
+        queue.epochSpent = false;
+        queue.unadmit();
     }
 
     /** Whether to ask for an id now; if so, it counts as asked for. */

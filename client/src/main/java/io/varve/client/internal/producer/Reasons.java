@@ -27,6 +27,10 @@ public final class Reasons {
         return OTHER_LEADER.contains(error.reason());
     }
 
+    static boolean isFailureToConnect(ErrorDetails error) {
+        return error.reason().equals("NETWORK_EXCEPTION") && error.outcome() == Outcome.NOT_APPLIED;
+    }
+
     /** The leader misses what came before this batch, and did not take it. */
     static boolean isGap(ErrorDetails error) {
         return GAP.contains(error.reason());

@@ -231,27 +231,65 @@ class ProducerCoreTest {
     }
 
     @Test
-    void shouldNotReplaceTheEpochWhileAnotherPartitionHasABatchOfUnknownFate() {
+    void shouldReplaceOnePartitionsEpochWhileAnotherRetriesUnderTheOldOne() { // P40
         start();
         batch(1, 1);
         core.stored(port.sent.get(0), 0, -1, now);
         Batch unknown = batch(1, 1);
         Batch refused = batch(0, 1);
-        List<SendAttempt> flights = List.copyOf(port.sent).subList(1, 3);
-        port.sent.clear();
-        // P40: partition 0 needs a new epoch, but nobody knows about the batch of partition 1.
-        core.refused(flights.get(1), refusal("OUT_OF_ORDER_SEQUENCE_NUMBER"), now);
-        core.nodeDown(1, List.of(flights.get(0)), LOST, now);
-        metadata(1, 1);
-        passes(50);
-        ready(1);
-        assertThat(port.sent).extracting(SendAttempt::batch).containsExactly(unknown);
-        assertThat(unknown.producerEpoch()).isZero();
-        assertThat(unknown.sequence()).isEqualTo(1);
-        core.stored(port.sent.get(0), 1, -1, now);
-        assertThat(port.sent).extracting(SendAttempt::batch).containsExactly(unknown, refused);
+        core.refused(port.sent.get(2), refusal("OUT_OF_ORDER_SEQUENCE_NUMBER"), now);
+        assertThat(port.sent.get(3).batch()).isSameAs(refused);
         assertThat(refused.producerEpoch()).isEqualTo((short) 1);
         assertThat(refused.sequence()).isZero();
+
+        core.refused(port.sent.get(1), error("REQUEST_TIMED_OUT", true, Outcome.INDETERMINATE), now);
+        passes(50);
+        assertThat(port.sent.get(4).batch()).isSameAs(unknown);
+        assertThat(unknown.producerEpoch()).isZero();
+        assertThat(unknown.sequence()).isEqualTo(1);
+    }
+
+    @Test
+    void shouldKeepSendingToOtherLeadersWhileOnePartitionsBatchesExpire() { // P40
+        start();
+        metadata(1, 2);
+        ready(2);
+        batch(0, 1);
+        passes(300);
+        batch(0, 1);
+        core.nodeDown(1, List.copyOf(port.sent), LOST, now);
+        passes(701);
+        assertThat(port.told).hasSize(1);
+
+        Batch healthy = batch(1, 1);
+
+        assertThat(port.sent).extracting(SendAttempt::batch).contains(healthy);
+    }
+
+    @Test
+    void shouldLeaveASilentReplacedLeaderBeforeTheRequestTimeoutWithoutIdempotence() {
+        core = new ProducerCore(new CoreSettings(false, true, 5, 1_000 * MS, 30_000 * MS, 100 * MS), port);
+        start();
+        Batch b = batch(0, 1);
+        metadata(2, 1);
+        ready(2);
+        passes(500);
+        assertThat(port.log).last().isEqualTo("reset 1");
+        core.nodeDown(1, List.copyOf(port.sent), LOST, now);
+        metadata(2, 1);
+        assertThat(port.sent).extracting(SendAttempt::batch).containsExactly(b, b);
+    }
+
+    @Test
+    void shouldNotBlameATimeoutOnAnEarlierFailureToConnect() {
+        start();
+        core.nodeDown(1, List.of(), LOST, now);
+        batch(0, 1);
+        core.nodeDown(1, List.of(), LOST.withOutcome(Outcome.NOT_APPLIED), now);
+        metadata(1, 1);
+        ready(1);
+        passes(1_000);
+        assertThat(port.told).singleElement().asString().contains("not acknowledged");
     }
 
     @Test
