@@ -227,14 +227,13 @@ class SeveralNodesTest {
     }
 
     private void awaitWatchOfAnotherThan(int first) {
-        await().atMost(LONG)
-                .until(() ->
-                        IntStream.rangeClosed(1, 3).anyMatch(id -> id != first && cluster.node(id).watchesSeen > 0));
+        await().atMost(LONG).until(() -> watched() != 0 && watched() != first);
     }
 
+    /** Returns the node of the primary watch. */
     private int watched() {
         return IntStream.rangeClosed(1, 3)
-                .filter(id -> cluster.node(id).watchesSeen > 0)
+                .filter(id -> cluster.node(id).watchIntervalsMs().contains(500))
                 .findFirst()
                 .orElse(0);
     }

@@ -5,6 +5,7 @@ import io.grpc.MethodDescriptor;
 import io.varve.client.ErrorCode;
 import io.varve.client.ErrorDetails;
 import io.varve.client.Outcome;
+import io.varve.client.internal.RetryingCall.Repeat;
 import io.varve.proto.v1.ClusterMetadata;
 import io.varve.proto.v1.GetMetadataRequest;
 import io.varve.proto.v1.GetMetadataResponse;
@@ -20,12 +21,18 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Knows where nodes and topics are: asks whichever node answers, until the request timeout, and follows what one node tells
+ * Knows where nodes and topics are: asks whichever node answers, until the request timeout, and follows what two nodes tell
  * of the topics in use. Futures complete on event loops or on the timer: what follows must not block. <i>Thread-safe.</i>
  */
 public final class Cluster {
     /** How long a topic may be missing before it counts as not there. */
     public static final Duration UNKNOWN_TOPIC_GRACE = Duration.ofSeconds(2);
+
+    /** Without a watch, a call checks the nodes if it is this long since the client has heard of them. */
+    private static final long RECHECK_NANOS = 1_000_000_000;
+
+    /** Older metadata is no evidence that a node is alive. */
+    private static final long EVIDENCE_NANOS = 5_000_000_000L;
 
     private final ClientSettings settings;
     private final Connections connections;
@@ -33,6 +40,10 @@ public final class Cluster {
     private final Routes routes;
     private final NodeChoice choice;
     private final MetadataWatch watch;
+    private final MetadataWatch standby;
+    private final Failovers failovers;
+    private volatile long heardNanos; // volatile: written by the threads that receive metadata
+    private volatile long comparedNanos = System.nanoTime(); // volatile: callers race, which costs one more request
     private final List<News> listeners = new CopyOnWriteArrayList<>();
     private final Map<String, CompletableFuture<TopicMetadata>> refreshing = new ConcurrentHashMap<>();
     private final Set<CompletableFuture<?>> open = ConcurrentHashMap.newKeySet();
@@ -49,7 +60,22 @@ public final class Cluster {
         this.connections = connections;
         this.timer = timer;
         this.choice = new NodeChoice(settings.bootstrap(), settings.access().onlyBootstrap(), routes);
-        this.watch = new MetadataWatch(this, routes, choice, connections, timer);
+        this.failovers = new Failovers(routes, choice, timer);
+        this.watch = new MetadataWatch(this, routes, choice, connections, timer, false);
+        this.standby = new MetadataWatch(this, routes, choice, connections, timer, true);
+    }
+
+    public Failovers failovers() {
+        return failovers;
+    }
+
+    MetadataWatch otherWatch(MetadataWatch one) {
+        return one == watch ? standby : watch;
+    }
+
+    /** Notes that a node has sent or confirmed its metadata. */
+    void heard() {
+        heardNanos = System.nanoTime();
     }
 
     /** Tells of changes from now on, until {@link #forget}. */
@@ -84,11 +110,35 @@ public final class Cluster {
     /** Follows a topic from now on: whoever listens hears of every new leader. */
     public void follow(String topic) {
         watch.want(topic);
+        standby.want(topic);
+    }
+
+    /** Follows the nodes from now on, so that {@link Failovers} works before any topic is in use. */
+    public void followNodes() {
+        if (!routes.areKnown()) {
+            var unused = metadata(List.of()); // A watch alone would wait a second for a silent bootstrap address.
+        }
+        watch.start();
+        standby.start();
+    }
+
+    /** Adds the diagnosis to a network error or timeout if the client has no connection to a node that others list as alive. */
+    public ErrorDetails explain(int node, ErrorDetails error) {
+        NodeAddress address = address(node);
+        if (address == null
+                || !(error.reason().equals("NETWORK_EXCEPTION") || error.reason().equals("REQUEST_TIMED_OUT"))
+                || !routes.isAlive(node)
+                || System.nanoTime() - heardNanos > EVIDENCE_NANOS
+                || !connections.reachesOnlyOthers(address)) {
+            return error;
+        }
+        return Errors.unreachable(node, address, error);
     }
 
     void close() {
         closed = true;
         watch.close();
+        standby.close();
         open.forEach(Cluster::fail);
     }
 
@@ -109,6 +159,7 @@ public final class Cluster {
 
     /** Takes in what a node said; older news than what is known changes nothing. */
     void learn(ClusterMetadata answer) {
+        heard();
         Set<String> changed = routes.learn(answer);
         if (!changed.isEmpty()) {
             listeners.forEach(listener -> listener.changed(changed));
@@ -190,27 +241,60 @@ public final class Cluster {
     /** As {@link #askAny(MethodDescriptor, Object, boolean)}, with another timeout. */
     public <Q, R> CompletableFuture<R> askAny(
             MethodDescriptor<Q, R> method, Q question, boolean repeatable, Duration timeout) {
-        if (repeatable || routes.areKnown()) {
-            return inquire(method, question, repeatable, timeout);
+        return askAny(method, question, repeatable ? Repeat.ANY_TIME : Repeat.IF_NOT_APPLIED, timeout);
+    }
+
+    /** Asks one node at a time, but stops waiting for one that is fenced. The caller retries after an unknown outcome. */
+    public <Q, R> CompletableFuture<R> askAnyUntilFenced(MethodDescriptor<Q, R> method, Q question) {
+        followNodes();
+        return askAny(method, question, Repeat.BY_CALLER, settings.requestTimeout());
+    }
+
+    private <Q, R> CompletableFuture<R> askAny(
+            MethodDescriptor<Q, R> method, Q question, Repeat repeat, Duration timeout) {
+        long now = System.nanoTime();
+        boolean isCurrent = routes.areKnown() && now - heardNanos < RECHECK_NANOS;
+        if (!watch.isActive() && now - comparedNanos >= RECHECK_NANOS) {
+            comparedNanos = now;
+            askSecondNode();
+        }
+        if (repeat == Repeat.ANY_TIME || isCurrent) {
+            return inquire(method, question, repeat, timeout);
         }
         // Nobody can be asked beside a node that is silent: so who answers is found out by something that does no harm.
-        return metadata(List.of()).thenCompose(nodes -> inquire(method, question, false, timeout));
+        return metadata(List.of()).thenCompose(nodes -> inquire(method, question, repeat, timeout));
+    }
+
+    /** The preferred node may be stale, and then only another one lists it as fenced. */
+    private void askSecondNode() {
+        NodeAddress other = choice.otherThan(anyone());
+        if (other != null) {
+            GetMetadataRequest request = GetMetadataRequest.getDefaultInstance();
+            var unused = connections
+                    .ask(other, MetadataServiceGrpc.getGetMetadataMethod(), request, EVIDENCE_NANOS)
+                    .thenApply(answer -> routes.learn(answer.getMetadata()));
+        }
     }
 
     private <Q, R> CompletableFuture<R> inquire(
-            MethodDescriptor<Q, R> method, Q question, boolean repeatable, Duration timeout) {
+            MethodDescriptor<Q, R> method, Q question, Repeat repeat, Duration timeout) {
         return untilClosed(
-                new RetryingCall<>(connections, choice, timer, method, question, repeatable, timeout.toNanos())
+                new RetryingCall<>(connections, choice, failovers, timer, method, question, repeat, timeout.toNanos())
                         .start());
     }
 
-    /** Asks a given node, once. */
+    /** Asks a given node once, and stops waiting if it is fenced. */
     public <Q, R> CompletableFuture<R> ask(int node, MethodDescriptor<Q, R> method, Q question, long timeoutNanos) {
         NodeAddress address = address(node);
         if (address == null) {
             return CompletableFuture.failedFuture(
                     Exceptions.of(Errors.network("node " + node + " has no known address", Outcome.NOT_APPLIED)));
         }
-        return connections.ask(address, method, question, timeoutNanos);
+        return failovers
+                .guard(connections.ask(address, method, question, timeoutNanos), address::equals)
+                .exceptionally(failure -> {
+                    throw Exceptions.of(
+                            explain(node, ClientContext.asVarveException(failure).details()));
+                });
     }
 }

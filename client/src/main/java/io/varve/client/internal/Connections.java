@@ -10,6 +10,7 @@ import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.netty.util.concurrent.EventExecutor;
+import io.varve.client.VarveException;
 import io.varve.proto.v1.SecurityServiceGrpc;
 import io.varve.proto.v1.WhoAmIRequest;
 import io.varve.transport.ChannelFactory;
@@ -196,10 +197,27 @@ public final class Connections implements AutoCloseable {
             call.request(2);
             call.sendMessage(question);
             call.halfClose();
+            var unused = answer.future.whenComplete((value, failure) -> {
+                if (failure instanceof VarveException known && Failovers.caused(known.details())) {
+                    call.cancel("the client abandoned the call", null);
+                }
+            });
         } catch (RuntimeException | Error e) {
             answer.future.completeExceptionally(e);
         }
         return answer.future;
+    }
+
+    /** Returns whether the client is connected to some address, but has tried this one without success. */
+    boolean reachesOnlyOthers(NodeAddress address) {
+        synchronized (channels) {
+            List<Connection> own = channels.get(address);
+            return own != null && !isReady(own) && channels.values().stream().anyMatch(Connections::isReady);
+        }
+    }
+
+    private static boolean isReady(List<Connection> connections) {
+        return connections.stream().anyMatch(c -> c.channel.getState(false) == ConnectivityState.READY);
     }
 
     private Connection connection(NodeAddress address, boolean stream) {

@@ -11,8 +11,10 @@ import io.varve.proto.ErrorReasons;
 import io.varve.proto.v1.Error;
 import io.varve.transport.CallFailure;
 import java.net.ConnectException;
+import java.net.NoRouteToHostException;
 import java.net.UnknownHostException;
 import java.nio.channels.ClosedChannelException;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 
@@ -94,6 +96,29 @@ public final class Errors {
         return details(Status.Code.UNAVAILABLE, "NETWORK_EXCEPTION", message, true, outcome);
     }
 
+    /** The same failure, for a node that only this client cannot reach. */
+    static ErrorDetails unreachable(int node, NodeAddress address, ErrorDetails error) {
+        Map<String, String> metadata = new HashMap<>(error.metadata());
+        metadata.put("broker", Integer.toString(node));
+        metadata.put("address", address.toString());
+        return new ErrorDetails(
+                error.code(),
+                error.reason(),
+                "this client cannot reach node " + node + " at " + address
+                        + ", although the cluster considers that node alive: " + error.message(),
+                "check the network and firewalls between this machine and " + address
+                        + ", and the address that the node advertises",
+                error.retriable(),
+                error.outcome(),
+                metadata,
+                error.cause());
+    }
+
+    /** Returns the message and the hint, for a log. */
+    public static String withHint(ErrorDetails error) {
+        return error.hint().isEmpty() ? error.message() : error.message() + "; " + error.hint();
+    }
+
     /**
      * Why a stream is over that the client did not end.
      *
@@ -124,6 +149,7 @@ public final class Errors {
 
     private static boolean neverSent(Throwable failure) {
         return CallFailure.find(failure, ConnectException.class) != null
+                || CallFailure.find(failure, NoRouteToHostException.class) != null
                 || CallFailure.find(failure, UnknownHostException.class) != null;
     }
 }

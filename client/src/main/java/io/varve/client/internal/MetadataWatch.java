@@ -19,13 +19,19 @@ import org.slf4j.LoggerFactory;
 /**
  * Follows what one node tells of the topics in use: new leaders are known here as soon as that node knows them. Moves to
  * another node when the stream breaks, when the node gives no sign of life, and when it stays behind what others have told.
+ * A client has a primary and a standby watch at different nodes, because a node with stale metadata looks like an idle one.
  * <i>Confined to the client's timer thread</i>, but for {@link #want} and the calls' listeners, which only post to it.
  */
 final class MetadataWatch {
     private static final Logger log = LoggerFactory.getLogger(MetadataWatch.class);
 
-    private static final int SIGN_OF_LIFE_MS = 500;
-    private static final long SILENCE_NANOS = 1_600_000_000;
+    private static final int PRIMARY_HEARTBEAT_MS = 500;
+    private static final int STANDBY_HEARTBEAT_MS = 2000;
+    private static final int HEARTBEAT_GRACE_MS = 1100;
+
+    /** A client that ends sooner opens no connection for a standby watch. */
+    private static final long STANDBY_DELAY_NANOS = 250_000_000;
+
     private static final long OPENING_NANOS = 1_000_000_000;
     private static final long LAG_NANOS = 1_000_000_000;
     private static final long CHECK_NANOS = 250_000_000;
@@ -38,6 +44,8 @@ final class MetadataWatch {
     private final NodeChoice choice;
     private final Connections connections;
     private final Timer timer;
+    private final boolean isStandby;
+    private final int heartbeatMs;
     private final Set<String> wanted = ConcurrentHashMap.newKeySet();
     private @Nullable Watch current;
     /** Takes over from the current one once it has said something. */
@@ -45,13 +53,22 @@ final class MetadataWatch {
 
     private volatile boolean closed;
     private boolean opening;
-    private boolean checking;
+    private volatile boolean checking; // volatile: for isActive
     private int failures;
     private int looks;
     private long behindSinceNanos;
     private boolean behind;
+    private boolean hasLeftAlias;
 
-    MetadataWatch(Cluster cluster, Routes routes, NodeChoice choice, Connections connections, Timer timer) {
+    MetadataWatch(
+            Cluster cluster,
+            Routes routes,
+            NodeChoice choice,
+            Connections connections,
+            Timer timer,
+            boolean isStandby) {
+        this.isStandby = isStandby;
+        this.heartbeatMs = isStandby ? STANDBY_HEARTBEAT_MS : PRIMARY_HEARTBEAT_MS;
         this.cluster = cluster;
         this.routes = routes;
         this.choice = choice;
@@ -62,8 +79,41 @@ final class MetadataWatch {
     /** Adds a topic to what is followed. Any thread; cheap for one that is followed already. */
     void want(String topic) {
         if (wanted.add(topic)) {
-            post(() -> openAfter(GATHER_NANOS));
+            post(this::openSoon);
         }
+    }
+
+    /** Follows the nodes, even without a topic. Any thread. */
+    void start() {
+        post(() -> {
+            if (!checking) {
+                openSoon();
+            }
+        });
+    }
+
+    /** Any thread. */
+    boolean isActive() {
+        return checking;
+    }
+
+    private void openSoon() {
+        openAfter(isStandby ? STANDBY_DELAY_NANOS : GATHER_NANOS);
+    }
+
+    private @Nullable NodeAddress address() {
+        Watch watch = current != null ? current : next;
+        return watch == null ? null : watch.address;
+    }
+
+    /** Avoids the other watch's node. Only the primary watch falls back to a bootstrap address, or to the only node. */
+    private @Nullable NodeAddress choose() {
+        NodeAddress taken = cluster.otherWatch(this).address();
+        if (isStandby) {
+            return choice.otherThan(taken);
+        }
+        List<NodeAddress> all = choice.inOrder();
+        return all.get(all.size() > 1 && all.get(0).equals(taken) ? 1 : 0);
     }
 
     /** Opens nothing more; what is open ends with its connection. Any thread. */
@@ -86,12 +136,16 @@ final class MetadataWatch {
             openAfter(GATHER_NANOS);
             return;
         }
+        // For another set of topics the same node does.
+        NodeAddress address = current != null ? current.address : choose();
+        if (address == null) {
+            openAfter(OPENING_NANOS); // The cluster may grow.
+            return;
+        }
         if (next != null) {
             next.cancel();
         }
-        // For another set of topics the same node does.
-        Watch watch =
-                new Watch(current != null ? current.address : choice.inOrder().get(0));
+        Watch watch = new Watch(address);
         next = watch;
         if (!checking) {
             checking = true;
@@ -109,14 +163,18 @@ final class MetadataWatch {
             next = null;
             failures = 0;
             behind = false;
-            choice.heard(watch.address);
+            if (!isStandby) {
+                choice.heard(watch.address);
+            }
         }
         if (watch != current) {
             return;
         }
         watch.heardNanos = System.nanoTime();
+        cluster.heard();
         if (message.hasMetadata()) {
             cluster.learn(message.getMetadata());
+            cluster.failovers().learn(message.getMetadata(), watch.address);
         }
         watch.request();
         boolean isBehind = message.getMetadataIndex() < routes.index();
@@ -175,8 +233,16 @@ final class MetadataWatch {
             moveOn(coming);
         }
         Watch open = current;
-        if (open != null && now - open.heardNanos >= SILENCE_NANOS) {
-            log.debug("received no heartbeat from {} for {} ms", open.address, SILENCE_NANOS / 1_000_000);
+        if (open == null) {
+            return;
+        }
+        long silentMs = (now - open.heardNanos) / 1_000_000;
+        if (silentMs >= heartbeatMs + HEARTBEAT_GRACE_MS) {
+            log.debug("received no heartbeat from {} for {} ms", open.address, silentMs);
+            moveOn(open);
+        } else if (!hasLeftAlias && cluster.otherWatch(this).current != null && routes.nodeAt(open.address) < 0) {
+            // A bootstrap address may lead to the other watch's node. It is left once, as it may be the only way in.
+            hasLeftAlias = true;
             moveOn(open);
         }
     }
@@ -214,7 +280,7 @@ final class MetadataWatch {
             started.request(1);
             started.sendMessage(WatchMetadataRequest.newBuilder()
                     .addAllTopics(List.copyOf(wanted))
-                    .setSignOfLifeMs(SIGN_OF_LIFE_MS)
+                    .setSignOfLifeMs(heartbeatMs)
                     .build());
             started.halfClose();
         }

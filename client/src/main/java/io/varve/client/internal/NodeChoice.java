@@ -39,7 +39,7 @@ final class NodeChoice {
         Set<NodeAddress> all = new LinkedHashSet<>(onlyBootstrap ? List.of() : routes.addresses(place));
         all.addAll(bootstrap);
         NodeAddress alive = heard;
-        if (alive != null && all.remove(alive)) {
+        if (alive != null && !routes.isFenced(routes.nodeAt(alive)) && all.remove(alive)) {
             Set<NodeAddress> others = all;
             all = new LinkedHashSet<>();
             all.add(alive);
@@ -54,6 +54,20 @@ final class NodeChoice {
         }
         good.addAll(bad);
         return good;
+    }
+
+    /** Returns the best advertised address other than the given one; null unless there are several to choose from. */
+    @Nullable
+    NodeAddress otherThan(@Nullable NodeAddress taken) {
+        List<NodeAddress> advertised = new ArrayList<>(inOrder());
+        advertised.retainAll(routes.addresses(place));
+        return advertised.size() < 2 ? null : advertised.get(advertised.get(0).equals(taken) ? 1 : 0);
+    }
+
+    /** The other nodes get a new chance, because they may only have been waiting for this one. */
+    void fenced(NodeAddress address) {
+        failedAt.clear();
+        failed(address);
     }
 
     /** This one is followed, and seen to be alive: it is asked first. */

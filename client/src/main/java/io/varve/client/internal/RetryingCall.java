@@ -5,6 +5,7 @@ import io.grpc.MethodDescriptor;
 import io.varve.client.ErrorCode;
 import io.varve.client.ErrorDetails;
 import io.varve.client.Outcome;
+import io.varve.transport.CallFailure;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -22,14 +23,25 @@ import org.jspecify.annotations.Nullable;
  */
 final class RetryingCall<Q, R> {
     private static final long PATIENCE_NANOS = 250_000_000;
-    private static final Backoff PAUSES = Backoff.upToMillis(500);
+    private static final Backoff PAUSES = Backoff.upToMillis(250);
     private static final Set<String> CONTACT = Set.of("NETWORK_EXCEPTION", "REQUEST_TIMED_OUT", TlsFailures.REASON);
 
+    /** When a request may be sent again. */
+    enum Repeat {
+        /** Even while an earlier attempt is in flight. */
+        ANY_TIME,
+        IF_NOT_APPLIED,
+        /** As {@link #IF_NOT_APPLIED}, but the caller retries an unknown outcome, so a fenced node is not waited for. */
+        BY_CALLER
+    }
+
     private final Connections connections;
+    private final Failovers failovers;
     private final NodeChoice choice;
     private final Timer timer;
     private final MethodDescriptor<Q, R> method;
     private final Q question;
+    private final Repeat repeat;
     private final boolean repeatable;
     private final long timeoutNanos;
     private final long deadlineNanos;
@@ -45,21 +57,23 @@ final class RetryingCall<Q, R> {
     private boolean graceBegan;
     private boolean graceOver;
 
-    /** @param repeatable whether asking again does no harm if the question was answered but the answer was lost */
     RetryingCall(
             Connections connections,
             NodeChoice choice,
+            Failovers failovers,
             Timer timer,
             MethodDescriptor<Q, R> method,
             Q question,
-            boolean repeatable,
+            Repeat repeat,
             long timeoutNanos) {
         this.connections = connections;
         this.choice = choice;
         this.timer = timer;
         this.method = method;
         this.question = question;
-        this.repeatable = repeatable;
+        this.failovers = failovers;
+        this.repeat = repeat;
+        this.repeatable = repeat == Repeat.ANY_TIME;
         this.timeoutNanos = timeoutNanos;
         this.deadlineNanos = System.nanoTime() + timeoutNanos;
     }
@@ -84,7 +98,8 @@ final class RetryingCall<Q, R> {
                 }
             }
             if (address == null) {
-                if (pending.isEmpty()) {
+                // A silent node must not keep those that refused from being asked again.
+                if (pending.isEmpty() || (repeatable && !pending.containsAll(triedThisRound))) {
                     pause();
                 }
                 return;
@@ -99,7 +114,11 @@ final class RetryingCall<Q, R> {
 
     private void ask(NodeAddress address) {
         long left = Math.max(1_000_000, deadlineNanos - System.nanoTime());
-        connections.ask(address, method, question, left).whenComplete((answer, failure) -> {
+        // A healthy node may have forwarded the request to the fenced one.
+        CompletableFuture<R> attempt = failovers.guard(
+                connections.ask(address, method, question, left),
+                fenced -> repeatable || (repeat == Repeat.BY_CALLER && fenced.equals(address)));
+        attempt.whenComplete((answer, failure) -> {
             try {
                 if (answer != null) {
                     choice.answered(address);
@@ -112,16 +131,17 @@ final class RetryingCall<Q, R> {
             }
         });
         if (repeatable) {
-            timer.after(PATIENCE_NANOS, () -> grow(address));
+            timer.after(PATIENCE_NANOS, () -> grow(address, attempt));
         }
     }
 
     /** Has the next node asked beside one that is silent. */
-    private void grow(NodeAddress address) {
+    private void grow(NodeAddress address, CompletableFuture<R> attempt) {
         synchronized (this) {
-            if (future.isDone() || !pending.contains(address)) {
+            if (future.isDone() || attempt.isDone()) {
                 return;
             }
+            failures.computeIfPresent(address, (same, earlier) -> isRefusal(earlier) ? null : earlier);
         }
         choice.failed(address);
         next();
@@ -129,13 +149,16 @@ final class RetryingCall<Q, R> {
 
     private void failed(NodeAddress address, ErrorDetails error) {
         boolean contactLost = CONTACT.contains(error.reason());
-        if (contactLost) {
+        if (contactLost && !Failovers.caused(error)) {
             choice.failed(address);
         }
         boolean again = error.retriable() && (repeatable || error.outcome() == Outcome.NOT_APPLIED);
         synchronized (this) {
             pending.remove(address);
-            if (!contactLost) {
+            if (repeatable && Failovers.caused(error)) {
+                triedThisRound.remove(address);
+                rounds = 1;
+            } else if (!contactLost) {
                 said = error;
             } else if (!error.reason().equals("REQUEST_TIMED_OUT") || !failures.containsKey(address)) {
                 // That time ran out in the last attempt says less than why the one before it failed.
@@ -168,9 +191,10 @@ final class RetryingCall<Q, R> {
         }
     }
 
-    /** All have refused: a pause, then again. The caller holds the lock. */
+    /** All have refused or are silent: a pause, then again. The caller holds the lock. */
     private void pause() {
-        if (failures.keySet().containsAll(triedThisRound)
+        if (pending.isEmpty()
+                && failures.keySet().containsAll(triedThisRound)
                 && failures.values().stream().allMatch(e -> e.reason().equals(TlsFailures.REASON))) {
             // Nobody's certificate becomes another one while we wait.
             future.completeExceptionally(
@@ -179,7 +203,9 @@ final class RetryingCall<Q, R> {
         }
         long pause = PAUSES.nanos(rounds, ThreadLocalRandom.current().nextLong());
         if (System.nanoTime() + pause >= deadlineNanos) {
-            future.completeExceptionally(Exceptions.of(givenUp()));
+            if (pending.isEmpty()) {
+                future.completeExceptionally(Exceptions.of(givenUp()));
+            }
             return;
         }
         paused = true;
@@ -190,7 +216,7 @@ final class RetryingCall<Q, R> {
     private void nextRound() {
         synchronized (this) {
             paused = false;
-            triedThisRound.clear();
+            triedThisRound.retainAll(pending);
         }
         next();
     }
@@ -215,11 +241,17 @@ final class RetryingCall<Q, R> {
                         ? "cannot reach " + tried + " within " + ms + " ms: "
                                 + why(failures.keySet().iterator().next(), first)
                         : "cannot reach any of " + failures.size() + " nodes within " + ms + " ms (" + why + ")",
-                "check that a node is running and listening at that address",
+                failures.values().stream().allMatch(RetryingCall::isRefusal)
+                        ? "check that a node is running and listening at that address"
+                        : "check the address, the network and firewalls, and whether the node is paused or overloaded",
                 true,
                 applied ? Outcome.INDETERMINATE : Outcome.NOT_APPLIED,
                 Map.of("address", tried),
                 first.cause());
+    }
+
+    private static boolean isRefusal(ErrorDetails error) {
+        return error.message().endsWith(CallFailure.REFUSED);
     }
 
     private String what(NodeAddress address) {

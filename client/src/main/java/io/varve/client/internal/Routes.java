@@ -25,6 +25,8 @@ import org.jspecify.annotations.Nullable;
 final class Routes {
     private final Map<String, Known> topics = new HashMap<>(); // guarded by this
     private String clusterId = ""; // guarded by this
+    private long nodesIndex; // guarded by this: a hint raises only the other index
+    private boolean hasController; // guarded by this
     private volatile long index;
     private volatile Map<Integer, NodeMetadata> nodes = Map.of();
 
@@ -60,6 +62,16 @@ final class Routes {
                 .orElse(-1);
     }
 
+    /** Without a controller, even a dead node is not fenced. */
+    synchronized boolean isAlive(int node) {
+        return hasController && !isFenced(node);
+    }
+
+    boolean isFenced(int node) {
+        NodeMetadata known = nodes.get(node);
+        return known != null && known.getFenced();
+    }
+
     /** Where nodes listen, from a given place on, and behind those that take part those that are fenced. */
     List<NodeAddress> addresses(int place) {
         List<NodeAddress> all = new ArrayList<>();
@@ -85,9 +97,12 @@ final class Routes {
             clusterId = answer.getClusterId();
             topics.clear();
             index = 0;
+            nodesIndex = 0;
         }
-        if (answer.getMetadataIndex() >= index) {
-            index = answer.getMetadataIndex();
+        index = Math.max(index, answer.getMetadataIndex());
+        if (answer.getMetadataIndex() >= nodesIndex) {
+            nodesIndex = answer.getMetadataIndex();
+            hasController = answer.getControllerId() != 0;
             Map<Integer, NodeMetadata> now = new TreeMap<>();
             answer.getNodesList().forEach(n -> now.put(n.getId(), n));
             nodes = now;
@@ -170,7 +185,7 @@ final class Routes {
         return false;
     }
 
-    private static NodeAddress addressOf(NodeMetadata node) {
+    static NodeAddress addressOf(NodeMetadata node) {
         return new NodeAddress(node.getHost(), node.getPort());
     }
 }

@@ -31,6 +31,7 @@ public final class FakeCluster implements AutoCloseable {
     private final FakeCoordinator coordinator = new FakeCoordinator(this);
     private final FakeTransactions transactions = new FakeTransactions(this);
     private long index = 1;
+    private int fenced;
 
     /** The one queue, whatever name a worker gives. */
     public final FakeQueue queue = new FakeQueue(p -> log(p).leader, p -> log(p).endOffset());
@@ -155,6 +156,12 @@ public final class FakeCluster implements AutoCloseable {
         changed();
     }
 
+    /** Lists one node as fenced. Its roles stay until the test moves them. */
+    public synchronized void fence(int node) {
+        fenced = node;
+        changed();
+    }
+
     /** Looks after the groups. */
     public FakeCoordinator coordinator() {
         return coordinator;
@@ -172,7 +179,7 @@ public final class FakeCluster implements AutoCloseable {
                 .setControllerId(1)
                 .setMetadataIndex(index);
         ports.forEach((id, port) -> metadata.addNodes(
-                NodeMetadata.newBuilder().setId(id).setHost("localhost").setPort(port)));
+                NodeMetadata.newBuilder().setId(id).setHost("localhost").setPort(port).setFenced(id == fenced)));
         topics.values().forEach(topic -> metadata.addTopics(metadata(topic)));
         return metadata.build();
     }

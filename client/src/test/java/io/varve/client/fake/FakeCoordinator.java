@@ -56,6 +56,14 @@ public final class FakeCoordinator {
         }
     }
 
+    /** As {@link #moveTo}, but the old coordinator leaves its sessions open. */
+    public void moveSilentlyTo(int newNode) {
+        synchronized (cluster) {
+            node = newNode;
+            sessions.clear();
+        }
+    }
+
     /** Ends all sessions, as a node does that goes away; the groups forget nothing. */
     public void breakSessions() {
         synchronized (cluster) {

@@ -196,6 +196,13 @@ public final class FakeNode implements AutoCloseable {
         }
     }
 
+    /** Returns the heartbeat interval of each open metadata watch. */
+    public List<Integer> watchIntervalsMs() {
+        synchronized (cluster) {
+            return watchers.stream().map(w -> w.request.getSignOfLifeMs()).toList();
+        }
+    }
+
     /** Ends {@link #lag}. */
     public void catchUp() {
         synchronized (cluster) {

@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /** The transaction coordinator of a fake cluster. It fences nobody and writes no markers. All state is guarded by the cluster. */
 public final class FakeTransactions extends TransactionServiceGrpc.TransactionServiceImplBase {
@@ -31,6 +32,7 @@ public final class FakeTransactions extends TransactionServiceGrpc.TransactionSe
     private final Map<Identity, List<Runnable>> pending = new HashMap<>();
     private final Set<Identity> committed = new HashSet<>();
     private boolean abortsNextCommit;
+    private @Nullable Runnable onNextInit;
     private long nextProducerId = 1_000_000;
 
     FakeTransactions(FakeCluster cluster) {
@@ -55,6 +57,13 @@ public final class FakeTransactions extends TransactionServiceGrpc.TransactionSe
         }
     }
 
+    /** Runs this instead of answering the next InitTransactions. */
+    public void onNextInit(Runnable action) {
+        synchronized (cluster) {
+            onNextInit = action;
+        }
+    }
+
     /** Refuses the next commit, as after a timeout. */
     public void abortNextCommit() {
         synchronized (cluster) {
@@ -71,6 +80,11 @@ public final class FakeTransactions extends TransactionServiceGrpc.TransactionSe
     @Override
     public void initTransactions(InitTransactionsRequest request, StreamObserver<InitTransactionsResponse> answer) {
         synchronized (cluster) {
+            if (onNextInit != null) {
+                onNextInit.run();
+                onNextInit = null;
+                return;
+            }
             reply(
                     answer,
                     InitTransactionsResponse.newBuilder()

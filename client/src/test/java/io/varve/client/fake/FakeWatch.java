@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 /** A WatchMetadata stream of the fake node. */
 final class FakeWatch {
     private final FakeNode node;
-    private final WatchMetadataRequest request;
+    final WatchMetadataRequest request;
     private final ServerCallStreamObserver<WatchMetadataResponse> answers;
     private @Nullable ClusterMetadata last;
 

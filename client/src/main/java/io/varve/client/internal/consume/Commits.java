@@ -11,6 +11,7 @@ import io.varve.client.internal.Backoff;
 import io.varve.client.internal.ClientContext;
 import io.varve.client.internal.Errors;
 import io.varve.client.internal.Exceptions;
+import io.varve.client.internal.Failovers;
 import io.varve.client.internal.NodeAddress;
 import io.varve.client.internal.consume.GroupMembership.Identity;
 import io.varve.proto.v1.CommitOffsetsRequest;
@@ -33,7 +34,7 @@ import java.util.concurrent.CompletableFuture;
  * commit as often as it likes. <i>Thread-safe.</i>
  */
 final class Commits {
-    private static final Backoff PAUSES = Backoff.upToMillis(500);
+    private static final Backoff PAUSES = Backoff.upToMillis(250);
 
     /** For the first attempt, and half as much again for each later one: a node that says nothing leaves time for its successor. */
     private static final long FIRST_PATIENCE_NANOS = 2_000_000_000;
@@ -125,8 +126,11 @@ final class Commits {
         NodeAddress address = known == null ? context.cluster().anyone() : known;
         Map<TopicPartition, Commit> last = new LinkedHashMap<>();
         sent.forEach(commit -> commit.offsets.keySet().forEach(partition -> last.put(partition, commit)));
-        var unused = context.connections()
-                .ask(address, GroupServiceGrpc.getCommitOffsetsMethod(), request(now, last), patience(sent))
+        CompletableFuture<CommitOffsetsResponse> call = context.connections()
+                .ask(address, GroupServiceGrpc.getCommitOffsetsMethod(), request(now, last), patience(sent));
+        var unused = context.cluster()
+                .failovers()
+                .guard(call, fenced -> known == null || fenced.equals(address)) // Any node forwards the commit.
                 .whenComplete((answer, failure) -> {
                     try {
                         if (answer != null) {
@@ -196,12 +200,12 @@ final class Commits {
         ErrorDetails error = ClientContext.asVarveException(failure).details();
         if (CONTACT_LOST.contains(error.reason()) && coordinator != 0) {
             silentCoordinator = coordinator;
-        } else if (error.reason().equals("NETWORK_EXCEPTION")) {
+        } else if (error.reason().equals("NETWORK_EXCEPTION") && !Failovers.caused(error)) {
             context.cluster().silent(address);
         } // else it may itself have waited for a coordinator that has gone
         boolean again = false;
         for (Commit commit : sent) {
-            again |= commit.failed(error);
+            again |= commit.failed(context.cluster().explain(coordinator, error));
         }
         finishRound(again);
     }

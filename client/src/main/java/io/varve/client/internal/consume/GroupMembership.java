@@ -7,6 +7,7 @@ import io.varve.client.Outcome;
 import io.varve.client.TopicPartition;
 import io.varve.client.internal.ClientContext;
 import io.varve.client.internal.Errors;
+import io.varve.client.internal.Failovers;
 import io.varve.client.internal.MembershipSettings;
 import io.varve.client.internal.NodeAddress;
 import io.varve.client.internal.group.MemberAction;
@@ -32,7 +33,7 @@ import org.slf4j.LoggerFactory;
  * timer, whatever the program does. What the core wants is done under the lock, so that it is done in order; none of it
  * waits. <i>Thread-safe.</i>
  */
-final class GroupMembership implements SessionCall.Events {
+final class GroupMembership implements SessionCall.Events, Failovers.Listener {
     private static final Logger log = LoggerFactory.getLogger(GroupMembership.class);
     /** Not for each of them: some follow every restart of a node. */
     private static final int ENDS_PER_WARNING = 20;
@@ -74,6 +75,8 @@ final class GroupMembership implements SessionCall.Events {
     // ---- the polling thread ----
 
     synchronized void subscribe(GroupSubscription wanted) {
+        context.cluster().failovers().add(this);
+        context.cluster().followNodes();
         perform(core.subscribe(wanted, System.nanoTime()));
     }
 
@@ -92,6 +95,7 @@ final class GroupMembership implements SessionCall.Events {
 
     /** Completes when the group knows, or cannot be told. */
     synchronized CompletableFuture<?> leave() {
+        context.cluster().failovers().remove(this);
         perform(core.leave(System.nanoTime()));
         return leaving;
     }
@@ -151,12 +155,17 @@ final class GroupMembership implements SessionCall.Events {
         ended(session, error);
     }
 
+    @Override
+    public synchronized void fenced(NodeAddress address, ErrorDetails error) {
+        perform(core.nodeFenced(stream != null && stream.address.equals(address), System.nanoTime()));
+    }
+
     private synchronized void ended(int session, ErrorDetails error) {
         if (++endsInARow % ENDS_PER_WARNING == 0) {
             log.warn(
                     "group {}: the consumer cannot reach its coordinator and keeps retrying: {}",
                     settings.id(),
-                    error.message());
+                    Errors.withHint(context.cluster().explain(core.coordinator(), error)));
         } else {
             log.debug("group {}: the session with the coordinator ended: {}", settings.id(), error.message());
         }

@@ -14,11 +14,15 @@ import io.varve.client.internal.ConsumerSettings;
 import io.varve.client.internal.Errors;
 import io.varve.client.internal.MembershipSettings;
 import io.varve.client.internal.OffsetLookup;
+import io.varve.client.internal.TopicViews;
+import io.varve.proto.v1.PartitionMetadata;
+import io.varve.proto.v1.TopicMetadata;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
@@ -64,17 +68,41 @@ final class PositionFinder {
         if (stored != null && !inGroup.isEmpty()) {
             ask(inGroup, stored.find(partitions(inGroup)), PositionFinder::goOn);
         }
-        byTopic.values().forEach(this::resolve);
+        byTopic.forEach(this::resolve);
     }
 
-    private void resolve(List<PartitionCursor> cursors) {
+    /** Looks up each leader's partitions separately, so that a silent leader delays only its own. */
+    private void resolve(String topic, List<PartitionCursor> cursors) {
         Map<TopicPartition, Start> positions = new HashMap<>();
         for (PartitionCursor cursor : cursors) {
             if (cursor.unresolved != null) {
                 positions.put(cursor.partition, cursor.unresolved);
             }
         }
-        ask(cursors, lookup.find(positions), (cursor, found) -> cursor.resolved(offset(found, cursor.partition)));
+        context.cluster().follow(topic);
+        TopicMetadata known = context.cluster().known(topic);
+        var metadata = known == null ? context.cluster().refresh(topic) : CompletableFuture.completedFuture(known);
+        var lookups = metadata.thenApply(found -> findByLeader(found, positions));
+        for (PartitionCursor cursor : cursors) {
+            var own = lookups.thenCompose(all -> Objects.requireNonNull(all.get(cursor.partition)));
+            ask(List.of(cursor), own, (same, found) -> same.resolved(offset(found, same.partition)));
+        }
+    }
+
+    private Map<TopicPartition, CompletableFuture<Map<TopicPartition, ListedOffset>>> findByLeader(
+            TopicMetadata topic, Map<TopicPartition, Start> positions) {
+        Map<Integer, Map<TopicPartition, Start>> byLeader = new HashMap<>();
+        positions.forEach((partition, start) -> {
+            PartitionMetadata known = TopicViews.partition(topic, partition.partition());
+            byLeader.computeIfAbsent(known == null ? 0 : known.getLeader(), leader -> new HashMap<>())
+                    .put(partition, start);
+        });
+        Map<TopicPartition, CompletableFuture<Map<TopicPartition, ListedOffset>>> lookups = new HashMap<>();
+        for (Map<TopicPartition, Start> some : byLeader.values()) {
+            var found = lookup.find(some);
+            some.keySet().forEach(partition -> lookups.put(partition, found));
+        }
+        return lookups;
     }
 
     /** Where the group has got to; without that the program's own start counts. */

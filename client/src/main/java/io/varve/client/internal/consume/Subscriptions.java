@@ -44,6 +44,9 @@ final class Subscriptions implements SubscribeCall.Events, Cluster.News {
     /** How long a leader may refuse a position's epoch before it counts as foreign: about twice the default lease. */
     private static final long EPOCH_WAIT_NANOS = 5_000_000_000L;
 
+    /** A failover ends before a cursor has failed so often in a row. */
+    private static final int FAILURES_PER_WARNING = 10;
+
     private final ClientContext context;
     private final ConsumerSettings settings;
     private final PositionFinder positions;
@@ -236,6 +239,10 @@ final class Subscriptions implements SubscribeCall.Events, Cluster.News {
         long now = System.nanoTime();
         log.debug("the stream from node {} failed, and the consumer will reconnect: {}", stream.node, error.message());
         counts.reconnects.increment();
+        if (stream.cursors().stream().anyMatch(cursor -> (cursor.failures + 1) % FAILURES_PER_WARNING == 0)) {
+            ErrorDetails explained = context.cluster().explain(stream.node, error);
+            log.warn("{}; the consumer keeps retrying", Errors.withHint(explained));
+        }
         for (PartitionCursor cursor : stream.cursors()) {
             cursor.lost();
             cursor.stale = true;

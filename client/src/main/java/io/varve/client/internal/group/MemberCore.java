@@ -259,6 +259,20 @@ public final class MemberCore {
         return pump(now);
     }
 
+    /** A node has lost its roles. Unless the session is open at another node, the member looks for its coordinator now. */
+    public List<MemberAction> nodeFenced(boolean hasSession, long now) {
+        if (open && hasSession) {
+            actions.add(new MemberAction.Close(session, true));
+            closed();
+        }
+        failures = 0;
+        if (!open) {
+            coordinator = 0;
+            retryAtNanos = now;
+        }
+        return pump(now);
+    }
+
     private void end(ErrorDetails error, long now) {
         closed();
         failures++;

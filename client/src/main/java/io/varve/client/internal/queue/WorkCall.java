@@ -114,7 +114,7 @@ final class WorkCall extends ClientCall.Listener<WorkBatches> {
 
     @Override
     public void onClose(Status status, Metadata trailers) {
-        ended(Errors.ended(status, trailers, subject(), Outcome.NOT_APPLIED));
+        ended(context.cluster().explain(node, Errors.ended(status, trailers, subject(), Outcome.NOT_APPLIED)));
     }
 
     /** gRPC may close a call on the thread that uses it, which is inside the core. */

@@ -6,6 +6,7 @@ import io.varve.client.ErrorDetails;
 import io.varve.client.Outcome;
 import io.varve.client.internal.ClientContext;
 import io.varve.client.internal.Cluster;
+import io.varve.client.internal.Errors;
 import io.varve.client.internal.InternalErrors;
 import io.varve.client.internal.QueueConsumerSettings;
 import io.varve.client.internal.TopicViews;
@@ -277,7 +278,7 @@ final class Worker implements Cluster.News {
                         event((core, now) -> {
                             core.metadataFailed(topic, error, now);
                             if (error.retriable()) {
-                                warn(error.message() + "; the worker keeps trying");
+                                warn(Errors.withHint(error) + "; the worker keeps trying");
                             }
                         });
                     }
@@ -363,7 +364,7 @@ final class Worker implements Cluster.News {
         @Override
         public void retrying(ErrorDetails error, int failuresInARow) {
             if (failuresInARow > QUIET_FAILURES) {
-                warn(error.message() + "; the worker keeps trying");
+                warn(Errors.withHint(error) + "; the worker keeps trying");
             } else {
                 LOG.debug("queue {}: {}", settings.queue(), error.message());
             }

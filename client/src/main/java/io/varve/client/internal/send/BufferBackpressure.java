@@ -30,6 +30,34 @@ final class BufferBackpressure {
      */
     @Nullable
     VarveException reserve(long bytes, Runnable hurry) {
+        return reserve(bytes, hurry, waitPolicy.longest().toNanos());
+    }
+
+    /** First waits for room in the share of the partition's leader. That wait delays no send to another leader. */
+    @Nullable
+    VarveException reserve(PartitionBuffer buffer, long bytes, Runnable hurry) {
+        if (!buffer.isShareFull()) {
+            return reserve(bytes, hurry);
+        }
+        hurry.run();
+        long start = System.nanoTime();
+        long timeoutNanos = waitPolicy.mayWait() ? waitPolicy.longest().toNanos() : 0;
+        try {
+            if (budget.shares.awaitRoom(buffer, timeoutNanos) || closedBy != null) {
+                return reserve(bytes, hurry, timeoutNanos - (System.nanoTime() - start));
+            }
+        } catch (InterruptedException e) {
+            return ClientContext.interrupted("waiting for buffer memory");
+        }
+        int leader = buffer.leader();
+        return exhausted(
+                "partition " + buffer.topic + "-" + buffer.partition + ": the unacknowledged records for "
+                        + (leader == 0 ? "partitions without a leader" : "node " + leader) + " use their limit of "
+                        + budget.shares.limitBytes + " of " + budget.totalBytes() + " bytes of buffer memory",
+                "run `varve cluster health` on this machine, send more slowly, or increase bufferMemory");
+    }
+
+    private @Nullable VarveException reserve(long bytes, Runnable hurry, long timeoutNanos) {
         ErrorDetails closed = closedBy;
         if (closed != null) {
             return Exceptions.of(closed);
@@ -52,12 +80,12 @@ final class BufferBackpressure {
                             ? "send more slowly, increase bufferMemory, or let sends block with BufferFull.BLOCK"
                             : "a send does not block inside a callback: send from another thread, or increase bufferMemory");
         }
-        return await(bytes);
+        return await(bytes, timeoutNanos);
     }
 
-    private @Nullable VarveException await(long bytes) {
+    private @Nullable VarveException await(long bytes, long timeoutNanos) {
         try {
-            if (budget.reserveWithin(bytes, waitPolicy.longest().toNanos())) {
+            if (budget.reserveWithin(bytes, timeoutNanos)) {
                 return null;
             }
         } catch (InterruptedException e) {

@@ -66,6 +66,7 @@ final class Completions {
         // Memory is released before the callbacks run, because they may send, but no earlier, or they would pile up.
         long freedBytes = 0;
         for (Completion completion : turn) {
+            completion.batch.origin.addToShare(-completion.batch.reservedBytes);
             if (completion.batch.leave()) {
                 freedBytes += completion.batch.reservedBytes;
             }

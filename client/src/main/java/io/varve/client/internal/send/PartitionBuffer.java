@@ -59,12 +59,15 @@ final class PartitionBuffer {
     private int firstBytesLimit = Integer.MAX_VALUE; // guarded by this
     private volatile int unanswered; // written with the lock: sealed batches without an outcome
     private long turnBytes; // guarded by this: sealed since records were last told to move
+    private volatile LeaderShares.Share share; // written with the lock
+    private long shareBytes; // guarded by this: what this partition has added to the share
 
     PartitionBuffer(String topic, int partition, BatchCodec codec, ProducerBuffer budget, Set<RecordBatch> incomplete) {
         this.topic = topic;
         this.partition = partition;
         this.codec = codec;
         this.budget = budget;
+        this.share = budget.shares.of(0);
         this.incomplete = incomplete;
     }
 
@@ -101,12 +104,12 @@ final class PartitionBuffer {
                 return Append.NEEDS_ROOM;
             }
             if (current.tryAppend(timestampMs, key, value, headers, waiter)) {
-                current.reservedBytes += growth;
+                grow(current, growth);
                 giveBack(reservedBytes, growth);
                 return Append.DONE;
             }
             if (reservedBytes == 0) {
-                current.reservedBytes += growth; // goes back with the rest
+                grow(current, growth); // goes back with the rest
             }
             seal(current);
         }
@@ -131,6 +134,7 @@ final class PartitionBuffer {
             return Append.TOO_LARGE;
         }
         open = next;
+        addToShare(takenBytes);
         incomplete.add(next);
         return Append.DONE_LOOK;
     }
@@ -155,6 +159,7 @@ final class PartitionBuffer {
             seal(open);
         }
         incomplete.add(batch);
+        addToShare(batchBytes);
         seal(batch);
         return Append.DONE_LOOK;
     }
@@ -213,8 +218,38 @@ final class PartitionBuffer {
         closed = true;
     }
 
+    /** Returns the node id of the leader, or 0 if there is none. */
+    int leader() {
+        return share.leader;
+    }
+
+    synchronized void setLeader(int leader) {
+        LeaderShares.Share before = share;
+        if (before.leader != leader) {
+            share = budget.shares.of(leader);
+            share.add(shareBytes);
+            before.add(-shareBytes);
+        }
+    }
+
+    boolean isShareFull() {
+        return share.isFull();
+    }
+
+    synchronized void addToShare(long bytes) {
+        shareBytes += bytes;
+        share.add(bytes);
+    }
+
+    private void grow(RecordBatch batch, long bytes) {
+        if (bytes != 0) {
+            batch.reservedBytes += bytes;
+            addToShare(bytes);
+        }
+    }
+
     private boolean reserve(long bytes, long reservedBytes) {
-        return reservedBytes > 0 || budget.tryReserve(bytes);
+        return reservedBytes > 0 || (!isShareFull() && budget.tryReserve(bytes));
     }
 
     private void giveBack(long reservedBytes, long usedBytes) {
@@ -226,7 +261,7 @@ final class PartitionBuffer {
     private void seal(RecordBatch batch) {
         int size = batch.sizeBytes();
         budget.release(batch.reservedBytes - size);
-        batch.reservedBytes = size;
+        grow(batch, size - batch.reservedBytes);
         // The next one will be about as large: growing a buffer costs copies.
         expectedBytes = 2 * Integer.highestOneBit(size - 1);
         expectedRecords = batch.count() + batch.count() / 8 + 1;

@@ -12,6 +12,7 @@ import java.util.concurrent.locks.ReentrantLock;
  */
 final class ProducerBuffer {
     final ArrayPool arrays;
+    final LeaderShares shares;
 
     private final long totalBytes;
     private final AtomicLong usedBytes = new AtomicLong();
@@ -22,6 +23,7 @@ final class ProducerBuffer {
 
     ProducerBuffer(long totalBytes) {
         this.totalBytes = totalBytes;
+        this.shares = new LeaderShares(totalBytes);
         // Without the extra quarter, a producer whose memory is exhausted could keep no array.
         this.arrays = new ArrayPool(totalBytes + totalBytes / 4, usedBytes::get);
     }
@@ -95,6 +97,7 @@ final class ProducerBuffer {
     /** Sends everybody away who waits, now and later. */
     void close() {
         arrays.close();
+        shares.close();
         lock.lock();
         try {
             closed = true;

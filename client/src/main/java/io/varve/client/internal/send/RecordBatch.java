@@ -49,7 +49,7 @@ final class RecordBatch {
     /** The connections, and those who wait: as long as they are not told, they are memory too. */
     private final AtomicInteger holders = new AtomicInteger(2);
 
-    private final PartitionBuffer origin;
+    final PartitionBuffer origin;
     private final BatchBuilder builder;
     private final int limitBytes;
 

@@ -434,7 +434,8 @@ final class Sender implements ProducerPort, ProduceCall.Events, TopicBuffers.Sen
         ProduceCall stream = streams.get(node);
         if (stream != null) {
             stream.cancel("the node did not respond within "
-                    + context.settings().requestTimeout().plus(ANSWER_GRACE).toMillis() + " ms");
+                    + context.settings().requestTimeout().plus(ANSWER_GRACE).toMillis()
+                    + " ms, or before it was replaced as the leader");
         }
     }
 
@@ -468,7 +469,8 @@ final class Sender implements ProducerPort, ProduceCall.Events, TopicBuffers.Sen
     public void fail(Batch batch, ErrorDetails error) {
         RecordBatch records = (RecordBatch) batch.content();
         counts.recordsFailed.add(batch.recordCount());
-        completions.failed(records, Exceptions.of(records.blame(error)));
+        ErrorDetails explained = context.cluster().explain(records.origin.leader(), error);
+        completions.failed(records, Exceptions.of(records.blame(explained)));
     }
 
     @Override

@@ -176,9 +176,7 @@ final class TopicBuffers {
             Object waiter,
             boolean hurry,
             boolean forced) {
-        int number = partition != null
-                ? partition
-                : key != null ? Murmur2.partitionOf(key, known.length) : Math.min(sticky.get(), known.length - 1);
+        int number = partition != null ? partition : partitionOf(key, known.length);
         if (number >= known.length) {
             return Exceptions.of(Reasons.missingPartition(topic, number, known.length));
         }
@@ -217,7 +215,11 @@ final class TopicBuffers {
                     if (forced) {
                         budget.reserve(batchBytes); // on the sender's thread, which is the one that makes room
                     } else {
-                        VarveException full = room.reserve(batchBytes, sender::hurry);
+                        if (choice != Choice.GIVEN && buffer.isShareFull()) {
+                            number = moveToOtherLeader(number, known);
+                            choice = Choice.MOVED;
+                        }
+                        VarveException full = room.reserve(known[number], batchBytes, sender::hurry);
                         if (full != null) {
                             return full;
                         }
@@ -225,16 +227,30 @@ final class TopicBuffers {
                     reserved = batchBytes;
                 }
                 case TOO_LARGE -> {
-                    return Exceptions.of(tooLarge(
-                            "a record of up to " + needed + " bytes, " + RecordLabel.key(key) + ",",
-                            needed,
-                            batchBytes));
+                    String what = "a record of up to " + needed + " bytes, " + RecordLabel.key(key) + ",";
+                    return Exceptions.of(tooLarge(what, needed, batchBytes));
                 }
                 case CLOSED -> {
                     return Exceptions.of(room.closedBy());
                 }
             }
         }
+    }
+
+    private int partitionOf(byte @Nullable [] key, int count) {
+        return key != null ? Murmur2.partitionOf(key, count) : Math.min(sticky.get(), count - 1);
+    }
+
+    /** Sends keyless records to the next partition whose leader's share has room, if there is one. */
+    private int moveToOtherLeader(int from, PartitionBuffer[] known) {
+        for (int i = 1; i < known.length; i++) {
+            int next = (from + i) % known.length;
+            if (!known[next].isShareFull()) {
+                sticky.set(next);
+                return next;
+            }
+        }
+        return from;
     }
 
     private int batchLimit(PartitionBuffer buffer, int recordBytes) {

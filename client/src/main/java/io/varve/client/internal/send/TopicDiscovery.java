@@ -9,6 +9,7 @@ import io.varve.client.internal.Errors;
 import io.varve.client.internal.Exceptions;
 import io.varve.client.internal.TopicViews;
 import io.varve.client.internal.producer.ProducerCore;
+import io.varve.client.internal.producer.TopicView;
 import io.varve.proto.v1.TopicMetadata;
 import java.util.Map;
 import java.util.Set;
@@ -127,7 +128,8 @@ final class TopicDiscovery implements Cluster.News {
     }
 
     private void publish(TopicBuffers topic, TopicMetadata metadata) {
-        core.metadata(TopicViews.of(metadata), System.nanoTime());
+        TopicView view = TopicViews.of(metadata);
+        core.metadata(view, System.nanoTime());
         topic.publish(
                 metadata,
                 partition -> buffers.create(topic.topic, partition),
@@ -135,6 +137,11 @@ final class TopicDiscovery implements Cluster.News {
                     counts.recordsFailed.increment();
                     Waiters.failed(waiter, error);
                 }));
+        for (PartitionBuffer buffer : topic.partitions()) {
+            if (buffer.partition < view.partitions().size()) {
+                buffer.setLeader(view.partitions().get(buffer.partition).node());
+            }
+        }
     }
 
     /** Fails the records that wait for the topic's partitions. */

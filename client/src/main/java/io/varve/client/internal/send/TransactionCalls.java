@@ -61,7 +61,7 @@ final class TransactionCalls {
         if (producerId >= 0) {
             request.setProducerId(producerId).setProducerEpoch(epoch);
         }
-        return context.cluster().askAny(TransactionServiceGrpc.getInitTransactionsMethod(), request.build(), false);
+        return context.cluster().askAnyUntilFenced(TransactionServiceGrpc.getInitTransactionsMethod(), request.build());
     }
 
     CompletableFuture<EndTransactionResponse> end(int node, long producerId, short epoch, boolean commit) {

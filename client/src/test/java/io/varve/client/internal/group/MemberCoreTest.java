@@ -81,6 +81,18 @@ class MemberCoreTest {
     }
 
     @Test
+    void shouldLeaveAFencedCoordinatorAtOnceAndKeepItsMembership() {
+        core.subscribe(TOPIC, 0);
+        core.answered(1, answer(1, 0), 1);
+        assertThat(core.nodeFenced(false, 2)).isEmpty();
+
+        List<MemberAction> actions = core.nodeFenced(true, 3);
+
+        assertThat(actions.get(0)).isEqualTo(new MemberAction.Close(1, true));
+        assertThat(open(actions.subList(1, 2)).first().getMemberEpoch()).isEqualTo(1);
+    }
+
+    @Test
     void shouldTellThatAPartitionIsGoneOnlyWhenTheProgramHasReleasedIt() {
         core.subscribe(TOPIC, 0);
         core.answered(1, answer(1, 0, 1), 1);
