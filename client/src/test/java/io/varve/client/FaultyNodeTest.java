@@ -12,6 +12,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -26,6 +27,17 @@ class FaultyNodeTest extends GroupFixture {
 
     FaultyNodeTest() {
         super(3);
+    }
+
+    /** No request times out within a test, so no timeout can make it pass. */
+    @BeforeEach
+    void raiseRequestTimeout() {
+        client.close();
+        client = VarveClient.builder()
+                .bootstrap(cluster.addresses())
+                .requestTimeout(Duration.ofSeconds(25))
+                .build();
+        producer = client.producer(Serde.string(), Serde.string()).build();
     }
 
     private static ProducerRecord<String, String> record(int partition) {
