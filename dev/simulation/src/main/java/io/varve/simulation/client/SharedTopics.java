@@ -13,6 +13,7 @@ public final class SharedTopics {
     private final List<String> names;
     private final int partitions;
     private boolean isCalm;
+    private boolean staysBusy;
     private boolean isStopped;
 
     /** @param partitions how many partitions of each topic are used; few, so that transactions interleave */
@@ -41,7 +42,12 @@ public final class SharedTopics {
 
     /** Returns the longest pause between two actions of a client. */
     int pauseMillis() {
-        return isCalm ? CALM_PAUSE_MILLIS : BUSY_PAUSE_MILLIS;
+        return isCalm && !staysBusy ? CALM_PAUSE_MILLIS : BUSY_PAUSE_MILLIS;
+    }
+
+    /** Whether calm clients keep their short pauses. */
+    public void stayBusy(boolean busy) {
+        staysBusy = busy;
     }
 
     String first() {

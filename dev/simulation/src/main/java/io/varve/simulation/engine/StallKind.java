@@ -41,7 +41,7 @@ public enum StallKind {
         return this == LINK || this == ONE_WAY_LINK;
     }
 
-    /** Returns whether the fault has no effect on an observer, or before the metadata changes. */
+    /** Returns whether the fault has no effect on an observer. */
     public boolean affectsOnlyRaft() {
         return this == METADATA_DISK || this == RAFT_PORT;
     }

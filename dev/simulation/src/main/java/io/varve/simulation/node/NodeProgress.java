@@ -29,6 +29,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** Runs the real {@link ProgressLoop} of a simulated process on the simulated network, disk and loops (P64). */
@@ -51,6 +52,7 @@ final class NodeProgress implements ProgressLoop.Host {
     private final Map<VirtualLoop, Long> probedNanos = new HashMap<>();
     private @Nullable ProgressLoop monitor;
     private ProgressView view = ProgressView.HEALTHY;
+    private Consumer<Boolean> onCutOff = now -> {};
 
     /** @param loops all loops of the process, including those that it opens later */
     NodeProgress(
@@ -69,7 +71,8 @@ final class NodeProgress implements ProgressLoop.Host {
         this.latencies = links.sampler(process.clock()::nowNanos, io::probe);
     }
 
-    void start(Loop.Factory factory, BrokerSession session) {
+    void start(Loop.Factory factory, BrokerSession session, Consumer<Boolean> cutOff) {
+        onCutOff = cutOff;
         session.reportLatencies(latencies::report);
         monitor = ProgressLoop.start(
                 factory, ProgressSettings.DEFAULT, control.source(), session, links, this, RunningNode.TASKS);
@@ -124,6 +127,9 @@ final class NodeProgress implements ProgressLoop.Host {
 
     @Override
     public void changed(ProgressView next) {
+        if (next.isCutOff() != view.isCutOff()) {
+            onCutOff.accept(next.isCutOff());
+        }
         view = next;
     }
 

@@ -184,7 +184,7 @@ final class RunningNode implements NodeServices, BrokerSession.Owner, PushDepend
             push.registered(self.brokerEpoch());
         });
         broker.start();
-        progress.start(this::openLoop, broker);
+        progress.start(this::openLoop, broker, replicas.loops()::cutOff);
         every(LatencySampler.INTERVAL.toNanos(), "sample latencies", () -> progress.sampleLatencies(image()));
         every(TICK_NANOS, "tick", this::tick);
         every(CHECKPOINT_NANOS, "checkpoint", this::checkpoint);

@@ -57,6 +57,12 @@ final class StallFault {
         return kind.affectsLink() ? List.of(node, other) : List.of(node);
     }
 
+    /** Returns whether nothing waits for the faulty part until the metadata changes. */
+    boolean needsMetadataChanges() {
+        return kind.affectsOnlyRaft()
+                || (kind == StallKind.STUCK_LOOP && loop.name().equals("metadata-stream"));
+    }
+
     boolean isActive() {
         return active;
     }

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.simulation.node;
 
+import io.varve.group.GroupSettings;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.PartitionImage;
 import io.varve.metadata.image.TopicImage;
 import io.varve.simulation.check.Checker;
+import io.varve.simulation.check.ReplicaView;
 import io.varve.simulation.check.StallCheck;
 import io.varve.simulation.client.RoutedCalls;
 import io.varve.simulation.client.SimOperator;
@@ -13,6 +15,7 @@ import io.varve.simulation.engine.Fault;
 import io.varve.simulation.engine.Shape;
 import io.varve.simulation.engine.SimRandom;
 import io.varve.storage.LogId;
+import io.varve.transaction.machine.TransactionSettings;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -113,7 +116,7 @@ final class StallScenario implements World.Administration {
         for (String name : PROBED) {
             world.log().committed().topic(name).ifPresent(topic -> probe(topic, checks, isSparse || isFrequent));
         }
-        if (isSparse && (checks.isDue() || !hasIdleMetadata || stall.kind().affectsOnlyRaft())) {
+        if (isSparse && (checks.isDue() || !hasIdleMetadata || stall.needsMetadataChanges())) {
             changeMetadata(
                     random.pick(nodes.stream()
                             .filter(node -> !stall.suspects().contains(node))
@@ -148,9 +151,11 @@ final class StallScenario implements World.Administration {
         Map<String, Long> work = new TreeMap<>();
         if (shape.members() > 0) {
             work.put("groups", checker.logCounts().getOrDefault("offset commits", 0L));
+            addShards(GroupSettings.TOPIC.name(), work);
         }
         if (shape.transactions()) {
             work.put("transactions", checker.transactionCounts().getOrDefault("commits", 0L));
+            addShards(TransactionSettings.TOPIC.name(), work);
         }
         if (shape.queues()) {
             work.put("queues", checker.queueCounts().getOrDefault("accepted", 0L));
@@ -159,6 +164,17 @@ final class StallScenario implements World.Administration {
             work.put("MQTT", checker.mqtt().counts().getOrDefault("deliveries of QoS 1", 0L));
         }
         return work;
+    }
+
+    /** Adds the high watermark of each shard that is in use, so that one coordinator cannot hide the stall of another. */
+    private void addShards(String name, Map<String, Long> work) {
+        TopicImage topic = world.log().committed().topic(name).orElseThrow();
+        for (PartitionImage p : topic.partitions()) {
+            ReplicaView leader = world.leader(new LogId(topic.id(), p.partition()));
+            if (leader != null && leader.highWatermark() > 0) {
+                work.put(name + "-" + p.partition(), leader.highWatermark());
+            }
+        }
     }
 
     void committed(MetadataImage image) {

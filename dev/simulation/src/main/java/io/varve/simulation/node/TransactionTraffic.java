@@ -54,6 +54,7 @@ final class TransactionTraffic {
         if (!shape.transactions()) {
             return;
         }
+        topics.stayBusy(shape.stalls());
         createTopics();
         SimRandom random = world.random().stream("transactions");
         start("v1-", false, "", random);
