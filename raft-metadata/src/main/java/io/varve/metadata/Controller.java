@@ -242,6 +242,12 @@ public final class Controller {
                         .thenApply(Controller::unlessRefused);
     }
 
+    /** Commits an entry that changes nothing. Completes with whether this node's image has it. */
+    public CompletableFuture<Boolean> probe() {
+        return commands.apply(once(new CommandBody.NoOp(0, 0)))
+                .thenApply(reply -> image.get().index() >= reply.index());
+    }
+
     /** A block of producer ids that nobody else gets. */
     public CompletableFuture<ProducerIds> allocateProducerIds(int brokerId, long brokerEpoch) {
         return execute(once(new AllocateProducerIds(new BrokerRef(brokerId, brokerEpoch))))

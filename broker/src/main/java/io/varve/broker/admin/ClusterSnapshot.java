@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.broker.admin;
 
-import io.varve.broker.inspection.NodeQueries;
 import io.varve.broker.inspection.NodeSurvey;
 import io.varve.metadata.image.BrokerImage;
 import io.varve.metadata.image.MetadataImage;
@@ -18,31 +17,43 @@ import java.util.stream.Stream;
  * Everything that one diagnosis is based on: this node's metadata, the quorum's state and a probe of each node. <i>Immutable.</i>
  *
  * @param voters the ids of the quorum's voters, as far as this node knows them
+ * @param confirmed whether the controller has just committed a probe that this node has applied
  */
 public record ClusterSnapshot(
-        MetadataImage image, Set<Integer> voters, DescribeQuorumResponse quorum, NodeSurvey survey) {
+        MetadataImage image, Set<Integer> voters, DescribeQuorumResponse quorum, NodeSurvey survey, boolean confirmed) {
 
     private static final long ELECTION_MILLIS = 10_000;
 
-    public static CompletableFuture<ClusterSnapshot> take(AdminContext context) {
-        NodeQueries nodes = context.nodes();
-        return nodes.quorum()
-                .thenCombine(
-                        nodes.survey(context.image().get()),
-                        (quorum, survey) -> new ClusterSnapshot(
-                                context.image().get(), context.local().voters(), quorum, survey));
+    /** Completes on a call thread, because a diagnosis scans all partitions and must not hold up the loop that answered last. */
+    public static CompletableFuture<ClusterSnapshot> take(AdminContext context, CompletableFuture<Boolean> confirmed) {
+        var quorum = context.nodes().quorumOrError();
+        var survey = context.nodes().survey(context.image().get());
+        return CompletableFuture.allOf(quorum, survey, confirmed)
+                .thenApplyAsync(
+                        done -> new ClusterSnapshot(
+                                context.image().get(),
+                                context.local().voters(),
+                                quorum.join(),
+                                survey.join(),
+                                confirmed.join()),
+                        context.calls());
     }
 
     /** Returns a snapshot only if the metadata is stale. It calls no other node while this one has contact with the quorum. */
     public static CompletableFuture<Optional<ClusterSnapshot>> takeIfStale(AdminContext context) {
         return context.local().metadataAge().isEmpty()
                 ? CompletableFuture.completedFuture(Optional.empty())
-                : take(context).thenApply(snapshot -> Optional.of(snapshot).filter(ClusterSnapshot::isStale));
+                : take(context, CompletableFuture.completedFuture(false))
+                        .thenApply(snapshot -> Optional.of(snapshot).filter(ClusterSnapshot::isStale));
     }
 
-    /** Without a quorum leader that answers, no node is fenced and no leader is elected, so the image may be arbitrarily wrong. */
+    /** Whether the image may be arbitrarily wrong, because the quorum has no leader or this node does not follow it. */
     public boolean isStale() {
-        return quorum.getLeader() == 0 || quorum.hasError();
+        return !hasQuorumLeader() || survey.report(survey.self()).getMetadataStale();
+    }
+
+    boolean hasQuorumLeader() {
+        return quorum.getLeader() != 0 && !quorum.hasError();
     }
 
     /** Says how old the metadata is, and how to restore the quorum. Call it only if the metadata is stale. */

@@ -27,7 +27,7 @@ public final class StaleMetadata {
                 REASON,
                 "broker=" + nodeId,
                 "node " + nodeId + " has no contact with the metadata quorum, so its metadata " + age(age.toMillis()),
-                age.toMillis(),
+                age.isZero() ? UNKNOWN : age.toMillis(),
                 0,
                 "run `varve cluster health`, which probes the nodes and names the voters to start");
     }
@@ -40,6 +40,16 @@ public final class StaleMetadata {
         Optional<Integer> controller = survey.reports().keySet().stream()
                 .filter(node -> node != self && survey.report(node).getActiveController())
                 .findFirst();
+        if (cluster.hasQuorumLeader()
+                || (controller.isPresent() && survey.report(self).getStallsCount() > 0)) {
+            return problem(
+                    REASON,
+                    "broker=" + self,
+                    "node %d is stalled or cut off from the controller, so its metadata %s".formatted(self, age(ageMs)),
+                    ageMs,
+                    0,
+                    "ask another node (--bootstrap), where `varve why " + self + "` names the cause");
+        }
         if (controller.isPresent()) {
             return problem(
                     REASON,
@@ -52,7 +62,7 @@ public final class StaleMetadata {
                             .formatted(controller.get(), self));
         }
         int leader = cluster.quorum().getLeader();
-        boolean refused = survey.error(leader).equals(Optional.of(NodeSurvey.REFUSED));
+        boolean refused = survey.isRefused(leader);
         if (leader != 0 && leader != self && !refused && !survey.reports().containsKey(leader)) {
             return problem(
                     REASON,
@@ -81,7 +91,7 @@ public final class StaleMetadata {
     }
 
     private static String age(long millis) {
-        return millis < 0 ? "may be out of date" : "is " + Math.max(1, millis / 1000) + " s old";
+        return millis <= 0 ? "may be out of date" : "is " + Math.max(1, millis / 1000) + " s old";
     }
 
     private static String state(NodeSurvey survey, int voter) {
@@ -106,12 +116,13 @@ public final class StaleMetadata {
         }
         int majority = majority(cluster);
         if (intact.size() - silent.size() < majority) {
-            boolean refused =
-                    silent.stream().allMatch(voter -> survey.error(voter).equals(Optional.of(NodeSurvey.REFUSED)));
-            return "start %s%s: %d of the %d voters must run; if too many of their disks are permanently lost, %s"
+            boolean refused = silent.stream().allMatch(survey::isRefused);
+            String network = "ask another node (--bootstrap), and restore the network to node " + survey.self()
+                    + "; only if the other voters are down, ";
+            return "%sstart %s: %d of the %d voters must run; if too many of their disks are permanently lost, %s"
                     .formatted(
+                            refused ? "" : network,
                             WaitReasons.named(silent),
-                            refused ? "" : ", or restore the network to node " + survey.self(),
                             majority,
                             cluster.voters().size(),
                             recovery);

@@ -17,6 +17,7 @@ import io.varve.broker.security.ClientText;
 import io.varve.broker.transaction.TransactionOperations;
 import io.varve.metadata.machine.FeatureLevels;
 import io.varve.proto.Uuids;
+import io.varve.proto.v1.AdvertisedAddress;
 import io.varve.proto.v1.ClusterProblem;
 import io.varve.proto.v1.DescribeClusterRequest;
 import io.varve.proto.v1.DescribeClusterResponse;
@@ -56,6 +57,7 @@ public final class Diagnostics {
     private final TransactionExplanations openTransactions;
     private final MqttDiagnostics mqtt;
     private final MirrorNotices mirrors;
+    private final CommitProbe probe;
 
     public Diagnostics(
             AdminContext context,
@@ -77,6 +79,7 @@ public final class Diagnostics {
                 context.calls(),
                 System::currentTimeMillis);
         this.mirrors = new MirrorNotices(mirrorAdmin);
+        this.probe = new CommitProbe(context.controller()::probe, System::nanoTime, CommitProbe.TIMEOUT);
         this.context = context;
         this.groups = groups;
         this.queues = queues;
@@ -97,14 +100,35 @@ public final class Diagnostics {
 
     public CompletableFuture<DescribeClusterResponse> describeCluster(Caller caller, DescribeClusterRequest request) {
         caller.authorize(request);
-        return ClusterSnapshot.take(context).thenCombine(notices(caller), this::health);
+        return snapshot().thenCombine(notices(caller), (cluster, notices) -> health(cluster, notices).toBuilder()
+                .addAllAddresses(addresses(cluster, caller.origin().listener()))
+                .build());
+    }
+
+    /** A node that knows that it is stale sends no probe, which would only time out. */
+    private CompletableFuture<ClusterSnapshot> snapshot() {
+        return ClusterSnapshot.take(
+                context,
+                context.local().metadataAge().isPresent() ? CompletableFuture.completedFuture(false) : probe.confirm());
+    }
+
+    private static List<AdvertisedAddress> addresses(ClusterSnapshot cluster, String listener) {
+        return cluster.image().brokers().values().stream()
+                .filter(node -> node.eligible() && !node.isStalled() && cluster.survey().isServing(node.id()))
+                .flatMap(node -> node.endpoint(listener).stream().map(endpoint -> AdvertisedAddress.newBuilder()
+                        .setNodeId(node.id())
+                        .setHost(endpoint.host())
+                        .setPort(endpoint.port())
+                        .build()))
+                .toList();
     }
 
     private CompletableFuture<List<ClusterProblem>> notices(Caller caller) {
         return callerNotices
                 .of(caller)
                 .thenCombine(mqtt.notices(caller, context.image().get(), MQTT_HEALTH_TIMEOUT), Diagnostics::concat)
-                .thenCombine(mirrors.ofCluster(caller), Diagnostics::concat);
+                .thenCombine(RejoinNotices.of(context.image().get(), context.nodes()), Diagnostics::concat)
+                .thenCombineAsync(mirrors.ofCluster(caller), Diagnostics::concat, context.calls());
     }
 
     private static List<ClusterProblem> concat(List<ClusterProblem> first, List<ClusterProblem> second) {
@@ -129,7 +153,7 @@ public final class Diagnostics {
             }
             return mqtt.explain(caller, context.image().get(), request.getMqttClientId(), MQTT_EXPLAIN_TIMEOUT)
                     .thenCombineAsync(
-                            ClusterSnapshot.take(context),
+                            snapshot(),
                             (own, cluster) -> withStaleMetadata(
                                     withRefusals(own, cluster, request.getMqttClientId()),
                                     Optional.of(cluster).filter(ClusterSnapshot::isStale)),
@@ -145,7 +169,7 @@ public final class Diagnostics {
             OptionalInt partition =
                     request.hasPartition() ? OptionalInt.of(request.getPartition()) : OptionalInt.empty();
             var descriptions = new PartitionDescriptions(context.nodes());
-            return ClusterSnapshot.take(context)
+            return snapshot()
                     .thenCompose(cluster ->
                             new Explanations(cluster, fenced).ofTopic(request.getTopic(), partition, descriptions))
                     .thenCombine(
@@ -162,7 +186,7 @@ public final class Diagnostics {
         if (!request.getGroup().isEmpty()) {
             return explainGroupOrQueue(caller, request.getGroup());
         }
-        return ClusterSnapshot.take(context)
+        return snapshot()
                 .thenCombine(
                         notices(caller),
                         (cluster, notices) -> request.getNodeId() == 0

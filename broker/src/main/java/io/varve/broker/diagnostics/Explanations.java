@@ -21,6 +21,7 @@ import io.varve.proto.v1.DescribeClusterResponse;
 import io.varve.proto.v1.DescribePartitionResponse;
 import io.varve.proto.v1.ExplainResponse;
 import io.varve.proto.v1.NodeDiskStatus;
+import io.varve.proto.v1.ReplicaSession;
 import io.varve.proto.v1.ReplicaState;
 import io.varve.replication.leader.LeaderSettings.Steadiness;
 import io.varve.storage.Durability;
@@ -28,8 +29,10 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
@@ -72,7 +75,7 @@ final class Explanations {
         int led = NodeListings.count(image, p -> p.leader() == id);
         int inSync = NodeListings.count(image, p -> p.isr().contains(id));
         String state = switch (NodeListings.status(broker)) {
-            case NODE_STATUS_ALIVE -> cluster.isMissing(id) ? "is not serving" : "is alive";
+            case NODE_STATUS_ALIVE -> cluster.isMissing(id) ? "is not serving" : broker.isStalled() ? "is marked as stalled" : "is alive";
             case NODE_STATUS_SHUTTING_DOWN -> "is shutting down";
             case NODE_STATUS_DIRECTORY_OFFLINE -> "is fenced: its storage directory failed";
             default -> "is fenced";
@@ -117,7 +120,8 @@ final class Explanations {
         if (cluster.isStale()) {
             response.setStaleMetadata(cluster.staleMetadata()).addProblems(response.getStaleMetadata());
         }
-        problems.stream()
+        Stream.concat(problems.stream(), StallProblems.unconfirmed(cluster).stream())
+                .distinct()
                 .filter(problem -> !problem.equals(response.getStaleMetadata()))
                 .forEach(response::addProblems);
         return response.build();
@@ -165,14 +169,24 @@ final class Explanations {
         Stream<ClusterProblem> fullNodes = Stream.concat(
                 leaders.stream().filter(this::isDiskFull).map(leader -> fullLeader(name, all, leader)),
                 memory.problems().stream());
-        Stream<ClusterProblem> slowNodes =
-                SlowNodeProblems.of(image, all::stream).filter(problem -> problem.getAffectedPartitions() > 0);
+        Stream<ClusterProblem> slowNodes = Stream.concat(
+                stalledOrSilent(all),
+                SlowNodeProblems.of(cluster, all::stream).filter(problem -> problem.getAffectedPartitions() > 0));
         return Futures.all(explained)
                 .thenApply(problems -> response(
                         summary(name, all, troubled.size()),
                         Stream.concat(Stream.concat(fullNodes, slowNodes), problems.stream())
                                 .toList(),
                         notices));
+    }
+
+    private Stream<ClusterProblem> stalledOrSilent(List<PartitionImage> partitions) {
+        Map<Integer, ClusterProblem> found = new TreeMap<>(StallProblems.of(cluster));
+        cluster.survey().errors().keySet().stream()
+                .filter(node -> !cluster.isDown(node) && !cluster.isStale())
+                .forEach(node -> found.putIfAbsent(node, StallProblems.unreported(cluster, node)));
+        found.keySet().removeIf(node -> partitions.stream().noneMatch(p -> p.replicas().contains(node)));
+        return found.values().stream();
     }
 
     /** The refusal is final: a client must not retry a question about a topic that does not exist. */
@@ -229,7 +243,7 @@ final class Explanations {
                                 : "it has no leader: " + WaitReasons.forLeader(image, p)),
                 since(p.replicas()),
                 1,
-                cluster.isStale() ? HealthCheck.RESTORE_QUORUM : NextSteps.forOfflinePartition(cluster, topic, p));
+                cluster.isStale() ? NextSteps.whileStale(cluster) : NextSteps.forOfflinePartition(cluster, topic, p));
     }
 
     private ClusterProblem underReplicated(TopicImage topic, PartitionImage p, DescribePartitionResponse seen) {
@@ -244,7 +258,7 @@ final class Explanations {
                 .distinct()
                 .collect(Collectors.joining("; "));
         if (cluster.isStale()) { // The ISR cannot change.
-            steps = HealthCheck.RESTORE_QUORUM + "; until then its committed records can be read";
+            steps = NextSteps.whileStale(cluster) + "; until then its committed records can be read";
         }
         return HealthCheck.problem(
                 refuses ? "NOT_ENOUGH_REPLICAS" : "UNDER_REPLICATED",
@@ -264,7 +278,12 @@ final class Explanations {
         if (cluster.isDown(node)) {
             String error =
                     cluster.survey().error(node).map(text -> " (" + text + ")").orElse("");
-            return new Lag(name + " is unavailable" + error, NextSteps.start(List.of(node)));
+            return new Lag(
+                    name + " is unavailable" + error,
+                    cluster.survey().isRefused(node) ? NextSteps.start(List.of(node)) : "`varve why " + node + "`");
+        }
+        if (image.broker(node).filter(BrokerImage::isStalled).isPresent()) {
+            return new Lag(name + " is marked as stalled", "`varve why " + node + "`");
         }
         Optional<LinkFailure> link = cluster.survey().linkFailure(p.leader(), node);
         if (link.isPresent()) {
@@ -291,6 +310,9 @@ final class Explanations {
                 .filter(replica -> replica.getNodeId() == node)
                 .findFirst()
                 .orElse(ReplicaState.getDefaultInstance());
+        if (state.getRejoinWaitMs() > 0 && state.getSession() == ReplicaSession.REPLICA_SESSION_STREAM) {
+            return new Lag(name + " " + RejoinNotices.describe(state), RejoinNotices.NEXT_STEP);
+        }
         return switch (state.getSession()) {
             case REPLICA_SESSION_CATCH_UP, REPLICA_SESSION_STREAM ->
                 state.getLagRecords() <= 0 ? caughtUp(topic, p, state, check) : streaming(name, state, check);
@@ -322,6 +344,7 @@ final class Explanations {
             return new Lag(
                     start + "the controller has not added it yet, which normally takes less than a second", check);
         }
+        // A leader of an older release does not report the wait.
         Steadiness wait = Steadiness.DEFAULT;
         return new Lag(
                 start

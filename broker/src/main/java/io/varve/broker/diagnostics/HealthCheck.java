@@ -42,8 +42,6 @@ import java.util.stream.Stream;
 /** Finds the cluster's problems from one image, the quorum's state and the reports of the nodes. <i>Confined to one call.</i> */
 final class HealthCheck {
 
-    static final String RESTORE_QUORUM = "restore the metadata quorum first";
-
     private static final long UNKNOWN = -1;
 
     /** Links reconnect within seconds after a start, so a shorter outage is not worth a notice. */
@@ -93,15 +91,21 @@ final class HealthCheck {
                 .setTotal(totals.partitions() + totals.internalPartitions())
                 .setInternalPartitions(totals.internalPartitions());
         image.topics().all().forEach(this::count);
-        quorumProblems(quorum);
+        Map<Integer, ClusterProblem> stalls = StallProblems.of(cluster);
+        quorumProblems(quorum, stalls.keySet());
+        answer.addAllProblems(stalls.values());
+        StallProblems.unconfirmed(cluster).ifPresent(answer::addProblems);
         down.forEach(this::nodeProblem);
         survey.reports().forEach((node, report) -> diskProblem(node, report.getDisk()));
         MemoryProblems memory = MemoryProblems.of(cluster, node -> true);
         answer.addAllProblems(memory.problems()).addAllNotices(memory.notices());
         answer.addAllNotices(NodeProblems.refusals(cluster));
         answer.getAliveNodesList().forEach(this::linkProblem);
+        answer.getAliveNodesList().stream()
+                .filter(node -> !survey.isServing(node) && !stalls.containsKey(node) && !cluster.isStale())
+                .forEach(node -> answer.addProblems(StallProblems.unreported(cluster, node)));
         image.brokers().values().stream().filter(b -> !b.damaged().isEmpty()).forEach(this::damageProblem);
-        SlowNodeProblems.of(image, () -> image.topics().all().stream().flatMap(topic -> topic.partitions().stream()))
+        SlowNodeProblems.of(cluster, () -> image.topics().all().stream().flatMap(topic -> topic.partitions().stream()))
                 .forEach(answer::addProblems);
         partitionProblems();
         listenerNotices();
@@ -170,7 +174,7 @@ final class HealthCheck {
         boolean awaits = NextSteps.awaitsOperator(topic, partition);
         if (offlineStep.isEmpty() || (awaits && !awaitsOperator)) {
             awaitsOperator = awaits;
-            offlineStep = cluster.isStale() ? RESTORE_QUORUM : NextSteps.forOfflinePartition(cluster, topic, partition);
+            offlineStep = cluster.isStale() ? NextSteps.whileStale(cluster) : NextSteps.forOfflinePartition(cluster, topic, partition);
         }
     }
 
@@ -193,15 +197,16 @@ final class HealthCheck {
         return quorum.getMembersList().stream().filter(member -> member.getRole() != QuorumRole.QUORUM_ROLE_OBSERVER);
     }
 
-    private void quorumProblems(DescribeQuorumResponse quorum) {
+    private void quorumProblems(DescribeQuorumResponse quorum, Set<Integer> stalled) {
         if (cluster.isStale()) {
             ClusterProblem stale = cluster.staleMetadata();
             answer.setStaleMetadata(stale).addProblems(stale);
             return;
         }
         for (QuorumMember member : quorum.getMembersList()) {
-            boolean isFenced = replicasOfFenced.containsKey(member.getNodeId());
-            if (member.getState() == QuorumMemberState.QUORUM_MEMBER_STATE_UNREACHABLE && !isFenced) {
+            boolean isReported =
+                    replicasOfFenced.containsKey(member.getNodeId()) || stalled.contains(member.getNodeId());
+            if (member.getState() == QuorumMemberState.QUORUM_MEMBER_STATE_UNREACHABLE && !isReported) {
                 addProblem(
                         "VOTER_UNREACHABLE",
                         "broker=" + member.getNodeId(),
@@ -222,7 +227,7 @@ final class HealthCheck {
         String next;
         if (!report.getStarting().isEmpty()) {
             what = " is running, but has not finished starting: " + report.getStarting();
-            next = cluster.isStale() ? RESTORE_QUORUM : "if the startup does not finish, check the node's log";
+            next = cluster.isStale() ? NextSteps.whileStale(cluster) : NextSteps.AWAIT_START;
         } else if (broker.liveness().directoryOffline()) {
             reason = "KAFKA_STORAGE_ERROR";
             what = " took its storage directory offline after a failure"
@@ -237,7 +242,7 @@ final class HealthCheck {
                             .map(link -> "; its link to the controller fails: " + link.getError())
                             .orElse("");
             next = cluster.isStale()
-                    ? RESTORE_QUORUM
+                    ? NextSteps.whileStale(cluster)
                     : "check its load, its log, and that it can reach the peer port of node "
                             + image.controller().nodeId();
         } else {
@@ -357,7 +362,7 @@ final class HealthCheck {
 
     private String replicaStep(String filter) {
         if (cluster.isStale()) {
-            return RESTORE_QUORUM;
+            return NextSteps.whileStale(cluster);
         }
         String list = "`varve partition list " + filter + "`";
         return !missingInSync.isEmpty() && replicasOfFenced.keySet().containsAll(missingInSync)

@@ -2,6 +2,7 @@
 package io.varve.broker.diagnostics;
 
 import io.varve.broker.admin.ClusterSnapshot;
+import io.varve.broker.admin.StaleMetadata;
 import io.varve.broker.admin.WaitReasons;
 import io.varve.broker.inspection.NodeSurvey;
 import io.varve.metadata.image.PartitionImage;
@@ -17,6 +18,7 @@ import java.util.List;
 final class NextSteps {
 
     static final String FREE_SPACE = "delete topics, lower their retention, or give the node a larger disk";
+    static final String AWAIT_START = "if the startup does not finish, check the node's log";
 
     private NextSteps() {}
 
@@ -27,9 +29,16 @@ final class NextSteps {
             case NodeSurvey.UNKNOWN_HOST ->
                 "start node " + node + " if it is not running; otherwise make its host name resolve";
             default ->
-                "start node " + node
-                        + " if it is not running; otherwise it is frozen or cut off: resume it, or restore its network";
+                "node " + node + " may be running, but frozen, overloaded or cut off: check its machine, resume it,"
+                        + " or restore its network (firewall, MTU)";
         };
+    }
+
+    /** For any other problem that a node with stale metadata sees. The quorum may be working without that node. */
+    static String whileStale(ClusterSnapshot cluster) {
+        return cluster.staleMetadata().getReason().equals(StaleMetadata.REASON)
+                ? "ask another node (--bootstrap)"
+                : "restore the metadata quorum first";
     }
 
     static String forLink(int from, int to, LinkFailure link) {

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.broker.diagnostics;
 
+import io.varve.broker.admin.ClusterSnapshot;
 import io.varve.metadata.image.BrokerImage;
-import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.PartitionImage;
 import io.varve.metadata.image.SlowReplicas;
 import io.varve.metadata.image.Slowness;
@@ -17,19 +17,16 @@ final class SlowNodeProblems {
     private SlowNodeProblems() {}
 
     /** Returns one problem for each live, slow node, with its effect on these partitions. */
-    static Stream<ClusterProblem> of(MetadataImage image, Supplier<Stream<PartitionImage>> partitions) {
-        return image.brokers().values().stream()
-                .filter(broker -> SlowReplicas.isSlow(image, broker.id()))
-                .map(broker -> problem(
-                        broker,
-                        partitions
-                                .get()
-                                .filter(p -> p.replicas().contains(broker.id()))
-                                .toList()));
+    static Stream<ClusterProblem> of(ClusterSnapshot cluster, Supplier<Stream<PartitionImage>> partitions) {
+        return cluster.image().brokers().values().stream()
+                .filter(broker -> !broker.isStalled() && SlowReplicas.isSlow(cluster.image(), broker.id()))
+                .map(broker -> RejoinNotices.ofMark(cluster, broker.id(), problem(broker, partitions.get())));
     }
 
-    private static ClusterProblem problem(BrokerImage broker, List<PartitionImage> hosted) {
+    private static ClusterProblem problem(BrokerImage broker, Stream<PartitionImage> partitions) {
         int id = broker.id();
+        List<PartitionImage> hosted =
+                partitions.filter(p -> p.replicas().contains(id)).toList();
         Slowness slowness = broker.liveness().slowness().orElseThrow();
         long inSync = hosted.stream().filter(p -> p.isr().contains(id)).count();
         long placed = hosted.stream()

@@ -30,7 +30,7 @@ public interface LocalNodeState {
     /** Returns the nodes that may lead the quorum: its current voters, followed by the other configured voters. */
     List<Integer> voterCandidates();
 
-    /** Returns this voter's view of the quorum. The future fails if this node is not a voter. */
+    /** Returns this voter's view of the quorum. The future fails if this node is not a voter, or if its Raft server hangs. */
     CompletableFuture<DescribeQuorumResponse> quorum();
 
     /**
@@ -48,7 +48,10 @@ public interface LocalNodeState {
     /** Returns a future that completes when this node's replicas have applied the metadata up to this index. */
     CompletableFuture<Void> whenApplied(long metadataIndex);
 
-    /** Returns how long this node has had no contact with the metadata quorum, or empty while it has contact. */
+    /**
+     * Returns how long this node has not followed the metadata quorum, or empty while it does. The age is zero for a node that is cut
+     * off and cannot tell.
+     */
     Optional<Duration> metadataAge();
 
     /** Returns this node's disk state, traffic and problems. */

@@ -34,7 +34,10 @@ import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.function.BiConsumer;
+import java.util.function.IntFunction;
 import java.util.function.Predicate;
 
 /** Queries this node directly, and other nodes through their peer ports. Futures complete on any thread. <i>Thread-safe.</i> */
@@ -45,6 +48,14 @@ public final class NodeQueries implements LeaderQueries {
 
     /** A node that takes longer is listed without its report. The health check finds its real problem elsewhere. */
     private static final Duration REPORT_TIMEOUT = Duration.ofMillis(500);
+
+    /** A live node that misses this makes the cluster unhealthy, so a busy one gets as long as for its heartbeat by default. */
+    private static final Duration SURVEY_TIMEOUT = Duration.ofSeconds(3);
+
+    private static final long RECONNECT_MILLIS = 300;
+
+    /** Leaves time to pass over two silent voters. */
+    private static final Duration QUORUM_TIMEOUT = Duration.ofSeconds(5);
 
     private final int nodeId;
     private final LocalNodeState local;
@@ -78,6 +89,14 @@ public final class NodeQueries implements LeaderQueries {
         });
     }
 
+    /** As {@link #quorum}, but never fails, and completes within a few seconds however many voters are silent. */
+    public CompletableFuture<DescribeQuorumResponse> quorumOrError() {
+        return quorum().orTimeout(QUORUM_TIMEOUT.toNanos(), TimeUnit.NANOSECONDS)
+                .exceptionally(failure -> DescribeQuorumResponse.newBuilder()
+                        .setError(silent(nodeId, "no voter described the metadata quorum", failure))
+                        .build());
+    }
+
     /** Only the leader tracks contact times, and it always counts itself as reachable. */
     private static boolean isFromLeader(DescribeQuorumResponse quorum) {
         return quorum.getMembersList().stream()
@@ -103,16 +122,15 @@ public final class NodeQueries implements LeaderQueries {
     @Override
     public CompletableFuture<InspectPartitionResponse> partition(UUID topicId, PartitionImage partition) {
         int leader = partition.leader();
-        if (leader == nodeId) {
-            return local.partition(topicId, partition.partition());
-        }
         InspectPartitionRequest request = InspectPartitionRequest.newBuilder()
                 .setTopicId(Uuids.toBytes(topicId))
                 .setPartition(partition.partition())
                 .build();
-        return peers.call(leader, request, InspectPartitionResponse.class, TIMEOUT)
-                .exceptionally(failure -> LeaderDescriptions.missing(
-                        unanswered(leader, "the leader of partition " + partition.partition(), failure)));
+        CompletableFuture<InspectPartitionResponse> seen = leader == nodeId
+                ? local.partition(topicId, partition.partition()).orTimeout(TIMEOUT.toNanos(), TimeUnit.NANOSECONDS)
+                : peers.call(leader, request, InspectPartitionResponse.class, TIMEOUT);
+        return seen.exceptionally(failure -> LeaderDescriptions.missing(
+                unanswered(leader, "the leader of partition " + partition.partition(), failure)));
     }
 
     /** The settings that a node was started with. Fails with NETWORK_EXCEPTION if the node does not answer. */
@@ -132,8 +150,8 @@ public final class NodeQueries implements LeaderQueries {
     public CompletableFuture<Map<Integer, InspectDiskResponse>> reports(MetadataImage image) {
         List<Integer> nodes =
                 ids(image, node -> !node.fenced() || node.liveness().directoryOffline());
-        return fanOut(
-                nodes, InspectDiskRequest.getDefaultInstance(), REPORT_TIMEOUT, local.report(), (node, failure) -> {});
+        var request = InspectDiskRequest.getDefaultInstance();
+        return fanOut(nodes, node -> peers.call(node, request, InspectDiskResponse.class, REPORT_TIMEOUT), local.report(), (node, failure) -> {});
     }
 
     /** Probes every registered node and every voter, whatever the metadata says about it. Never fails. */
@@ -142,8 +160,7 @@ public final class NodeQueries implements LeaderQueries {
         nodes.addAll(local.voters());
         nodes.add(nodeId);
         Map<Integer, Throwable> failures = new ConcurrentSkipListMap<>();
-        var request = InspectDiskRequest.newBuilder().setAcceptsStarting(true).build();
-        return fanOut(nodes, request, REPORT_TIMEOUT, local.report(), failures::put)
+        return fanOut(nodes, node -> surveyReport(image, node), local.report(), failures::put)
                 .thenApply(reports -> {
                     Map<Integer, String> errors = new TreeMap<>();
                     failures.forEach((node, failure) -> {
@@ -167,11 +184,27 @@ public final class NodeQueries implements LeaderQueries {
                 });
     }
 
+    /** A channel repeats its last error until it has reconnected, so a live node that seems to be down is asked twice. */
+    private CompletableFuture<InspectDiskResponse> surveyReport(MetadataImage image, int node) {
+        var request = InspectDiskRequest.newBuilder().setAcceptsStarting(true).build();
+        if (image.broker(node).filter(b -> !b.fenced() && !b.isStalled()).isEmpty()) {
+            return peers.call(node, request, InspectDiskResponse.class, REPORT_TIMEOUT);
+        }
+        return peers.call(node, request, InspectDiskResponse.class, SURVEY_TIMEOUT)
+                .exceptionallyCompose(failure -> beginsWith(failure, "UNAVAILABLE")
+                        ? new CompletableFuture<Duration>()
+                                .completeOnTimeout(TIMEOUT, RECONNECT_MILLIS, TimeUnit.MILLISECONDS)
+                                .thenCompose(timeout -> peers.call(node, request, InspectDiskResponse.class, timeout))
+                        : CompletableFuture.failedFuture(failure));
+    }
+
     /** Sends the request to all live nodes, and returns the responses by node id, with {@code own} for this node. Never fails. */
     public <R extends Message> CompletableFuture<Map<Integer, R>> ofLiveNodes(
             MetadataImage image, Message request, R own) {
         List<Integer> nodes = ids(image, node -> node.id() == nodeId || !node.fenced());
-        return fanOut(nodes, request, TIMEOUT, own, (node, failure) -> {});
+        @SuppressWarnings("unchecked") // Generated messages are final classes.
+        Class<R> type = (Class<R>) own.getClass();
+        return fanOut(nodes, node -> peers.call(node, request, type, TIMEOUT), own, (node, failure) -> {});
     }
 
     private static List<Integer> ids(MetadataImage image, Predicate<BrokerImage> filter) {
@@ -183,17 +216,14 @@ public final class NodeQueries implements LeaderQueries {
 
     private <R extends Message> CompletableFuture<Map<Integer, R>> fanOut(
             Collection<Integer> nodes,
-            Message request,
-            Duration timeout,
+            IntFunction<CompletableFuture<R>> call,
             R own,
             BiConsumer<Integer, Throwable> onFailure) {
-        @SuppressWarnings("unchecked") // Generated messages are final classes.
-        Class<R> type = (Class<R>) own.getClass();
         Map<Integer, R> responses = new ConcurrentSkipListMap<>();
         List<CompletableFuture<Void>> calls = nodes.stream()
                 .map(id -> (id == nodeId
                                 ? CompletableFuture.completedFuture(own)
-                                : peers.call(id, request, type, timeout))
+                                : call.apply(id))
                         .thenAccept(response -> responses.put(id, response))
                         .exceptionally(failure -> {
                             onFailure.accept(id, failure);
@@ -210,6 +240,9 @@ public final class NodeQueries implements LeaderQueries {
 
     private static String text(Throwable failure) {
         Throwable cause = BrokerException.unwrap(failure);
+        if (cause instanceof TimeoutException) {
+            return NodeSurvey.NO_RESPONSE;
+        }
         return cause.getCause() == null ? String.valueOf(cause.getMessage()) : CallFailure.text(cause.getCause());
     }
 

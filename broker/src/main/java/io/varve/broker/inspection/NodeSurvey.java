@@ -41,6 +41,11 @@ public record NodeSurvey(int self, Map<Integer, InspectDiskResponse> reports, Ma
                 .anyMatch(problem -> problem.getReason().equals(DISK_LOST));
     }
 
+    /** Whether the node's host answered that the node is not running. */
+    public boolean isRefused(int node) {
+        return REFUSED.equals(errors.get(node));
+    }
+
     public Optional<String> error(int node) {
         return Optional.ofNullable(errors.get(node));
     }

@@ -103,7 +103,7 @@ class FaultTableTest {
                 new Row(
                         "unresolvable",
                         t -> t.lag().silence(3, NodeSurvey.UNKNOWN_HOST).breakLink(1, 3, "unknown host (varve-3:7172)"),
-                        "LINK_DOWN UNDER_REPLICATED",
+                        "LINK_DOWN REPORT_MISSING UNDER_REPLICATED",
                         "unknown host (varve-3:7172)",
                         "make the host name of node 3 resolve on node 1"),
                 new Row(
@@ -162,8 +162,20 @@ class FaultTableTest {
                         "check the disk"));
     }
 
+    static Stream<Row> stalledNodes() {
+        return Map.of(Cause.DISK, "check the disk", Cause.THREAD, "restart node 3", Cause.LINK, "firewall and the MTU")
+                .entrySet()
+                .stream()
+                .map(advice -> new Row(
+                        "stalled " + advice.getKey(),
+                        t -> t.stall(advice.getKey()).silence(3, NodeSurvey.NO_RESPONSE),
+                        "BROKER_STALLED",
+                        "node 3 stalled: its part made no progress",
+                        advice.getValue()));
+    }
+
     @ParameterizedTest
-    @MethodSource({"faults", "slowNodes"})
+    @MethodSource({"faults", "slowNodes", "stalledNodes"})
     void shouldNameTheCauseAndTheNextStep(Row row) {
         assertThat(health().getHealthy()).isTrue();
         row.inject().accept(this);
@@ -223,10 +235,15 @@ class FaultTableTest {
     }
 
     @Test
-    void shouldTrustCurrentMetadataOverAMissedProbe() {
+    void aNodeThatMissesAProbeStaysAliveButIsAProblem() {
         silence(3, NodeSurvey.NO_RESPONSE).breakLink(2, 3, "timed out");
 
-        assertThat(health().getHealthy()).isTrue();
+        assertThat(health().getAliveNodesList()).isEqualTo(ALL);
+        assertThat(health().getProblemsList())
+                .isEqualTo(topic().getProblemsList())
+                .extracting(ClusterProblem::getReason)
+                .containsExactly("REPORT_MISSING");
+        assertThat(health().getProblems(0).getNextStep()).doesNotContain("start");
         assertThat(health().getNoticesList())
                 .extracting(ClusterProblem::getReason)
                 .containsExactly("LINK_DOWN");
@@ -311,6 +328,32 @@ class FaultTableTest {
         }
     }
 
+    @Test
+    void aMarkedNodeThatHasRecoveredIsShownWithTheTimeLeft() {
+        stall(Cause.THREAD).reports.put(1, WELL.toBuilder().putMarkLeftMs(3, 11_500).build());
+
+        assertThat(health().getProblems(0).getMessage()).contains("it has recovered", "another 12 s");
+        assertThat(health().getProblems(0).getNextStep()).startsWith("wait");
+    }
+
+    @Test
+    void aReplicaThatWaitsToRejoinIsShownWithItsReasonAndTheTimeLeft() {
+        lag().follower.setSession(ReplicaSession.REPLICA_SESSION_STREAM).setLagRecords(2);
+        follower.setRejoinWaitMs(200_000).setRejoinWaitReason("it flaps");
+        var seen = InspectPartitionResponse.newBuilder().addReplicas(follower).build();
+
+        var notices = RejoinNotices.of(snapshot().image(), (topic, p) -> CompletableFuture.completedFuture(seen));
+
+        assertThat(List.of(notices.join().get(0), topic().getProblems(0)))
+                .allSatisfy(one -> assertThat(one.getMessage())
+                        .endsWith("node 3 must keep up for another 200 s before it rejoins the ISR, because it flaps"));
+    }
+
+    private FaultTableTest stall(Cause cause) {
+        commands.add(new SetSlowness(new BrokerRef(3, 103), Optional.of(Slowness.ofStall(cause, "part", 2_000_000_000L))));
+        return this;
+    }
+
     private FaultTableTest fence(int node) {
         fenced.add(node);
         return lag();
@@ -374,7 +417,7 @@ class FaultTableTest {
         image.plus(new FeatureRecord(featureLevel));
         commands.forEach(command -> image.apply(MetadataCommand.unfenced(command)));
         var quorum = DescribeQuorumResponse.newBuilder().setLeader(quorumLeader).build();
-        return new ClusterSnapshot(image.get(), Set.copyOf(ALL), quorum, new NodeSurvey(1, reports, errors));
+        return new ClusterSnapshot(image.get(), Set.copyOf(ALL), quorum, new NodeSurvey(1, reports, errors), true);
     }
 
     private DescribeClusterResponse health() {

@@ -101,7 +101,7 @@ class HealthCheckTest {
                         // Nodes 1 and 2 answer the probe, and node 3 does not.
                         next -> assertThat(next).doesNotContain("start"),
                         next -> assertThat(next).doesNotContain("start"),
-                        next -> assertThat(next).startsWith("start node 3 if it is not running"));
+                        next -> assertThat(next).startsWith("node 3 may be running"));
     }
 
     @Test
@@ -235,12 +235,16 @@ class HealthCheckTest {
     }
 
     private DescribeClusterResponse describe(QuorumState quorum) {
+        Map<Integer, InspectDiskResponse> reports = new TreeMap<>(disks);
+        image.brokers().values().stream()
+                .filter(node -> !node.fenced())
+                .forEach(node -> reports.putIfAbsent(node.id(), InspectDiskResponse.getDefaultInstance()));
         return new HealthCheck(
                         new ClusterSnapshot(
                                 image,
                                 Set.copyOf(ALL),
                                 QuorumDescriptions.describe(quorum, image),
-                                new NodeSurvey(1, disks, Map.of())),
+                                new NodeSurvey(1, reports, Map.of()), true),
                         absences)
                 .describe("cluster");
     }

@@ -4,6 +4,7 @@ package io.varve.node.bootstrap;
 import io.varve.broker.admin.StaleMetadata;
 import io.varve.broker.data.MemoryBudget;
 import io.varve.broker.diagnostics.NodeProblems;
+import io.varve.broker.diagnostics.StallProblems;
 import io.varve.broker.diagnostics.ThrottlingNotices;
 import io.varve.broker.diagnostics.TieringProblems;
 import io.varve.broker.error.Refusals;
@@ -12,10 +13,12 @@ import io.varve.broker.inspection.LocalNodeState;
 import io.varve.broker.inspection.QuorumDescriptions;
 import io.varve.metadata.MetadataRejection;
 import io.varve.metadata.image.TopicImage;
+import io.varve.metadata.progress.ProgressView;
 import io.varve.node.config.NodeConfig;
 import io.varve.node.config.NodeSetting;
 import io.varve.node.health.MemoryWatch;
 import io.varve.node.health.NodeHealth;
+import io.varve.node.inspection.BlockingRead;
 import io.varve.node.inspection.SettingDescriptions;
 import io.varve.node.metrics.NodeMetrics;
 import io.varve.node.partition.NodePartitions;
@@ -48,6 +51,8 @@ import java.util.concurrent.CompletableFuture;
 /** Reads the state of this node's parts for the broker. <i>Thread-safe.</i> */
 final class NodeInspector implements LocalNodeState {
 
+    private static final Duration RAFT_TIMEOUT = Duration.ofSeconds(2);
+
     private final CoreSteps base;
     private final NodeConfig config;
     private final int nodeId;
@@ -58,6 +63,7 @@ final class NodeInspector implements LocalNodeState {
     private final List<ConfigValue> settings;
     private final List<MemoryBudget> budgets;
     private final MemoryWatch memory;
+    private final BlockingRead<DescribeQuorumResponse> raftState;
 
     NodeInspector(
             FeatureContext node,
@@ -69,6 +75,7 @@ final class NodeInspector implements LocalNodeState {
         this.memory = memory;
         this.budgets = budgets;
         this.base = node.base;
+        this.raftState = new BlockingRead<>(NodeInspector::runAlone, RAFT_TIMEOUT);
         this.config = base.config();
         this.nodeId = config.identity().id();
         this.partitions = partitions;
@@ -76,6 +83,13 @@ final class NodeInspector implements LocalNodeState {
         this.health = node.health();
         this.metrics = node.metrics();
         this.settings = SettingDescriptions.values(settings);
+    }
+
+    /** A queue in front of the call threads must not look like a Raft server that hangs. */
+    private static void runAlone(Runnable read) {
+        Thread thread = new Thread(read, "raft-state");
+        thread.setDaemon(true);
+        thread.start();
     }
 
     @Override
@@ -92,7 +106,7 @@ final class NodeInspector implements LocalNodeState {
     public CompletableFuture<DescribeQuorumResponse> quorum() {
         return base.metadata()
                 .voter()
-                .map(own -> CompletableFuture.completedFuture(QuorumDescriptions.describe(own.state(), own.image())))
+                .map(own -> raftState.get(() -> QuorumDescriptions.describe(own.state(), own.image())))
                 .orElseGet(() -> CompletableFuture.failedFuture(MetadataRejection.notApplied(
                         ErrorReason.ERROR_REASON_NOT_CONTROLLER, "node %d is not a voter".formatted(nodeId))));
     }
@@ -184,7 +198,10 @@ final class NodeInspector implements LocalNodeState {
     /** The controller refuses the heartbeats of a node whose directory is offline, although that node still follows the metadata. */
     @Override
     public Optional<Duration> metadataAge() {
+        ProgressView progress = health.progress();
         return health.controllerSilence()
+                .or(progress::metadataLag)
+                .or(() -> progress.isCutOff() ? Optional.of(Duration.ZERO) : Optional.empty())
                 .filter(silence -> disk.now().state() != DiskWatch.State.OFFLINE)
                 .or(health::leaderSilence);
     }
@@ -201,6 +218,8 @@ final class NodeInspector implements LocalNodeState {
                 .addAllRefusals(ThrottlingNotices.of(
                         nodeId, base.access().control().quotas().throttled()))
                 .setMetadataAgeMs(metadataAge().orElse(Duration.ZERO).toMillis())
+                .setMetadataStale(metadataAge().isPresent())
+                .addAllStalls(StallProblems.report(nodeId, health.progress()))
                 .setActiveController(base.controller().isActive());
         health.warnings()
                 .forEach(warning -> NodeProblems.ofWarning(nodeId, warning.reason(), warning.message())

@@ -120,7 +120,7 @@ final class FollowerPace {
         return !caughtUp && nowNanos - lastCaughtUpNanos > bounds.lagNanosMax();
     }
 
-    /** Returns whether the follower responds but has flushed nothing for too long, which points to its disk and not to the network. */
+    /** Returns whether the follower responds but has flushed nothing for too long. Its disk hangs, or its link drops batches. */
     boolean isStalled(long nowNanos) {
         return flushDue
                 && nowNanos - flushSinceNanos > bounds.flushStallNanos()
@@ -141,9 +141,14 @@ final class FollowerPace {
      * stable for at least the initial period.
      */
     boolean needsStablePeriod(long stablePeriodNanos, long nowNanos) {
+        return stableLeftNanos(stablePeriodNanos, nowNanos) > 0;
+    }
+
+    /** Returns how much of that period remains. */
+    long stableLeftNanos(long stablePeriodNanos, long nowNanos) {
         long nanos =
                 hadFlushStall ? Math.max(stablePeriodNanos, bounds.steadiness().firstNanos()) : stablePeriodNanos;
-        return nanos > 0 && (isStalled(nowNanos) || nowNanos - lastUnstableNanos < nanos);
+        return nanos == 0 || isStalled(nowNanos) ? nanos : Math.max(0, nanos - (nowNanos - lastUnstableNanos));
     }
 
     /** Returns whether the follower is caught up and has no flush outstanding. */

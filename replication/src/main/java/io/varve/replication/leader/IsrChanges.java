@@ -233,6 +233,18 @@ final class IsrChanges {
         return inSync >= state.minIsr() && follower.pace.needsStablePeriod(stablePeriodNanos, nowNanos);
     }
 
+    List<RejoinWait> rejoinWaits(long nowNanos) {
+        List<RejoinWait> waits = new ArrayList<>();
+        for (FollowerSession follower : followers.all()) {
+            int node = follower.node;
+            if (!counted.contains(node) && !slow.isNeededInIsr(node) && needsStablePeriod(follower, nowNanos)) {
+                long periodNanos = state.isr().size() > 1 ? epoch.flaps.stablePeriodNanos(node, brokerEpoch(node)) : 0;
+                waits.add(new RejoinWait(node, periodNanos > 0, follower.pace.stableLeftNanos(periodNanos, nowNanos)));
+            }
+        }
+        return waits;
+    }
+
     private long brokerEpoch(int node) {
         return epoch.members().brokerEpoch(node).orElse(-1);
     }
