@@ -27,6 +27,9 @@ final class HealthCommand extends ReportCommand {
     @Mixin
     private WatchOptions watch = new WatchOptions();
 
+    @Mixin
+    private ConnectionCheck connectionCheck = new ConnectionCheck();
+
     @Option(names = "--exit-when-healthy", description = "With --watch, exit as soon as the cluster is healthy.")
     private boolean exitWhenHealthy;
 
@@ -45,7 +48,7 @@ final class HealthCommand extends ReportCommand {
 
         @Override
         public int show() {
-            DescribeClusterResponse cluster = calls.cluster(ClusterMessages::describe);
+            DescribeClusterResponse cluster = connectionCheck.addTo(calls.cluster(ClusterMessages::describe));
             healthy = cluster.getHealthy();
             print(cluster, () -> HealthReport.render(cluster));
             return (healthy ? ExitStatus.OK : ExitStatus.UNHEALTHY).code();
