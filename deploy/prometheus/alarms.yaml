@@ -70,6 +70,12 @@ groups:
         for: 1m
         labels: {severity: ticket}
         annotations: {summary: "the {{ $labels.cause }} of {{ $labels.instance }} is much slower than those of its peers"}
+      - alert: VarveNodeStalled
+        # The other nodes report it, so the alert does not need a scrape of the stalled node.
+        expr: max by (job, cluster, namespace, stalled_node, cause) (varve_node_stalled) == 1
+        for: 30s
+        labels: {severity: ticket}
+        annotations: {summary: "the {{ $labels.cause }} of node {{ $labels.stalled_node }} makes no progress; run varve why {{ $labels.stalled_node }}"}
       - alert: VarveNodeSilent
         # The expression finds Varve's targets by their metric, so the job can have any name.
         expr: up == 0 and on (job, cluster, namespace) max_over_time(varve_node_info[1d])

@@ -32,6 +32,16 @@ tests:
       - expr: count by (alertname) (ALERTS)
         eval_time: 10m
         exp_samples: [{labels: '{alertname="VarveNoController"}', value: 1}]
+  - name: a stalled node that cannot be scraped fires one alert, in its own cluster
+    interval: 1m
+    input_series:
+      - {series: 'varve_node_stalled{LABEL="a", instance="1", stalled_node="3", cause="disk"}', values: 1x10}
+      - {series: 'varve_node_stalled{LABEL="a", instance="2", stalled_node="3", cause="disk"}', values: 1x10}
+      - {series: 'varve_node_stalled{LABEL="b", instance="6", stalled_node="3", cause="disk"}', values: 0x10}
+    promql_expr_test:
+      - expr: count by (LABEL, stalled_node, cause) (ALERTS{alertname="VarveNodeStalled", alertstate="firing"})
+        eval_time: 10m
+        exp_samples: [{labels: '{LABEL="a", stalled_node="3", cause="disk"}', value: 1}]
   - name: a queue is behind if it has old records and some that wait for workers or for their dead letters
     interval: 1m
     input_series:

@@ -76,7 +76,7 @@ public record ReplicationMetrics(
                                 .mapToInt(topic -> topic.dataLoss().size())
                                 .sum()
                         : 0);
-        for (Cause cause : Cause.values()) {
+        for (Cause cause : List.of(Cause.DISK, Cause.LINK)) {
             Gauge.builder("varve.node.slow", () -> isSlow(cause) ? 1 : 0)
                     .description(
                             "1 while this node is marked as much slower than its peers, by cause (disk or link), otherwise 0.")
@@ -97,7 +97,7 @@ public record ReplicationMetrics(
         return image.get()
                 .broker(nodeId)
                 .flatMap(self -> self.liveness().slowness())
-                .filter(slowness -> slowness.cause() == cause)
+                .filter(slowness -> slowness.cause() == cause && !slowness.isStall())
                 .isPresent();
     }
 

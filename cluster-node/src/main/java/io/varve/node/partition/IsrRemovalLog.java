@@ -88,9 +88,9 @@ public final class IsrRemovalLog implements MetadataListener {
     private static String cause(Removal reason) {
         return switch (reason) {
             case LAGGING -> "it has not caught up in time";
-            case FLUSH_STALLED -> "it responds, but its flushes have stalled";
+            case FLUSH_STALLED -> "it responds, but confirms no batches; either its disk hangs or its link drops large packets";
             case REPLICA_UNAVAILABLE -> "its disk refuses writes, or its replica has failed or was removed";
-            case SLOW_NODE -> "the controller has marked it as slow";
+            case SLOW_NODE -> "the controller has marked it as slow or stalled";
         };
     }
 
@@ -103,6 +103,8 @@ public final class IsrRemovalLog implements MetadataListener {
             return "it is shutting down";
         } else if (now.fenced()) {
             return "it was fenced; the controller's log has the cause, after \"fencing node " + now.id() + "\"";
+        } else if (now.isStalled() && !before.isStalled()) {
+            return now.liveness().slowness().orElseThrow().describe(now.id());
         }
         return now.damaged().equals(before.damaged())
                 ? "its registration has changed"

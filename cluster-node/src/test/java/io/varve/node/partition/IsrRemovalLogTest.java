@@ -71,7 +71,7 @@ class IsrRemovalLogTest {
                 .extracting(ILoggingEvent::getFormattedMessage)
                 .containsExactly(
                         "proposed to remove node 3 from the ISR of 10000 partitions, such as orders-0, because it has not caught up in time (lagging)",
-                        "proposed to remove node 2 from the ISR of orders-7 because the controller has marked it as slow (slow_node)");
+                        "proposed to remove node 2 from the ISR of orders-7 because the controller has marked it as slow or stalled (slow_node)");
     }
 
     static Stream<Arguments> causes() {
