@@ -2,6 +2,7 @@
 package io.varve.replication;
 
 import io.varve.replication.leader.FollowerView;
+import io.varve.replication.leader.RejoinWait;
 import java.util.List;
 
 /**
@@ -19,10 +20,12 @@ public record PartitionView(
         List<Integer> isr,
         List<Integer> maximalIsr,
         List<FollowerView> followers,
+        List<RejoinWait> rejoinWaits,
         long takenNanos) {
     public PartitionView {
         isr = List.copyOf(isr);
         maximalIsr = List.copyOf(maximalIsr);
         followers = List.copyOf(followers);
+        rejoinWaits = List.copyOf(rejoinWaits);
     }
 }

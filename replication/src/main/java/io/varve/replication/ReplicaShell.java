@@ -265,6 +265,7 @@ final class ReplicaShell extends LoopMember {
                 leader == null ? List.of() : leader.isr(),
                 leader == null ? List.of() : leader.maximalIsr(),
                 leader == null ? List.of() : leader.followers(),
+                leader == null ? List.of() : leader.rejoinWaits(loop.nowNanos()),
                 loop.nowNanos());
     }
 

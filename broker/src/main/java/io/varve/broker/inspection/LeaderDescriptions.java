@@ -16,6 +16,7 @@ import io.varve.replication.RemoteLog;
 import io.varve.replication.TierStatus;
 import io.varve.replication.leader.FollowerView;
 import io.varve.replication.leader.FollowerView.CatchUp;
+import io.varve.replication.leader.RejoinWait;
 import io.varve.replication.protocol.PeerStream;
 import io.varve.storage.EpochEntry;
 import java.time.Duration;
@@ -63,6 +64,15 @@ public final class LeaderDescriptions {
                 .setBytesPerSecond(UNKNOWN)
                 .build());
         partition.followers().forEach(follower -> response.addReplicas(follower(follower, at, partition.takenNanos())));
+        for (RejoinWait wait : partition.rejoinWaits()) {
+            response.getReplicasBuilderList().stream()
+                    .filter(replica -> replica.getNodeId() == wait.node())
+                    .forEach(replica -> replica.setRejoinWaitMs(TimeUnit.NANOSECONDS.toMillis(wait.leftNanos()))
+                            .setRejoinWaitReason(
+                                    wait.repeated()
+                                            ? "it has left the ISR repeatedly"
+                                            : "its disk or its link has held up writes"));
+        }
         return response.build();
     }
 

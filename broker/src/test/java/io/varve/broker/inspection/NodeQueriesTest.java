@@ -8,6 +8,7 @@ import io.varve.broker.fixture.TestNodeState;
 import io.varve.broker.fixture.TestPeers;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.proto.ErrorReasons;
+import io.varve.proto.internal.v1.InspectDiskResponse;
 import io.varve.proto.internal.v1.InspectPartitionRequest;
 import io.varve.proto.internal.v1.InspectPartitionResponse;
 import io.varve.proto.internal.v1.InspectQuorumRequest;
@@ -20,12 +21,14 @@ import io.varve.replication.PartitionStatus;
 import io.varve.replication.PartitionView;
 import io.varve.replication.Role;
 import io.varve.replication.leader.FollowerView;
+import io.varve.replication.leader.RejoinWait;
 import io.varve.replication.protocol.PeerStream;
 import io.varve.storage.EpochEntry;
 import java.util.List;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
 /** Node 1 is queried, node 2 answers, and node 3 is unreachable. */
@@ -93,6 +96,19 @@ class NodeQueriesTest {
     }
 
     @Test
+    void aSurveyAsksALiveNodeAgainWhileItsChannelReconnects() {
+        var calls = new AtomicLong();
+        peers.script(3, request -> {
+            if (calls.incrementAndGet() == 1) {
+                throw new IllegalStateException("UNAVAILABLE: io exception");
+            }
+            return InspectDiskResponse.getDefaultInstance();
+        });
+
+        assertThat(queries(Set.of(1), 1).survey(IMAGE).join().reports()).containsOnlyKeys(1, 2, 3);
+    }
+
+    @Test
     void shouldTellOfAFollowerWhatItsSessionKnows() {
         InspectPartitionResponse told = LeaderDescriptions.of(
                 2,
@@ -106,6 +122,7 @@ class NodeQueriesTest {
                                 follower(1, FollowerView.State.STREAM, PeerStream.DATA, 190, 40),
                                 follower(3, FollowerView.State.STREAM, PeerStream.CATCH_UP, 110, 900),
                                 follower(4, FollowerView.State.PROBE, PeerStream.DATA, 0, 0)),
+                        List.of(new RejoinWait(3, true, TimeUnit.SECONDS.toNanos(20))),
                         TimeUnit.MILLISECONDS.toNanos(1_012)),
                 List.of(new EpochEntry(5, 120)),
                 "ok");
@@ -127,6 +144,8 @@ class NodeQueriesTest {
         ReplicaState far = told.getReplicasList().get(2);
         assertThat(far.getBytesPerSecond()).isEqualTo(998);
         assertThat(far.getFallsBehind()).isTrue();
+        assertThat(far.getRejoinWaitMs()).isEqualTo(20_000);
+        assertThat(far.getRejoinWaitReason()).contains("repeatedly");
         assertThat(told.getReplicasList().get(3).getLogEndOffset()).isEqualTo(-1);
     }
 

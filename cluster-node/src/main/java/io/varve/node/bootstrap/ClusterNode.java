@@ -19,6 +19,7 @@ import io.varve.node.metrics.PartitionMetrics;
 import io.varve.node.metrics.PushMetrics;
 import io.varve.node.metrics.ReplicationMetrics;
 import io.varve.node.metrics.ScrapedPartitions;
+import io.varve.node.metrics.StallMetrics;
 import io.varve.node.upkeep.DiskWatch;
 import io.varve.node.upkeep.TaskHealth;
 import io.varve.proto.Release;
@@ -103,7 +104,7 @@ public final class ClusterNode implements AutoCloseable {
         List<NodeStep> sequence = new ArrayList<>(List.of(certificate, http, addresses, threads, data, peers));
         sequence.addAll(List.of(new StatusStep(base, push, health), quorum, metadata, controller, broker, push));
         sequence.addAll(features.all);
-        var latency = new LatencyStep(base, push, tasks);
+        var latency = new LatencyStep(base, push, tasks, health);
         var progress = new ProgressStep(base, push, latency, health, listeners::progressChanged);
         sequence.addAll(List.of(partitions, upkeep, scrub, latency, progress));
         sequence.addAll(List.of(access, services, listeners));
@@ -243,6 +244,7 @@ public final class ClusterNode implements AutoCloseable {
         replication.bindCounts(metrics.registry());
         metrics.collect(replication);
 
+        metrics.collect(new StallMetrics(base.nodeId(), base::image, health::progress));
         var gauges = new NodeGauges(metrics.registry());
         gauges.bindTasks(tasks);
         gauges.bindDisk(disk, config.storage().directory());

@@ -1,25 +1,32 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.bootstrap;
 
+import io.varve.broker.diagnostics.StallProblems;
 import io.varve.metadata.image.BrokerImage;
 import io.varve.metadata.image.MetadataImage;
+import io.varve.metadata.image.Slowness;
+import io.varve.metadata.progress.Wait;
 import io.varve.metadata.runtime.SteadyTimer;
 import io.varve.metadata.runtime.TaskWatch;
 import io.varve.node.health.LatencySampler;
+import io.varve.node.health.NodeHealth;
 import io.varve.storage.file.FileStore;
 import io.varve.storage.file.RealFiles;
 import io.varve.storage.file.StoreFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Runs the probes by which the controller finds slow nodes (P51), and logs its verdict on this node. */
+/** Runs the probes by which the controller finds slow nodes (P51), and logs the marks and this node's long waits. */
 final class LatencyStep implements NodeStep {
     private static final Logger LOG = LoggerFactory.getLogger(LatencyStep.class);
     private static final int PROBE_BYTES = 4096;
@@ -27,15 +34,18 @@ final class LatencyStep implements NodeStep {
 
     private final CoreSteps base;
     private final PushStep push;
+    private final NodeHealth health;
     private final FileStore files = new RealFiles();
     private final SteadyTimer timer;
     /** The probe has its own thread, so that it neither waits behind the logs nor delays the samples. */
     private final SteadyTimer diskThread;
 
     private LongSupplier diskProbeNanos = () -> 0;
-    private boolean wasSlow; // confined to the timer
+    private final Map<Integer, Slowness> loggedMarks = new HashMap<>(); // confined to the timer
+    private boolean wasWaiting; // confined to the timer
 
-    LatencyStep(CoreSteps base, PushStep push, TaskWatch tasks) {
+    LatencyStep(CoreSteps base, PushStep push, TaskWatch tasks, NodeHealth health) {
+        this.health = health;
         this.base = base;
         this.push = push;
         this.timer = new SteadyTimer("latency-sampler", tasks);
@@ -59,7 +69,8 @@ final class LatencyStep implements NodeStep {
         timer.every("measuring latencies", LatencySampler.INTERVAL, () -> {
             MetadataImage image = base.image();
             sampler.sample(image);
-            image.broker(base.nodeId()).ifPresent(this::logChange);
+            image.brokers().values().forEach(this::logMark);
+            logWait();
         });
     }
 
@@ -82,16 +93,22 @@ final class LatencyStep implements NodeStep {
         }
     }
 
-    private void logChange(BrokerImage self) {
-        if (self.isSlow() != wasSlow) {
-            wasSlow = self.isSlow();
-            self.liveness()
-                    .slowness()
-                    .ifPresentOrElse(
-                            slowness ->
-                                    LOG.warn("{}; other nodes take over where they can", slowness.describe(self.id())),
-                            () -> LOG.info("node {} is no longer marked as slow", self.id()));
+    /** Every node logs every mark, because a stalled node may neither apply its own nor be able to write its log. */
+    private void logMark(BrokerImage node) {
+        Slowness mark = node.liveness().slowness().orElse(null);
+        if (mark != null && !mark.equals(loggedMarks.put(node.id(), mark))) {
+            LOG.warn("{}; other nodes take over where they can", mark.describe(node.id()));
+        } else if (mark == null && loggedMarks.remove(node.id()) != null) {
+            LOG.info("node {} is no longer marked as slow or stalled", node.id());
         }
+    }
+
+    private void logWait() {
+        Optional<Wait> wait = StallProblems.longWait(health.progress());
+        if (wait.isPresent() && !wasWaiting) {
+            LOG.warn("{}", StallProblems.describe(base.nodeId(), wait.get()));
+        }
+        wasWaiting = wait.isPresent();
     }
 
     @Override

@@ -221,6 +221,7 @@ final class NodeInspector implements LocalNodeState {
                 .setMetadataStale(metadataAge().isPresent())
                 .addAllStalls(StallProblems.report(nodeId, health.progress()))
                 .setActiveController(base.controller().isActive());
+        base.controller().own().ifPresent(own -> report.putAllMarkLeftMs(own.markLeftMillis()));
         health.warnings()
                 .forEach(warning -> NodeProblems.ofWarning(nodeId, warning.reason(), warning.message())
                         .ifPresent(report::addProblems));

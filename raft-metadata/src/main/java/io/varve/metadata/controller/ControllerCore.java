@@ -266,6 +266,10 @@ public final class ControllerCore {
                 : command;
     }
 
+    public Map<Integer, Long> markLeftMillis(long nowNanos) {
+        return slowNodes.markLeftMillis(nowNanos);
+    }
+
     private MetadataRejection notActive() {
         return MetadataRejection.notApplied(
                 ErrorReason.ERROR_REASON_NOT_CONTROLLER, "node " + nodeId + " is not the active controller");

@@ -45,6 +45,7 @@ final class SlowNodePolicy {
         int marks;
         boolean marked;
         long lastSlowNanos;
+        long periodNanos;
     }
 
     SlowNodePolicy(SlowNodeSettings settings) {
@@ -142,7 +143,20 @@ final class SlowNodePolicy {
             history.lastSlowNanos = nowNanos;
         }
         long periodNanos = settings.recovery().toNanos() << Math.min(history.marks - 1, MAX_DOUBLINGS);
+        history.periodNanos = periodNanos;
         return nowNanos - history.lastSlowNanos >= periodNanos;
+    }
+
+    /** Returns, for each marked node that has recovered, the milliseconds until it loses its mark. */
+    Map<Integer, Long> markLeftMillis(long nowNanos) {
+        Map<Integer, Long> left = new TreeMap<>();
+        histories.forEach((node, history) -> {
+            long recoveredNanos = nowNanos - history.lastSlowNanos;
+            if (history.marked && recoveredNanos >= CONFIRM_NANOS) {
+                left.put(node, Math.max(1, (history.periodNanos - recoveredNanos) / 1_000_000));
+            }
+        });
+        return left;
     }
 
     private static SetSlowness change(BrokerImage broker, Optional<Slowness> slowness) {

@@ -24,6 +24,7 @@ import io.varve.metadata.image.ReplicaId;
 import io.varve.metadata.progress.Backlog;
 import io.varve.metadata.progress.Findings;
 import io.varve.proto.v1.ErrorReason;
+import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -58,6 +59,7 @@ public final class ControllerLoop implements AutoCloseable {
     private volatile boolean closed; // volatile: any thread closes
     private volatile long supersedingTerm; // volatile: written by the progress monitor, read by every thread
     private volatile Commits commits = new Commits(); // volatile: replaced in each term, read by the progress monitor
+    private volatile Map<Integer, Long> markLeftMillis = Map.of(); // volatile: written by the loop, read by diagnostics
     private LongSupplier lagNanos = () -> 0; // confined to the loop
     private @Nullable Healing healing; // confined to the loop
 
@@ -107,9 +109,15 @@ public final class ControllerLoop implements AutoCloseable {
 
     private void tick() {
         core.tick(loop.nowNanos(), lagNanos.getAsLong());
+        markLeftMillis = core.markLeftMillis(loop.nowNanos());
         if (healing != null) {
             healing.tick();
         }
+    }
+
+    /** Returns, for each marked node that has recovered, the milliseconds until it loses its mark (P51). */
+    public Map<Integer, Long> markLeftMillis() {
+        return markLeftMillis;
     }
 
     /** Whether this node is the active controller. May be out of date the moment it is read. */

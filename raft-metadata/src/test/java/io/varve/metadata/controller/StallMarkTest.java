@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.metadata.controller;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.varve.metadata.command.CommandBody.SetSlowness;
 import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.PartitionImage;
@@ -14,7 +16,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
-import static org.assertj.core.api.Assertions.assertThat;
 
 /** What the controller does with its voter's findings (P66, P68). Node 1 leads the only partition. */
 class StallMarkTest extends ControllerOverLog {
@@ -72,10 +73,12 @@ class StallMarkTest extends ControllerOverLog {
         begin(2, 1, 2, 3);
         stall(1);
         assertThat(isMarkedAfter(60)).isTrue();
+        assertThat(core.markLeftMillis(now)).isEmpty();
         assertThat(isMarkedAfter(14, 1)).isTrue();
         assertThat(isMarkedAfter(2, 1)).isFalse();
         stall(1);
         assertThat(isMarkedAfter(29, 1)).isTrue();
+        assertThat(core.markLeftMillis(now).get(1)).isBetween(500L, 1500L);
         assertThat(isMarkedAfter(2, 1)).isFalse();
     }
 

@@ -373,6 +373,10 @@ public final class Leader {
         return followers.views();
     }
 
+    public List<RejoinWait> rejoinWaits(long nowNanos) {
+        return isrChanges.rejoinWaits(nowNanos);
+    }
+
     /** Returns whether the leader needs ticks, because a request or a proposal is pending or a follower is not in a settled state. */
     public boolean isWaiting() {
         return !pendingAppends.isEmpty()

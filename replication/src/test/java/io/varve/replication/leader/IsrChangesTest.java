@@ -202,6 +202,7 @@ class IsrChangesTest extends LeaderFixture {
         stage.answered(Verdict.ACCEPTED).lead(List.of(1, 2));
         assertThat(stage.leader.highWatermark()).isEqualTo(1);
         stage.ack(3, 1).passAlive(29 * SECOND, 2, 3);
+        assertThat(stage.leader.rejoinWaits(stage.now)).containsExactly(new RejoinWait(3, false, SECOND));
         assertThat(stage.proposals).hasSize(1);
         stage.passAlive(2 * SECOND, 2, 3);
         assertThat(stage.lastProposed()).containsExactly(1, 2, 3);
@@ -235,6 +236,9 @@ class IsrChangesTest extends LeaderFixture {
             freeze(2, 1, 2);
             stage.passAlive((seconds - 1) * SECOND, 2, 3);
             assertThat(isAsked()).as("%d s", seconds).isFalse();
+            assertThat(stage.leader.rejoinWaits(stage.now))
+                    .singleElement()
+                    .matches(wait -> wait.repeated() && wait.leftNanos() <= SECOND);
             stage.passAlive(2 * SECOND, 2, 3);
             assertThat(isAsked()).as("%d s", seconds).isTrue();
             back();
