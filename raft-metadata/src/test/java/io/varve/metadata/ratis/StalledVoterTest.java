@@ -15,7 +15,11 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executors;
+import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
+import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
 import org.apache.ratis.server.raftlog.RaftLogBase;
+import org.apache.ratis.util.ProtoUtils;
 import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -151,6 +155,33 @@ class StalledVoterTest {
                             .until(() -> group.running.values().stream().noneMatch(voter -> voter.fatal.isDone()));
                 }
             }
+        }
+
+        soon().untilAsserted(() -> group.voter(group.leader()).create("after"));
+        group.awaitTopicEverywhere("after");
+    }
+
+    @Test
+    void shouldRefuseFurtherCallsWhileManyAreBlocked() throws Exception {
+        var hung = quorum(group.followers().get(0)).division();
+        var caller = quorum(group.leader()).division();
+        var request = RequestVoteRequestProto.newBuilder()
+                .setPreVote(true)
+                .setServerRequest(RaftRpcRequestProto.newBuilder()
+                        .setRaftGroupId(ProtoUtils.toRaftGroupIdProtoBuilder(
+                                hung.getGroup().getGroupId()))
+                        .setRequestorId(caller.getId().toByteString())
+                        .setReplyId(hung.getId().toByteString()))
+                .build();
+        var rpc = caller.getRaftServer().getServerRpc();
+        var threads = Executors.newCachedThreadPool();
+        synchronized (hung) {
+            for (int i = 0; i < RequestGate.MAX_RUNNING; i++) {
+                var unused = threads.submit(() -> rpc.requestVote(request));
+            }
+            threads.shutdown();
+            soon().untilAsserted(() ->
+                    assertThatThrownBy(() -> rpc.requestVote(request)).hasMessageContaining("unfinished requests"));
         }
 
         soon().untilAsserted(() -> group.voter(group.leader()).create("after"));
