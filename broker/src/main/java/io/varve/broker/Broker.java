@@ -98,7 +98,8 @@ public record Broker(
                 offsetsTopic::ready,
                 groups::requireNoConsumerGroup);
         var queueAdmin = new QueueAdmin(context, queues.states(), queues.cores(), admin, groups, data);
-        var watchers = new MetadataWatchers(context.image(), () -> data.progress().isCutOff(), admin.metadata(), tasks);
+        var watchers =
+                new MetadataWatchers(context.image(), () -> data.progress().isCutOff(), admin.metadata(), tasks);
         var mirrors = new MirrorAdmin(access);
         return new Broker(
                 context.node(),

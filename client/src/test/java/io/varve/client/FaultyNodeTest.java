@@ -87,7 +87,8 @@ class FaultyNodeTest extends GroupFixture {
 
             small.sendSync(record(1));
             for (int i = 0; i < 10; i++) {
-                assertThat(small.sendSync(ProducerRecord.of("t", LARGE)).partition()).isEqualTo(1);
+                assertThat(small.sendSync(ProducerRecord.of("t", LARGE)).partition())
+                        .isEqualTo(1);
             }
             cluster.elect("t", 0, 3);
         }
@@ -187,7 +188,8 @@ class FaultyNodeTest extends GroupFixture {
         cluster.node(1).close();
         try (var small = smallProducer().deliveryTimeout(Duration.ofMillis(500)).build()) {
             assertThatThrownBy(() -> small.sendSync(record(0)))
-                    .hasMessageContaining("cannot reach node 1 at " + cluster.node(1).address())
+                    .hasMessageContaining(
+                            "cannot reach node 1 at " + cluster.node(1).address())
                     .hasMessageContaining("the cluster considers that node alive");
             cluster.fence(1);
             small.partitionsFor("t");

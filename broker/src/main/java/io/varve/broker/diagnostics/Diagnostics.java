@@ -100,9 +100,13 @@ public final class Diagnostics {
 
     public CompletableFuture<DescribeClusterResponse> describeCluster(Caller caller, DescribeClusterRequest request) {
         caller.authorize(request);
-        return snapshot().thenCombine(notices(caller), (cluster, notices) -> health(cluster, notices).toBuilder()
-                .addAllAddresses(addresses(cluster, caller.origin().listener()))
-                .build());
+        return snapshot()
+                .thenCombine(
+                        notices(caller),
+                        (cluster, notices) -> health(cluster, notices).toBuilder()
+                                .addAllAddresses(
+                                        addresses(cluster, caller.origin().listener()))
+                                .build());
     }
 
     /** A node that knows that it is stale sends no probe, which would only time out. */
@@ -114,12 +118,14 @@ public final class Diagnostics {
 
     private static List<AdvertisedAddress> addresses(ClusterSnapshot cluster, String listener) {
         return cluster.image().brokers().values().stream()
-                .filter(node -> node.eligible() && !node.isStalled() && cluster.survey().isServing(node.id()))
-                .flatMap(node -> node.endpoint(listener).stream().map(endpoint -> AdvertisedAddress.newBuilder()
-                        .setNodeId(node.id())
-                        .setHost(endpoint.host())
-                        .setPort(endpoint.port())
-                        .build()))
+                .filter(node ->
+                        node.eligible() && !node.isStalled() && cluster.survey().isServing(node.id()))
+                .flatMap(node -> node.endpoint(listener).stream()
+                        .map(endpoint -> AdvertisedAddress.newBuilder()
+                                .setNodeId(node.id())
+                                .setHost(endpoint.host())
+                                .setPort(endpoint.port())
+                                .build()))
                 .toList();
     }
 

@@ -75,7 +75,8 @@ final class Explanations {
         int led = NodeListings.count(image, p -> p.leader() == id);
         int inSync = NodeListings.count(image, p -> p.isr().contains(id));
         String state = switch (NodeListings.status(broker)) {
-            case NODE_STATUS_ALIVE -> cluster.isMissing(id) ? "is not serving" : broker.isStalled() ? "is marked as stalled" : "is alive";
+            case NODE_STATUS_ALIVE ->
+                cluster.isMissing(id) ? "is not serving" : broker.isStalled() ? "is marked as stalled" : "is alive";
             case NODE_STATUS_SHUTTING_DOWN -> "is shutting down";
             case NODE_STATUS_DIRECTORY_OFFLINE -> "is fenced: its storage directory failed";
             default -> "is fenced";
@@ -185,7 +186,9 @@ final class Explanations {
         cluster.survey().errors().keySet().stream()
                 .filter(node -> !cluster.isDown(node) && !cluster.isStale())
                 .forEach(node -> found.putIfAbsent(node, StallProblems.unreported(cluster, node)));
-        found.keySet().removeIf(node -> partitions.stream().noneMatch(p -> p.replicas().contains(node)));
+        found.keySet()
+                .removeIf(
+                        node -> partitions.stream().noneMatch(p -> p.replicas().contains(node)));
         return found.values().stream();
     }
 

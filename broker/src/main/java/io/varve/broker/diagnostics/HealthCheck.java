@@ -174,7 +174,9 @@ final class HealthCheck {
         boolean awaits = NextSteps.awaitsOperator(topic, partition);
         if (offlineStep.isEmpty() || (awaits && !awaitsOperator)) {
             awaitsOperator = awaits;
-            offlineStep = cluster.isStale() ? NextSteps.whileStale(cluster) : NextSteps.forOfflinePartition(cluster, topic, partition);
+            offlineStep = cluster.isStale()
+                    ? NextSteps.whileStale(cluster)
+                    : NextSteps.forOfflinePartition(cluster, topic, partition);
         }
     }
 

@@ -36,16 +36,19 @@ final class RejoinNotices {
             for (PartitionImage partition : topic.partitions()) {
                 for (int node : partition.outOfSync()) {
                     if (partition.hasLeader()
-                            && image.broker(node).filter(b -> b.eligible() && !b.isSlow()).isPresent()
+                            && image.broker(node)
+                                    .filter(b -> b.eligible() && !b.isSlow())
+                                    .isPresent()
                             && outOfSync.merge(node, 1, Integer::sum) <= SAMPLES) {
                         queries.add(leaders.partition(topic.id(), partition));
                     }
                 }
             }
         }
-        return Futures.all(queries).thenApply(seen -> outOfSync.entrySet().stream()
-                .flatMap(node -> notice(node.getKey(), node.getValue(), seen).stream())
-                .toList());
+        return Futures.all(queries)
+                .thenApply(seen -> outOfSync.entrySet().stream()
+                        .flatMap(node -> notice(node.getKey(), node.getValue(), seen).stream())
+                        .toList());
     }
 
     private static Optional<ClusterProblem> notice(int node, int replicas, List<InspectPartitionResponse> seen) {

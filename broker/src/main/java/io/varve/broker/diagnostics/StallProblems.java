@@ -36,13 +36,14 @@ public final class StallProblems {
     public static List<ClusterProblem> report(int node, ProgressView view) {
         List<ClusterProblem> found = new ArrayList<>();
         view.stall().ifPresent(stall -> found.add(verdict(stall.nodeId(), stall.mark())));
-        rootWait(view).ifPresent(wait -> found.add(HealthCheck.problem(
-                reason(wait.cause()),
-                subject(node),
-                describe(node, wait),
-                TimeUnit.NANOSECONDS.toMillis(wait.nanos()),
-                0,
-                nextStep(node, wait.cause()))));
+        rootWait(view)
+                .ifPresent(wait -> found.add(HealthCheck.problem(
+                        reason(wait.cause()),
+                        subject(node),
+                        describe(node, wait),
+                        TimeUnit.NANOSECONDS.toMillis(wait.nanos()),
+                        0,
+                        nextStep(node, wait.cause()))));
         return found;
     }
 
@@ -79,7 +80,8 @@ public final class StallProblems {
         Map<Integer, ClusterProblem> found = new TreeMap<>();
         for (BrokerImage broker : cluster.image().brokers().values()) {
             int id = broker.id();
-            if (cluster.survey().isRefused(id) || (broker.fenced() && !cluster.survey().isServing(id))) {
+            if (cluster.survey().isRefused(id)
+                    || (broker.fenced() && !cluster.survey().isServing(id))) {
                 continue; // It is reported as down.
             }
             broker.liveness()

@@ -151,7 +151,11 @@ public final class NodeQueries implements LeaderQueries {
         List<Integer> nodes =
                 ids(image, node -> !node.fenced() || node.liveness().directoryOffline());
         var request = InspectDiskRequest.getDefaultInstance();
-        return fanOut(nodes, node -> peers.call(node, request, InspectDiskResponse.class, REPORT_TIMEOUT), local.report(), (node, failure) -> {});
+        return fanOut(
+                nodes,
+                node -> peers.call(node, request, InspectDiskResponse.class, REPORT_TIMEOUT),
+                local.report(),
+                (node, failure) -> {});
     }
 
     /** Probes every registered node and every voter, whatever the metadata says about it. Never fails. */
@@ -221,9 +225,7 @@ public final class NodeQueries implements LeaderQueries {
             BiConsumer<Integer, Throwable> onFailure) {
         Map<Integer, R> responses = new ConcurrentSkipListMap<>();
         List<CompletableFuture<Void>> calls = nodes.stream()
-                .map(id -> (id == nodeId
-                                ? CompletableFuture.completedFuture(own)
-                                : call.apply(id))
+                .map(id -> (id == nodeId ? CompletableFuture.completedFuture(own) : call.apply(id))
                         .thenAccept(response -> responses.put(id, response))
                         .exceptionally(failure -> {
                             onFailure.accept(id, failure);

@@ -40,7 +40,8 @@ class ExplanationsTest {
             image,
             Set.of(1),
             DescribeQuorumResponse.newBuilder().setLeader(1).build(),
-            new NodeSurvey(1, Map.of(), Map.of()), true);
+            new NodeSurvey(1, Map.of(), Map.of()),
+            true);
 
     @Test
     void shouldNotCallAPartitionUnderReplicatedForWhatAMoveAdds() {
@@ -110,7 +111,8 @@ class ExplanationsTest {
                 now,
                 Set.of(1),
                 DescribeQuorumResponse.newBuilder().setLeader(1).build(),
-                new NodeSurvey(1, Map.of(), Map.of()), true);
+                new NodeSurvey(1, Map.of(), Map.of()),
+                true);
         var seen = InspectPartitionResponse.newBuilder()
                 .addReplicas(state.setNodeId(3).setSession(ReplicaSession.REPLICA_SESSION_STREAM))
                 .build();

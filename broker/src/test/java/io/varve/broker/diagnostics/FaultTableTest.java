@@ -330,7 +330,9 @@ class FaultTableTest {
 
     @Test
     void aMarkedNodeThatHasRecoveredIsShownWithTheTimeLeft() {
-        stall(Cause.THREAD).reports.put(1, WELL.toBuilder().putMarkLeftMs(3, 11_500).build());
+        stall(Cause.THREAD)
+                .reports
+                .put(1, WELL.toBuilder().putMarkLeftMs(3, 11_500).build());
 
         assertThat(health().getProblems(0).getMessage()).contains("it has recovered", "another 12 s");
         assertThat(health().getProblems(0).getNextStep()).startsWith("wait");
@@ -350,7 +352,8 @@ class FaultTableTest {
     }
 
     private FaultTableTest stall(Cause cause) {
-        commands.add(new SetSlowness(new BrokerRef(3, 103), Optional.of(Slowness.ofStall(cause, "part", 2_000_000_000L))));
+        commands.add(
+                new SetSlowness(new BrokerRef(3, 103), Optional.of(Slowness.ofStall(cause, "part", 2_000_000_000L))));
         return this;
     }
 

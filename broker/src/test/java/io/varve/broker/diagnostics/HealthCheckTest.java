@@ -244,7 +244,8 @@ class HealthCheckTest {
                                 image,
                                 Set.copyOf(ALL),
                                 QuorumDescriptions.describe(quorum, image),
-                                new NodeSurvey(1, reports, Map.of()), true),
+                                new NodeSurvey(1, reports, Map.of()),
+                                true),
                         absences)
                 .describe("cluster");
     }

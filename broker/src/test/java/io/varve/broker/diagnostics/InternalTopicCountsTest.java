@@ -35,7 +35,8 @@ class InternalTopicCountsTest {
             image,
             Set.of(1),
             DescribeQuorumResponse.newBuilder().setLeader(1).build(),
-            new NodeSurvey(1, Map.of(), Map.of()), true);
+            new NodeSurvey(1, Map.of(), Map.of()),
+            true);
     private final FencedNodeTracker fenced = new FencedNodeTracker(() -> image, () -> 0);
     private final DescribeClusterResponse health = new HealthCheck(cluster, fenced).describe("id");
 

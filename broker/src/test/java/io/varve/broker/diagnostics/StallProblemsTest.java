@@ -47,7 +47,10 @@ class StallProblemsTest {
 
         assertThat(problems())
                 .containsExactly(
-                        "DISK_STALLED broker=1", "DISK_STALLED broker=2", "DISK_STALLED broker=3", "COMMIT_UNCONFIRMED");
+                        "DISK_STALLED broker=1",
+                        "DISK_STALLED broker=2",
+                        "DISK_STALLED broker=3",
+                        "COMMIT_UNCONFIRMED");
     }
 
     @Test
@@ -64,24 +67,31 @@ class StallProblemsTest {
     void aNodeWhoseDiskHangsIsStaleAlthoughTheQuorumHasALeader() {
         confirmed = false;
         waits(1, 9, Cause.METADATA, Cause.DISK);
-        reports.computeIfPresent(1, (node, own) -> own.toBuilder().setMetadataStale(true).build());
+        reports.computeIfPresent(
+                1, (node, own) -> own.toBuilder().setMetadataStale(true).build());
 
         assertThat(problems()).containsExactly("METADATA_STALE broker=1", "DISK_STALLED broker=1");
     }
 
     private void waits(int node, int seconds, Cause... causes) {
         long nanos = TimeUnit.SECONDS.toNanos(seconds);
-        report(node, Stream.of(causes).map(cause -> new Wait(cause, "part", nanos)).toList(), Optional.empty());
+        report(
+                node,
+                Stream.of(causes).map(cause -> new Wait(cause, "part", nanos)).toList(),
+                Optional.empty());
     }
 
     private void report(int node, List<Wait> waits, Optional<Stall> stall) {
         var view = new ProgressView(ProgressView.Contact.CONNECTED, false, waits, stall);
-        reports.put(node, WELL.toBuilder().addAllStalls(StallProblems.report(node, view)).build());
+        reports.put(
+                node,
+                WELL.toBuilder().addAllStalls(StallProblems.report(node, view)).build());
     }
 
     private List<String> problems() {
         var quorum = DescribeQuorumResponse.newBuilder().setLeader(2).build();
-        var cluster = new ClusterSnapshot(image, Set.of(1, 2, 3), quorum, new NodeSurvey(1, reports, Map.of()), confirmed);
+        var cluster =
+                new ClusterSnapshot(image, Set.of(1, 2, 3), quorum, new NodeSurvey(1, reports, Map.of()), confirmed);
         var health = new HealthCheck(cluster, new FencedNodeTracker(() -> image, () -> 0)).describe("id");
         return health.getProblemsList().stream()
                 .map(problem -> (problem.getReason() + " " + problem.getSubject()).strip())

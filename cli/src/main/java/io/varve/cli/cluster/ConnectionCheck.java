@@ -37,7 +37,8 @@ final class ConnectionCheck {
         List<CompletableFuture<Optional<ClusterProblem>>> checks =
                 health.getAddressesList().stream().map(ConnectionCheck::check).toList();
         DescribeClusterResponse.Builder checked = health.toBuilder();
-        checks.forEach(check -> check.join().ifPresent(problem -> checked.setHealthy(false).addProblems(problem)));
+        checks.forEach(check ->
+                check.join().ifPresent(problem -> checked.setHealthy(false).addProblems(problem)));
         return checked.build();
     }
 

@@ -126,7 +126,8 @@ public final class Cluster {
     public ErrorDetails explain(int node, ErrorDetails error) {
         NodeAddress address = address(node);
         if (address == null
-                || !(error.reason().equals("NETWORK_EXCEPTION") || error.reason().equals("REQUEST_TIMED_OUT"))
+                || !(error.reason().equals("NETWORK_EXCEPTION")
+                        || error.reason().equals("REQUEST_TIMED_OUT"))
                 || !routes.isAlive(node)
                 || System.nanoTime() - heardNanos > EVIDENCE_NANOS
                 || !connections.reachesOnlyOthers(address)) {
@@ -293,8 +294,8 @@ public final class Cluster {
         return failovers
                 .guard(connections.ask(address, method, question, timeoutNanos), address::equals)
                 .exceptionally(failure -> {
-                    throw Exceptions.of(
-                            explain(node, ClientContext.asVarveException(failure).details()));
+                    throw Exceptions.of(explain(
+                            node, ClientContext.asVarveException(failure).details()));
                 });
     }
 }

@@ -178,8 +178,11 @@ public final class FakeCluster implements AutoCloseable {
                 .setClusterId("fake-cluster")
                 .setControllerId(1)
                 .setMetadataIndex(index);
-        ports.forEach((id, port) -> metadata.addNodes(
-                NodeMetadata.newBuilder().setId(id).setHost("localhost").setPort(port).setFenced(id == fenced)));
+        ports.forEach((id, port) -> metadata.addNodes(NodeMetadata.newBuilder()
+                .setId(id)
+                .setHost("localhost")
+                .setPort(port)
+                .setFenced(id == fenced)));
         topics.values().forEach(topic -> metadata.addTopics(metadata(topic)));
         return metadata.build();
     }

@@ -31,7 +31,9 @@ public record StallMetrics(int nodeId, Supplier<MetadataImage> image, Supplier<P
             node.liveness()
                     .slowness()
                     .filter(Slowness::isStall)
-                    .or(() -> view.stall().filter(stall -> stall.nodeId() == node.id()).map(Stall::mark))
+                    .or(() -> view.stall()
+                            .filter(stall -> stall.nodeId() == node.id())
+                            .map(Stall::mark))
                     .filter(mark -> !node.fenced())
                     .ifPresent(mark -> rows.put(labels(node.id(), mark.cause()), 1));
         }

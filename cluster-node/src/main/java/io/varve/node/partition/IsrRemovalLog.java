@@ -88,7 +88,8 @@ public final class IsrRemovalLog implements MetadataListener {
     private static String cause(Removal reason) {
         return switch (reason) {
             case LAGGING -> "it has not caught up in time";
-            case FLUSH_STALLED -> "it responds, but confirms no batches; either its disk hangs or its link drops large packets";
+            case FLUSH_STALLED ->
+                "it responds, but confirms no batches; either its disk hangs or its link drops large packets";
             case REPLICA_UNAVAILABLE -> "its disk refuses writes, or its replica has failed or was removed";
             case SLOW_NODE -> "the controller has marked it as slow or stalled";
         };

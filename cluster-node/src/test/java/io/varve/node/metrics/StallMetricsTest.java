@@ -22,8 +22,15 @@ class StallMetricsTest {
     @Test
     void aNodeReportsTheMarkOfAnotherInsteadOfItsOwnWaitForThatNode() {
         var id = new UUID(3, 3);
-        var third = new BrokerImage(3, 1, new BrokerImage.Identity(id, id), List.of(), "", FeatureRange.SUPPORTED,
-                new BrokerImage.Liveness(false, false, 1), List.of());
+        var third = new BrokerImage(
+                3,
+                1,
+                new BrokerImage.Identity(id, id),
+                List.of(),
+                "",
+                FeatureRange.SUPPORTED,
+                new BrokerImage.Liveness(false, false, 1),
+                List.of());
         var marked = third.withSlowness(Optional.of(Slowness.ofStall(Cause.DISK, "storage directory", 1)));
 
         assertThat(stalled(marked)).containsExactly("varve_node_stalled{cause=\"disk\",stalled_node=\"3\"} 1.0");

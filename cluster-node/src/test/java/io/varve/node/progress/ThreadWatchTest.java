@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.progress;
 
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
 import io.varve.loop.Loop;
 import io.varve.metadata.progress.LocalWaits;
 import io.varve.metadata.progress.Wait;
@@ -8,8 +11,6 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import org.junit.jupiter.api.Test;
-import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 /** The threads are real, and the times of the samples are virtual. */
 class ThreadWatchTest {
@@ -19,26 +20,38 @@ class ThreadWatchTest {
     private final CompletableFuture<Void> release = new CompletableFuture<>();
     private long now;
 
-    private LocalWaits sampleAfter(long nanos) { now += nanos; return watch.sample(now); }
+    private LocalWaits sampleAfter(long nanos) {
+        now += nanos;
+        return watch.sample(now);
+    }
 
     private void assertReportedOnlyWhileBlocked(Executor executor, String part) {
         sampleAfter(SECOND);
         executor.execute(release::join);
         try {
-            await().untilAsserted(() -> assertThat(sampleAfter(SECOND).waits()).anyMatch(wait -> wait.part().equals(part) && wait.nanos() >= SECOND));
-        } finally { release.complete(null); }
+            await().untilAsserted(() -> assertThat(sampleAfter(SECOND).waits())
+                    .anyMatch(wait -> wait.part().equals(part) && wait.nanos() >= SECOND));
+        } finally {
+            release.complete(null);
+        }
         await().until(() -> sampleAfter(SECOND).equals(LocalWaits.NONE));
     }
 
-    @Test void shouldNameABlockedLoop() {
-        try (Loop loop = watch.loops().open("group-loop", () -> {})) { assertReportedOnlyWhileBlocked(loop::post, "thread group-loop"); }
+    @Test
+    void shouldNameABlockedLoop() {
+        try (Loop loop = watch.loops().open("group-loop", () -> {})) {
+            assertReportedOnlyWhileBlocked(loop::post, "thread group-loop");
+        }
     }
 
-    @Test void shouldNameABlockedIoThread() {
-        assertReportedOnlyWhileBlocked(watch.watchFileIo(task -> new Thread(task, "log-io-1").start()), "thread log-io-1");
+    @Test
+    void shouldNameABlockedIoThread() {
+        assertReportedOnlyWhileBlocked(
+                watch.watchFileIo(task -> new Thread(task, "log-io-1").start()), "thread log-io-1");
     }
 
-    @Test void shouldCountTheTimeOfAThreadThatUsesTheProcessorAtAFraction() {
+    @Test
+    void shouldCountTheTimeOfAThreadThatUsesTheProcessorAtAFraction() {
         watch.watch(() -> Optional.of(Thread.currentThread()), () -> 0);
         sampleAfter(0);
         LocalWaits waits = sampleAfter(ThreadWatch.BUSY_DIVISOR);

@@ -41,7 +41,8 @@ class StaleShardTest {
         cluster.moveLeaders(2);
         cluster.run(500);
 
-        List<String> payloads = IntStream.range(0, 40).mapToObj(Integer::toString).toList();
+        List<String> payloads =
+                IntStream.range(0, 40).mapToObj(Integer::toString).toList();
         for (String payload : payloads) {
             publisher.publish(TestDevice.message(filter.replace("$share/g/", ""), payload, 1));
             cluster.run(100);

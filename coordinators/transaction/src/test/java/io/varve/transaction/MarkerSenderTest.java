@@ -31,7 +31,9 @@ class MarkerSenderTest {
     }
 
     private void refuseAndPass(long millis) {
-        test.unanswered.remove().answer(Error.newBuilder().setMessage("not ready").build());
+        test.unanswered
+                .remove()
+                .answer(Error.newBuilder().setMessage("not ready").build());
         test.settle();
         pass(millis);
     }

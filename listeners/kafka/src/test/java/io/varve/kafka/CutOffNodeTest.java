@@ -63,8 +63,15 @@ class CutOffNodeTest extends DataListenerFixture {
     @CsvSource({"NO_PEER", "EXCLUDED"})
     void shouldBringKafkasClientsToALeaderThatItDoesNotKnow(Contact contact, @TempDir Path path) throws Exception {
         // Without a producer id to ask for, the producer connects only to node 1.
-        Map<String, Object> config =
-                Map.of("enable.idempotence", false, "linger.ms", 0, "delivery.timeout.ms", 30_000, "bootstrap.servers", "127.0.0.1:" + listener.listener.port());
+        Map<String, Object> config = Map.of(
+                "enable.idempotence",
+                false,
+                "linger.ms",
+                0,
+                "delivery.timeout.ms",
+                30_000,
+                "bootstrap.servers",
+                "127.0.0.1:" + listener.listener.port());
         try (var successor = new TestDataListener(path, new TestDataPlane.Setup())) {
             for (TestDataPlane each : List.of(node, successor.node)) {
                 each.image.endpoints(1, endpoint(listener)).endpoints(2, endpoint(successor));
@@ -138,7 +145,8 @@ class CutOffNodeTest extends DataListenerFixture {
     @Test
     void shouldListAStalledNodeOnlyWhileItLeads() throws IOException {
         var stall = Optional.of(Slowness.ofStall(Slowness.Cause.DISK, "disk", 1));
-        node.image.plus(new BrokerRecord(node.image.get().broker(2).orElseThrow().withSlowness(stall)));
+        node.image.plus(
+                new BrokerRecord(node.image.get().broker(2).orElseThrow().withSlowness(stall)));
         assertThat(metadata().brokers().find(2)).isNull();
         node.leader(1, 2);
         assertThat(leaders()).containsExactly(1, 2);

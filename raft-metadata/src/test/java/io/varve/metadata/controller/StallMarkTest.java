@@ -22,7 +22,8 @@ class StallMarkTest extends ControllerOverLog {
     private static final Slowness MARK = Slowness.ofStall(Cause.THREAD, "thread group-loop", 2_000 * MS);
 
     private void begin(int minIsr, Integer... replicas) {
-        world.atLevel(FeatureRange.STALLS).create("t", List.of(replicas), Map.of("min.insync.replicas", String.valueOf(minIsr)));
+        world.atLevel(FeatureRange.STALLS)
+                .create("t", List.of(replicas), Map.of("min.insync.replicas", String.valueOf(minIsr)));
         image = world.image();
         lead(1);
     }
@@ -39,7 +40,8 @@ class StallMarkTest extends ControllerOverLog {
         return image.broker(1).orElseThrow().isStalled();
     }
 
-    @Test void shouldMoveTheLeadershipShrinkTheIsrAndEndTheLeaseInOneEntry() {
+    @Test
+    void shouldMoveTheLeadershipShrinkTheIsrAndEndTheLeaseInOneEntry() {
         begin(2, 1, 2, 3);
         PartitionImage after = stall(1);
         assertThat(after.leader()).isEqualTo(2);
@@ -47,14 +49,16 @@ class StallMarkTest extends ControllerOverLog {
         assertThat(heartbeat(1).fencedIndex()).isEqualTo(image.index());
     }
 
-    @Test void shouldKeepAMemberThatTheIsrNeeds() {
+    @Test
+    void shouldKeepAMemberThatTheIsrNeeds() {
         begin(3, 1, 2, 3);
         PartitionImage after = stall(1);
         assertThat(after.leader()).isEqualTo(2);
         assertThat(after.isr()).containsExactly(1, 2, 3);
     }
 
-    @Test void shouldReplaceALeaderThatHasRemovedItsFollowersByAReplicaWithAllCommittedRecords() {
+    @Test
+    void shouldReplaceALeaderThatHasRemovedItsFollowersByAReplicaWithAllCommittedRecords() {
         begin(2, 1, 2, 3);
         execute(World.alterIsr(image, 1, 3));
         execute(World.alterIsr(image, 1));
@@ -63,13 +67,15 @@ class StallMarkTest extends ControllerOverLog {
         assertThat(after.elr()).containsExactly(1);
     }
 
-    @Test void shouldLeaveTheOnlyCopyAlone() {
+    @Test
+    void shouldLeaveTheOnlyCopyAlone() {
         begin(1, 1);
         PartitionImage before = partitions().get(0);
         assertThat(stall(1)).isEqualTo(before);
     }
 
-    @Test void shouldKeepTheMarkUntilTheNodeHasWorkedForAPeriodThatDoubles() {
+    @Test
+    void shouldKeepTheMarkUntilTheNodeHasWorkedForAPeriodThatDoubles() {
         begin(2, 1, 2, 3);
         stall(1);
         assertThat(isMarkedAfter(60)).isTrue();
@@ -82,14 +88,16 @@ class StallMarkTest extends ControllerOverLog {
         assertThat(isMarkedAfter(2, 1)).isFalse();
     }
 
-    @Test void shouldRecallARecoveredNodeWhenHalfOfTheNodesAreMarked() {
+    @Test
+    void shouldRecallARecoveredNodeWhenHalfOfTheNodesAreMarked() {
         begin(2, 1, 2, 3);
         stall(1);
         stall(2);
         assertThat(isMarkedAfter(1, 1)).isFalse();
     }
 
-    @Test void shouldFenceAnUnreachableNodeAtOnceUnlessItHasSentAHeartbeatInThisTerm() {
+    @Test
+    void shouldFenceAnUnreachableNodeAtOnceUnlessItHasSentAHeartbeatInThisTerm() {
         begin(2, 1, 2, 3);
         heard(2);
         core.onFindings(new Findings(Optional.empty(), List.of(), List.of(ref(2), ref(3))), now);
@@ -97,7 +105,8 @@ class StallMarkTest extends ControllerOverLog {
         assertThat(fenced()).containsExactly(3);
     }
 
-    @Test void shouldSuspectItselfWhenNodesFallSilentOneHeartbeatApart() {
+    @Test
+    void shouldSuspectItselfWhenNodesFallSilentOneHeartbeatApart() {
         begin(2, 1, 2, 3);
         pass(1000, 1, 2, 3, 4);
         pass(500, 1, 3, 4);
@@ -105,12 +114,14 @@ class StallMarkTest extends ControllerOverLog {
         assertThat(fenced()).isEmpty();
     }
 
-    @Test void shouldRefuseTheMarkBelowItsFeatureLevel() {
+    @Test
+    void shouldRefuseTheMarkBelowItsFeatureLevel() {
         var result = world.atLevel(FeatureRange.STALLS - 1).apply(new SetSlowness(ref(1), Optional.of(MARK)));
         assertThat(result.rejection()).isPresent();
     }
 
-    @Test void shouldStoreEveryCause() {
+    @Test
+    void shouldStoreEveryCause() {
         for (Cause cause : Cause.values()) {
             Slowness mark = Slowness.ofStall(cause, "part", MS).since(7);
             assertThat(RecordCodec.slowness(RecordCodec.slowness(mark))).isEqualTo(mark);

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.metadata.progress;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.varve.metadata.LeaderInfo;
 import io.varve.metadata.command.BrokerRef;
 import io.varve.metadata.command.CommandBody.SetSlowness;
@@ -19,7 +21,6 @@ import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import static org.assertj.core.api.Assertions.assertThat;
 
 /** Three voters exchange reports in virtual time, and node 1 leads. A fault's waits grow from the moment at which it is set. */
 class ProgressMonitorTest {
@@ -45,9 +46,13 @@ class ProgressMonitorTest {
         return this;
     }
 
-    private long age(String part) { return now - faults.getOrDefault(part, now); }
+    private long age(String part) {
+        return now - faults.getOrDefault(part, now);
+    }
 
-    private BrokerRef ref(int node) { return new BrokerRef(node, world.image().broker(node).orElseThrow().epoch()); }
+    private BrokerRef ref(int node) {
+        return new BrokerRef(node, world.image().broker(node).orElseThrow().epoch());
+    }
 
     private void run(double seconds) {
         for (long end = now + (long) (seconds * 1e9); now < end; ) {
@@ -59,23 +64,39 @@ class ProgressMonitorTest {
     private void tick(int node) {
         List<Integer> peers = NODES.stream().filter(peer -> peer != node).toList();
         var commits = new Backlog(age("commits " + node) > 0 ? 1 : 0, 0);
-        Outcome outcome = monitors.get(node).tick(new Observation(ref(node), staleImages.getOrDefault(node, world.image()), Set.copyOf(NODES),
-                LocalWaits.ofDisk(Math.max(age("disk " + node), age("busy " + node)), age("disk " + node)),
-                peers.stream().collect(Collectors.toMap(peer -> peer, peer -> age(node + ">" + peer))), age("heartbeats " + node),
-                Optional.of(new Observation.Voter(leader, Backlog.NONE, commits))), now);
+        Outcome outcome = monitors.get(node)
+                .tick(
+                        new Observation(
+                                ref(node),
+                                staleImages.getOrDefault(node, world.image()),
+                                Set.copyOf(NODES),
+                                LocalWaits.ofDisk(
+                                        Math.max(age("disk " + node), age("busy " + node)), age("disk " + node)),
+                                peers.stream().collect(Collectors.toMap(peer -> peer, peer -> age(node + ">" + peer))),
+                                age("heartbeats " + node),
+                                Optional.of(new Observation.Voter(leader, Backlog.NONE, commits))),
+                        now);
         outcomes.put(node, outcome);
         outcome.findings().stall().ifPresent(stall -> everFound.add(stall.nodeId()));
-        peers.stream().filter(peer -> outcome.send() && age("reports " + node) == 0 && age("reports " + peer) == 0)
+        peers.stream()
+                .filter(peer -> outcome.send() && age("reports " + node) == 0 && age("reports " + peer) == 0)
                 .forEach(peer -> monitors.get(peer).onReport(outcome.report(), now));
     }
 
-    private List<Integer> shunned() { return NODES.stream().map(node -> outcomes.get(node).shunned()).toList(); }
+    private List<Integer> shunned() {
+        return NODES.stream().map(node -> outcomes.get(node).shunned()).toList();
+    }
 
-    private Stall stallAt(int node) { return outcomes.get(node).findings().stall().orElseThrow(); }
+    private Stall stallAt(int node) {
+        return outcomes.get(node).findings().stall().orElseThrow();
+    }
 
-    private void mark(Stall stall) { world.apply(new SetSlowness(stall.broker(), Optional.of(stall.mark()))); }
+    private void mark(Stall stall) {
+        world.apply(new SetSlowness(stall.broker(), Optional.of(stall.mark())));
+    }
 
-    @Test void shouldShunAControllerWhoseDiskHangsForAsLongAsItIsMarked() {
+    @Test
+    void shouldShunAControllerWhoseDiskHangsForAsLongAsItIsMarked() {
         staleImages.put(1, world.image());
         fail("disk 1").run(2.5);
         assertThat(shunned()).containsExactly(0, 1, 1);
@@ -98,7 +119,8 @@ class ProgressMonitorTest {
         assertThat(outcomes.get(1).view()).isEqualTo(ProgressView.HEALTHY);
     }
 
-    @Test void shouldBlameNoNodeWhenAllDisksHangAndRecoverAtDifferentTimes() {
+    @Test
+    void shouldBlameNoNodeWhenAllDisksHangAndRecoverAtDifferentTimes() {
         fail("disk 1").run(1);
         fail("disk 2", "disk 3").run(20);
         faults.keySet().retainAll(Set.of("disk 3"));
@@ -106,14 +128,16 @@ class ProgressMonitorTest {
         assertThat(everFound).isEmpty();
     }
 
-    @Test void shouldBlameNoNodeWhenAllLinksFailAndRecoverAtDifferentTimes() {
+    @Test
+    void shouldBlameNoNodeWhenAllLinksFailAndRecoverAtDifferentTimes() {
         fail("1>2", "2>3", "3>1").run(20);
         faults.keySet().retainAll(Set.of("2>3"));
         run(3);
         assertThat(everFound).isEmpty();
     }
 
-    @Test void shouldNotBlameTheLinksOrTheControllerOfABusyNode() {
+    @Test
+    void shouldNotBlameTheLinksOrTheControllerOfABusyNode() {
         fail("busy 1", "2>1", "3>1", "heartbeats 2", "heartbeats 3").run(10);
         assertThat(everFound).isEmpty();
     }
@@ -128,7 +152,8 @@ class ProgressMonitorTest {
         assertThat(outcomes.get(2).findings()).isEqualTo(Findings.NONE);
     }
 
-    @Test void shouldCorrectItsChoiceWhenASecondLinkShowsTheFaultyEnd() {
+    @Test
+    void shouldCorrectItsChoiceWhenASecondLinkShowsTheFaultyEnd() {
         fail("2>3", "3>2").run(3);
         mark(stallAt(1));
         fail("2>1").run(3);
@@ -138,7 +163,8 @@ class ProgressMonitorTest {
         assertThat(outcomes.get(1).findings().recovered()).containsExactly(3);
     }
 
-    @Test void shouldWaitLongerForEachControllerThatDoesNotCommit() {
+    @Test
+    void shouldWaitLongerForEachControllerThatDoesNotCommit() {
         fail("commits 1").run(3);
         assertThat(shunned()).containsExactly(0, 1, 1);
         leader = new LeaderInfo(2, 2, false);
@@ -148,19 +174,22 @@ class ProgressMonitorTest {
         assertThat(shunned()).containsExactly(2, 0, 2);
     }
 
-    @Test void shouldNotShunAControllerThatOnlyOneVoterMisses() {
+    @Test
+    void shouldNotShunAControllerThatOnlyOneVoterMisses() {
         fail("heartbeats 2").run(10);
         assertThat(shunned()).containsOnly(0);
     }
 
-    @Test void shouldStopShunningWhenTheOthersElectNoLeader() {
+    @Test
+    void shouldStopShunningWhenTheOthersElectNoLeader() {
         fail("2>1", "3>1").run(3);
         leader = new LeaderInfo(0, 1, false);
         run(7);
         assertThat(shunned()).containsOnly(0);
     }
 
-    @Test void shouldEndTheLeaseOfAnIsolatedNodeBeforeOthersFindItUnreachable() {
+    @Test
+    void shouldEndTheLeaseOfAnIsolatedNodeBeforeOthersFindItUnreachable() {
         fail("reports 1", "heartbeats 1", "1>2", "1>3", "2>1", "3>1").run(2.25);
         assertThat(outcomes.get(1).view().superseded()).isTrue();
         assertThat(outcomes.get(2).findings()).isEqualTo(Findings.NONE);
@@ -168,7 +197,8 @@ class ProgressMonitorTest {
         assertThat(outcomes.get(2).findings().unreachable()).containsExactly(ref(1));
     }
 
-    @Test void shouldNotBeCutOffWhenTheOtherVotersAreProvenDown() {
+    @Test
+    void shouldNotBeCutOffWhenTheOtherVotersAreProvenDown() {
         fail("reports 1", "heartbeats 1", "1>2", "1>3");
         monitors.get(1).onFailure(2, true);
         run(5);

@@ -32,8 +32,9 @@ public record DescribeCluster(Broker broker) implements Handler<DescribeClusterR
         MetadataImage image = broker.image().get();
         DescribeClusterResponseData answer = new DescribeClusterResponseData()
                 .setClusterId(Ids.kafka(broker.node().clusterId()).toString())
-                .setControllerId(Brokers.of(broker, image, call.caller().origin().listener())
-                        .controller());
+                .setControllerId(
+                        Brokers.of(broker, image, call.caller().origin().listener())
+                                .controller());
         for (BrokerImage node : image.brokers().values()) {
             if (!node.fenced() || request.includeFencedBrokers()) {
                 node.endpoint(call.caller().origin().listener())

@@ -48,9 +48,9 @@ public record InitProducerId(Broker broker) implements Handler<InitProducerIdReq
             call.connection().schedule(leave, CUT_OFF_WAIT_MILLIS);
         }
         call.answer(producerId.handle((id, failure) -> failure == null
-                        ? new InitProducerIdResponseData().setProducerId(id).setProducerEpoch((short) 0)
-                        : new InitProducerIdResponseData()
-                                .setErrorCode(Errors.COORDINATOR_NOT_AVAILABLE.code()))); // Clients retry it.
+                ? new InitProducerIdResponseData().setProducerId(id).setProducerEpoch((short) 0)
+                : new InitProducerIdResponseData()
+                        .setErrorCode(Errors.COORDINATOR_NOT_AVAILABLE.code()))); // Clients retry it.
     }
 
     private static @Nullable ProducerIdAndEpoch identity(InitProducerIdRequestData request) {

@@ -35,7 +35,13 @@ abstract class ConnectionFixture {
                 ListenerSocket.plain(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0)),
                 new FrameLimits(1 << 20, 1 << 20, Duration.ofSeconds(60)),
                 connection -> new KafkaConnection(
-                        connection, apis, policy, node.security.authentication, node.plane, new RefusedPartitions(node.image, System::nanoTime), CallObserver.NONE));
+                        connection,
+                        apis,
+                        policy,
+                        node.security.authentication,
+                        node.plane,
+                        new RefusedPartitions(node.image, System::nanoTime),
+                        CallObserver.NONE));
         client = new Socket(InetAddress.getLoopbackAddress(), server.port());
     }
 
