@@ -157,7 +157,8 @@ public final class ProgressMonitor {
     }
 
     private Findings findings(Observation own, LeaderInfo leader, long nowNanos) {
-        var comparison = new StallComparison(settings, own, reports.current(own.image(), nowNanos));
+        var comparison =
+                new StallComparison(settings, own, reports.current(own.image(), nowNanos), reports.expired(nowNanos));
         return new Findings(
                 judge.judge(comparison, leader, nowNanos),
                 comparison.recovered(),

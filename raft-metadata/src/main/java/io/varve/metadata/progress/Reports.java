@@ -3,6 +3,7 @@ package io.varve.metadata.progress;
 
 import io.varve.metadata.image.BrokerImage;
 import io.varve.metadata.image.MetadataImage;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
@@ -24,10 +25,14 @@ final class Reports {
             this.firstNanos = nowNanos;
             this.ineligibleNanos = nowNanos;
         }
+
+        Current at(long nowNanos) {
+            return new Current(report, nowNanos - firstNanos, nowNanos - ineligibleNanos);
+        }
     }
 
     /**
-     * A report that has not expired.
+     * A node's latest report.
      *
      * @param reportingNanos for how long the node's reports have arrived without a gap
      * @param eligibleNanos for how much of that time it has been neither fenced nor shutting down
@@ -71,11 +76,18 @@ final class Reports {
             }
             if (!isExpired(entry, nowNanos)
                     && broker.filter(known -> known.epoch() <= epoch).isPresent()) {
-                current.put(
-                        node, new Current(entry.report, nowNanos - entry.firstNanos, nowNanos - entry.ineligibleNanos));
+                current.put(node, entry.at(nowNanos));
             }
         });
         return current;
+    }
+
+    /** Returns the last reports of the nodes that have recently stopped reporting. */
+    List<Current> expired(long nowNanos) {
+        return entries.values().stream()
+                .filter(entry -> isExpired(entry, nowNanos))
+                .map(entry -> entry.at(nowNanos))
+                .toList();
     }
 
     /** Returns whether no report of the node has arrived for a session timeout. */

@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Compares the current reports with each other (P65). A wait is a stall only if most nodes are <i>witnesses</i>: their own disks and threads have
@@ -40,7 +41,7 @@ final class StallComparison {
         }
     }
 
-    StallComparison(ProgressSettings settings, Observation own, Map<Integer, Current> reports) {
+    StallComparison(ProgressSettings settings, Observation own, Map<Integer, Current> reports, List<Current> expired) {
         this.settings = settings;
         this.own = own;
         this.reports = reports;
@@ -52,12 +53,25 @@ final class StallComparison {
                         / 2
                 + 1;
         for (Current from : eligible) {
-            from.report().linkWaitNanos().forEach((node, nanos) -> {
-                Current to = reports.get(node);
-                if (to != null && to.eligibleNanos() > 0 && nanos >= settings.stallNanos() / 2) {
-                    links.add(new Link(from, to, nanos));
-                }
-            });
+            from.report().linkWaitNanos().keySet().forEach(node -> addLink(from, reports.get(node)));
+        }
+        // A broken link to the controller also stops the node's reports, while its heartbeats may still arrive.
+        for (Current to : expired) {
+            List<Current> waiting = eligible.stream()
+                    .filter(from -> from.report().linkWaitNanos(to.nodeId()) > 0)
+                    .toList();
+            if (waiting.size() == 1 && waiting.get(0).nodeId() == own.leader()) {
+                addLink(waiting.get(0), to);
+            }
+        }
+    }
+
+    private void addLink(Current from, @Nullable Current to) {
+        if (to != null && to.eligibleNanos() > 0) {
+            long nanos = from.report().linkWaitNanos(to.nodeId());
+            if (nanos >= settings.stallNanos() / 2) {
+                links.add(new Link(from, to, nanos));
+            }
         }
     }
 

@@ -80,6 +80,7 @@ class ProgressMonitorTest {
         outcome.findings().stall().ifPresent(stall -> everFound.add(stall.nodeId()));
         peers.stream()
                 .filter(peer -> outcome.send() && age("reports " + node) == 0 && age("reports " + peer) == 0)
+                .filter(peer -> age("reports " + node + ">" + peer) == 0)
                 .forEach(peer -> monitors.get(peer).onReport(outcome.report(), now));
     }
 
@@ -150,6 +151,19 @@ class ProgressMonitorTest {
         mark(stallAt(2));
         run(10);
         assertThat(outcomes.get(2).findings()).isEqualTo(Findings.NONE);
+    }
+
+    @Test
+    void shouldBlameANodeWhoseLinkToTheControllerAlsoStopsItsReports() {
+        fail("1>2", "2>1", "reports 1>2", "reports 2>1").run(2.5);
+        assertThat(stallAt(1).nodeId()).isEqualTo(2);
+    }
+
+    @Test
+    void shouldStayCutOffWhenItLearnsThatItIsNoLongerTheController() {
+        fail("reports 1", "heartbeats 1", "1>2", "1>3").run(3);
+        fail("heartbeats 1").run(0.5);
+        assertThat(outcomes.get(1).view().contact()).isEqualTo(Contact.NO_PEER);
     }
 
     @Test
