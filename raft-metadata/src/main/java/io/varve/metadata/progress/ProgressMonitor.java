@@ -11,6 +11,7 @@ import io.varve.metadata.progress.ProgressView.Contact;
 import io.varve.metadata.progress.Reports.Current;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -34,6 +35,7 @@ public final class ProgressMonitor {
     private final Backlog.Timer metadata = new Backlog.Timer();
     private final long[] delayNanos = new long[DELAY_TICKS];
     private final Set<Integer> refusing = new HashSet<>();
+    private final Map<Integer, Long> eligibleSinceNanos = new HashMap<>();
     private long ticks;
     private long tickNanos;
     private long heardNanos;
@@ -140,13 +142,11 @@ public final class ProgressMonitor {
                 .filter(wait -> wait.nanos() >= settings.tickNanos())
                 .forEach(wait -> longest.merge(wait.cause(), wait, (a, b) -> a.nanos() >= b.nanos() ? a : b));
 
-        Map<Integer, Long> links = new TreeMap<>(own.linkWaitNanos());
-        links.entrySet().removeIf(link -> link.getValue() < settings.tickNanos() || !image.isEligible(link.getKey()));
         return new ProgressReport(
                 own.broker(),
                 List.copyOf(longest.values()),
                 Arrays.stream(delayNanos).max().orElse(0),
-                links,
+                linkWaits(own, nowNanos),
                 new ProgressReport.Quorum(image.controller().epoch(), own.heartbeatWaitNanos(), commitNanos),
                 image.index(),
                 image.brokers().values().stream()
@@ -156,14 +156,33 @@ public final class ProgressMonitor {
                 0);
     }
 
+    /** The time before either end of a link last became eligible does not count as a wait. */
+    private Map<Integer, Long> linkWaits(Observation own, long nowNanos) {
+        eligibleSinceNanos.keySet().removeIf(node -> !own.image().isEligible(node));
+        own.image().brokers().values().stream()
+                .filter(BrokerImage::eligible)
+                .forEach(broker -> eligibleSinceNanos.putIfAbsent(broker.id(), nowNanos));
+        Long ownSinceNanos = eligibleSinceNanos.get(own.broker().nodeId());
+        long limitNanos = ownSinceNanos == null ? Long.MAX_VALUE : nowNanos - ownSinceNanos;
+        Map<Integer, Long> links = new TreeMap<>(own.linkWaitNanos());
+        links.replaceAll((node, nanos) ->
+                Math.min(Math.min(nanos, limitNanos), nowNanos - eligibleSinceNanos.getOrDefault(node, nowNanos)));
+        links.values().removeIf(nanos -> nanos < settings.tickNanos());
+        return links;
+    }
+
     private Findings findings(Observation own, LeaderInfo leader, long nowNanos) {
-        var comparison =
-                new StallComparison(settings, own, reports.current(own.image(), nowNanos), reports.expired(nowNanos));
+        Map<Integer, Current> current = reports.current(own.image(), nowNanos);
+        var comparison = new StallComparison(settings, own, current, reports.expired(nowNanos));
+        // P68: nodes that are cut off together may still reach each other, and so keep their leases.
+        List<BrokerImage> silent = own.image().brokers().values().stream()
+                .filter(broker -> broker.eligible() && !current.containsKey(broker.id()))
+                .toList();
         return new Findings(
                 judge.judge(comparison, leader, nowNanos),
                 comparison.recovered(),
-                own.image().brokers().values().stream()
-                        .filter(broker -> broker.eligible()
+                silent.stream()
+                        .filter(broker -> silent.size() == 1
                                 && reports.isSilent(broker.id())
                                 && comparison.isUnreachable(broker.id()))
                         .map(broker -> new BrokerRef(broker.id(), broker.epoch()))

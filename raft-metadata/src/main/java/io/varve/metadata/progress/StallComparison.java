@@ -235,6 +235,10 @@ final class StallComparison {
         return Math.min(waitNanos, presentNanos - settings.sessionNanos());
     }
 
+    boolean isFenced(int node) {
+        return own.image().broker(node).filter(BrokerImage::fenced).isPresent();
+    }
+
     private boolean isMarked(int node) {
         return own.image().broker(node).filter(BrokerImage::isStalled).isPresent();
     }

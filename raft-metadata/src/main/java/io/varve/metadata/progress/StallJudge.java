@@ -6,14 +6,16 @@ import io.varve.metadata.image.BrokerImage;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.Slowness.Cause;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 
 /** A voter's verdicts over time: it confirms a stall (P65), and decides whom the voter shuns (P67). <i>Confined to the monitor's loop.</i> */
 final class StallJudge {
-    /** A deposed controller is shunned for so many session timeouts, even without a mark. */
+    /** A deposed controller is shunned for so many session timeouts even without a mark, and then for as long as it stays fenced. */
     private static final int HOLD_SESSIONS = 10;
 
     /** If the other voters elect no leader for so many session timeouts, they need the shunned one. */
@@ -33,7 +35,7 @@ final class StallJudge {
     private Optional<Stall> deposed = Optional.empty();
     private long deposedNanos;
     private long deposedTerm;
-    private int depositions;
+    private final Map<Integer, Integer> depositions = new HashMap<>();
     private long electionSinceNanos;
     private long toleratesUntilNanos;
 
@@ -53,10 +55,10 @@ final class StallJudge {
             leaderSinceNanos = nowNanos;
         }
         if (nowNanos - deposedNanos > HOLD_SESSIONS * settings.sessionNanos()) {
-            deposed = Optional.empty();
+            deposed = deposed.filter(stall -> comparison.isFenced(stall.nodeId()));
         }
         if (nowNanos - deposedNanos > FORGET_SESSIONS * settings.sessionNanos()) {
-            depositions = 0;
+            depositions.clear();
         }
         Optional<Stall> found = find(comparison, nowNanos);
         int node = found.map(Stall::nodeId).orElse(0);
@@ -70,7 +72,7 @@ final class StallJudge {
             deposedNanos = nowNanos;
             if (confirmed.get().onlyAsController() && deposedTerm != term) {
                 deposedTerm = term;
-                depositions++;
+                depositions.merge(node, 1, Integer::sum);
             }
         }
         return confirmed;
@@ -82,7 +84,8 @@ final class StallJudge {
             networkSettlesNanos = nowNanos + 2 * settings.sessionNanos(); // The last link to recover is not at fault.
         }
         boolean settled = nowNanos - networkSettlesNanos >= 0;
-        long controllerLimitNanos = settings.stallNanos() << Math.min(depositions, MAX_DOUBLINGS); // P67
+        int doublings = Math.min(depositions.getOrDefault(leader, 0), MAX_DOUBLINGS); // P67
+        long controllerLimitNanos = settings.stallNanos() << doublings;
         return comparison
                 .stalledPart(Cause.DISK)
                 .or(() -> comparison.stalledPart(Cause.THREAD))
