@@ -10,7 +10,7 @@ import java.util.Optional;
  *
  * @param stall a stalled node that has no such mark yet
  * @param recovered the nodes that are marked as stalled, and make progress at this moment
- * @param unreachable the unfenced nodes that most nodes have not reached for a session timeout
+ * @param unreachable an unfenced node that most nodes have not reached for a session timeout, if all others report
  */
 public record Findings(Optional<Stall> stall, List<Integer> recovered, List<BrokerRef> unreachable) {
     public static final Findings NONE = new Findings(Optional.empty(), List.of(), List.of());

@@ -5,7 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.varve.metadata.LeaderInfo;
 import io.varve.metadata.command.BrokerRef;
+import io.varve.metadata.command.CommandBody.FenceBrokers;
 import io.varve.metadata.command.CommandBody.SetSlowness;
+import io.varve.metadata.command.CommandBody.UnfenceBroker;
 import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.machine.World;
@@ -178,14 +180,38 @@ class ProgressMonitorTest {
     }
 
     @Test
-    void shouldWaitLongerForEachControllerThatDoesNotCommit() {
+    void shouldWaitLongerEachTimeTheSameControllerDoesNotCommit() {
         fail("commits 1").run(3);
         assertThat(shunned()).containsExactly(0, 1, 1);
         leader = new LeaderInfo(2, 2, false);
         fail("commits 2").run(3);
-        assertThat(everFound).containsExactly(1);
-        run(2);
         assertThat(shunned()).containsExactly(2, 0, 2);
+        leader = new LeaderInfo(1, 3, false);
+        run(3);
+        assertThat(shunned()).doesNotContain(1);
+        run(2);
+        assertThat(shunned()).containsExactly(0, 1, 1);
+    }
+
+    @Test
+    void shouldShunADeposedControllerForAsLongAsItIsFenced() {
+        fail("commits 1").run(3);
+        leader = new LeaderInfo(2, 2, false);
+        world.apply(new FenceBrokers(List.of(ref(1)), "silent"));
+        run(60);
+        assertThat(shunned()).containsExactly(0, 1, 1);
+        world.apply(new UnfenceBroker(ref(1)));
+        run(1);
+        assertThat(shunned()).containsOnly(0);
+    }
+
+    @Test
+    void shouldNotCountTheDowntimeOfANodeAsAWaitOfItsLinks() {
+        world.apply(new FenceBrokers(List.of(ref(3)), "silent"));
+        fail("1>3", "3>1").run(60);
+        world.apply(new UnfenceBroker(ref(3)));
+        run(1);
+        assertThat(outcomes.values()).allMatch(outcome -> outcome.view().waits().isEmpty());
     }
 
     @Test
