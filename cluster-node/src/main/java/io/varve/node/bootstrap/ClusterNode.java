@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.bootstrap;
 
+import io.varve.metadata.image.BrokerImage;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.SlowReplicas;
 import io.varve.metadata.ratis.RaftStartException;
@@ -159,6 +160,10 @@ public final class ClusterNode implements AutoCloseable {
         bindMetrics();
         MemoryCheck.warn(config.memory());
         health.countReplicasBehind(this::replicasBehind);
+        health.watchStallMark(() -> base.image()
+                .broker(base.nodeId())
+                .filter(BrokerImage::isStalled)
+                .isPresent());
         health.clear(COMPONENT);
         serving = true;
         LOG.info(

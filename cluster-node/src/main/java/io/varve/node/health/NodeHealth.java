@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
@@ -28,6 +29,7 @@ public final class NodeHealth {
     private final Map<String, Problem> fatal = new ConcurrentSkipListMap<>();
     private final Map<String, Problem> warnings = new ConcurrentSkipListMap<>();
     private volatile LongSupplier replicasBehind = () -> 0; // volatile: set at the start, read by HTTP threads
+    private volatile BooleanSupplier isStalled = () -> false; // volatile: the same
     private volatile boolean hasCaughtUp; // volatile: shared by HTTP threads
 
     private volatile OptionalLong controllerLostNanos =
@@ -152,12 +154,25 @@ public final class NodeHealth {
         replicasBehind = count;
     }
 
+    /** @param mark whether the metadata marks this node as stalled */
+    public void watchStallMark(BooleanSupplier mark) {
+        isStalled = mark;
+    }
+
     /**
-     * Returns {@link #problems()}, or else one problem until this node's replicas have been in sync once since its start.
+     * Returns {@link #problems()}, or else one problem until this node's replicas have been in sync once since its start, and while it is marked as stalled.
      * Falling behind later does not count: under overload, every node would leave its load balancer at the same time.
      */
     public List<Problem> problemsUntilCaughtUp() {
         List<Problem> others = problems();
+        if (others.isEmpty()
+                && isStalled.getAsBoolean()) { // P66: no drain recalls it, so another node must not stop yet.
+            hasCaughtUp = false;
+            return List.of(new Problem(
+                    "replication",
+                    "CATCHING_UP",
+                    "this node stays out of the ISRs until its mark as stalled has ended"));
+        }
         if (!others.isEmpty() || hasCaughtUp) {
             return others;
         }

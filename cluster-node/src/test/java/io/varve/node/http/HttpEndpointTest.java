@@ -71,6 +71,16 @@ class HttpEndpointTest {
     }
 
     @Test
+    void shouldNotCountAsCaughtUpAfterAStallUntilItIsInSyncAgain() {
+        assertThat(health.problemsUntilCaughtUp()).isEmpty();
+        health.watchStallMark(() -> true);
+        assertThat(health.problemsUntilCaughtUp()).hasSize(1);
+        health.watchStallMark(() -> false);
+        health.countReplicasBehind(() -> 1);
+        assertThat(health.problemsUntilCaughtUp()).hasSize(1);
+    }
+
+    @Test
     void shouldNotBeAliveWhenOnlyARestartHelps() throws Exception {
         health.reportFatal("quorum", "KAFKA_STORAGE_ERROR", "the metadata log cannot be written");
 

@@ -242,7 +242,11 @@ public final class ControllerLoop implements AutoCloseable {
             counted.submitted.incrementAndGet();
             var unused = quorum.submit(command.nowMillis() == 0 ? command.at(loop.nowMillis()) : command)
                     .whenComplete((reply, failure) -> {
-                        counted.completed.incrementAndGet();
+                        if (failure == null) {
+                            counted.completed.incrementAndGet();
+                        } else {
+                            counted.submitted.decrementAndGet(); // A failure is no progress.
+                        }
                         loop.post(() -> answer(completion, reply, failure));
                     });
         }
