@@ -112,10 +112,17 @@ final class UncleanStaysOut extends Invariant {
     /**
      * Whether it was taken in and made the leader by one entry: a leader on its way out hands over to the first that it
      * can take in (P42), which makes two partition epochs; and where the last new replica of a move gets in sync, the old
-     * leader may leave (P43).
+     * leader may leave (P43). A stalled leader also hands over to the first replica that it admits, and may stay in the ISR (P66).
      */
     private static boolean tookOver(PartitionTruth partition, PartitionImage image, MetadataImage now) {
         PartitionImage before = partition.before;
+        if (before != null
+                && now.broker(before.leader())
+                        .filter(b -> !b.fenced() && b.isStalled())
+                        .isPresent()
+                && image.partitionEpoch() >= before.partitionEpoch() + 2) {
+            return true;
+        }
         if (before != null && before.move().isPresent() && image.move().isEmpty()) {
             return before.hasLeader() && !image.isr().contains(before.leader());
         }
