@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.metadata.ratis;
 
+import io.varve.proto.v1.ErrorReason;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.concurrent.ExecutionException;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -31,10 +33,22 @@ class LostAnswersTest {
                 group.stop(one);
                 group.start(one);
                 for (int topic = 0; topic < 8; topic++) {
-                    group.voter(group.leader()).create("t" + i + "-" + topic);
+                    create(group, "t" + i + "-" + topic);
                 }
             }
             group.awaitTopicEverywhere("t" + (RESTARTS - 1) + "-7");
+        }
+    }
+
+    /** A leader steps down if its only follower needs more than an election timeout to restart. */
+    private static void create(VoterGroup group, String topic) throws Exception {
+        try {
+            group.voter(group.leader()).create(topic);
+        } catch (ExecutionException e) {
+            if (Voter.rejection(e).reason() != ErrorReason.ERROR_REASON_NOT_CONTROLLER) {
+                throw e;
+            }
+            group.voter(group.leader()).create(topic);
         }
     }
 }
