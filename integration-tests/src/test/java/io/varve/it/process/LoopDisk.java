@@ -142,6 +142,22 @@ public final class LoopDisk implements AutoCloseable {
                 Path.of("/sys/fs/ext4", Path.of(device).getFileName().toString(), "trigger_fs_error"), "test");
     }
 
+    /** Blocks every write until {@link #thaw}. A process that is blocked in this way cannot be killed. */
+    public void freeze() throws IOException {
+        if (!mounted) {
+            throw new IOException(mountPoint + " is not mounted, so the file system around it would be frozen");
+        }
+        Commands.run(List.of("fsfreeze", "--freeze", mountPoint.toString()));
+    }
+
+    /** Also works on a thread that a test's timeout has interrupted. */
+    public void thaw() throws IOException {
+        Process thaw = new ProcessBuilder("fsfreeze", "--unfreeze", mountPoint.toString()).start();
+        if (thaw.onExit().join().exitValue() != 0) {
+            throw new IOException("could not thaw the disk; run fsfreeze --unfreeze " + mountPoint);
+        }
+    }
+
     /** Checks and mounts again what failed; the processes on it must be ended before. */
     public void repair() throws IOException {
         unmount();
