@@ -28,8 +28,12 @@ public abstract class Audit {
 
     /** @param timeout how long {@link #require} waits */
     protected Audit(String bootstrap, Duration timeout) {
+        this(VarveClient.builder(), bootstrap, timeout);
+    }
+
+    protected Audit(VarveClient.Builder builder, String bootstrap, Duration timeout) {
         this.timeout = timeout;
-        client = VarveClient.builder().bootstrap(bootstrap).build();
+        client = builder.bootstrap(bootstrap).build();
         nodes = bootstrap.split(",").length;
     }
 

@@ -21,6 +21,7 @@ public final class TopicReader<T> implements AutoCloseable {
 
     private final String servers;
     private final String topic;
+    private final Map<String, String> settings;
     private final KafkaConsumer<T, T> consumer;
     private final Consumer<ConsumerRecord<T, T>> receiver;
     private long records;
@@ -33,6 +34,7 @@ public final class TopicReader<T> implements AutoCloseable {
             Consumer<ConsumerRecord<T, T>> receiver) {
         this.servers = servers;
         this.topic = topic;
+        this.settings = settings;
         this.receiver = receiver;
         Map<String, Object> all = new HashMap<>(settings);
         all.put("bootstrap.servers", servers);
@@ -79,7 +81,9 @@ public final class TopicReader<T> implements AutoCloseable {
     /** Reads up to the high watermarks, for which a reader of committed records waits until open transactions end. */
     public void readToEnd() {
         Map<TopicPartition, Long> ends;
-        try (var uncommitted = new TopicReader<>(servers, topic, Map.of(), new StringDeserializer(), record -> {})) {
+        Map<String, String> others = new HashMap<>(settings);
+        others.keySet().removeAll(COMMITTED.keySet());
+        try (var uncommitted = new TopicReader<>(servers, topic, others, new StringDeserializer(), record -> {})) {
             ends = uncommitted.consumer.endOffsets(consumer.assignment());
         }
         readUntil(() -> ends.entrySet().stream().allMatch(end -> consumer.position(end.getKey()) >= end.getValue()));
