@@ -176,6 +176,11 @@ final class ReplicaShell extends LoopMember {
         touched();
     }
 
+    void cutOff(boolean now) {
+        replica.cutOff(now);
+        touched();
+    }
+
     void configure(ReplicaSettings changed) {
         replica.configure(changed);
         LeaderTier tier = tiers.leader();
@@ -260,6 +265,7 @@ final class ReplicaShell extends LoopMember {
                 leader == null ? List.of() : leader.isr(),
                 leader == null ? List.of() : leader.maximalIsr(),
                 leader == null ? List.of() : leader.followers(),
+                leader == null ? List.of() : leader.rejoinWaits(loop.nowNanos()),
                 loop.nowNanos());
     }
 
