@@ -19,7 +19,11 @@ RESUMED_SHARE = 0.9  # The other workloads must only resume, and have too few re
 FAILOVER_SECONDS = 12
 MOVES = 2  # A role that leaves a node and returns does not yet keep moving.
 ANSWERS = {0: "yes", 10: "no"}  # by the exit code of `cluster health`
-EVENTS = {"fences": "fencing node", "marks": "other nodes take over", "elections": "the active controller in term"}
+EVENTS = {  # Equal matches in the nodes' logs count once, because every node logs each mark.
+    "fences": r"(?m)^.*fencing node \d+",
+    "marks": r"node \d+ (?:stalled|has a slow).*; other nodes take over",
+    "elections": r"the active controller in term \d+",
+}
 
 
 class Load:
@@ -75,7 +79,7 @@ class Trial:
         """Prints the figures, and yields what is wrong."""
         title = f"{self.name} at {time.strftime('%T')}: controller {self.controller}, victims {self.victims}"
         print(f"\n{title}")
-        events, epochs, since = self.count_events(), self.load.ask("leader-epochs"), time.time() - 1
+        logs, epochs, since = self.read_logs(), self.load.ask("leader-epochs"), time.time() - 1
         seconds = self.fault.seconds or seconds
         began, ended, reports = self.hold(seconds)
         with open(self.machines.directory.parent / "health.txt", "a") as file:
@@ -100,7 +104,7 @@ class Trial:
         self.machines.check()
         if not recovered:
             sys.exit(f"the cluster did not recover from {self.name}:\n{self.ask_health(self.controller).text}")
-        yield from self.judge_roles(events, epochs)
+        yield from self.judge_roles(logs, epochs)
 
     def hold(self, seconds: int) -> tuple[float, float, list[Health]]:
         """Injects and ends the fault. Returns both times, and what the nodes said after the failover."""
@@ -169,12 +173,12 @@ class Trial:
         if workload == "varve" and figures["failed"]:
             yield f"{figures['failed']} sends of {workload} failed"
 
-    def count_events(self) -> dict[str, int]:
-        logs = "".join(log.read_text(errors="replace") for log in self.machines.directory.glob("node-*/node.log"))
-        return {event: logs.count(text) for event, text in EVENTS.items()}
+    def read_logs(self) -> list[str]:
+        return [Path(log).read_text(errors="replace") for _, _, log in self.machines.commands]
 
-    def judge_roles(self, earlier_events: dict[str, int], earlier_epochs: list[int]) -> Iterator[str]:
-        events = {event: count - earlier_events[event] for event, count in self.count_events().items()}
+    def judge_roles(self, earlier_logs: list[str], earlier_epochs: list[int]) -> Iterator[str]:
+        logged = "".join(now[len(before) :] for before, now in zip(earlier_logs, self.read_logs(), strict=True))
+        events = {event: len(set(re.findall(pattern, logged))) for event, pattern in EVENTS.items()}
         moves = max(now - before for before, now in zip(earlier_epochs, self.load.ask("leader-epochs"), strict=True))
         print(" ", *(f"{event} {count}," for event, count in events.items()), f"leader epochs per partition {moves}")
         if self.fault.steady and (events["fences"] or events["marks"]):
