@@ -55,9 +55,9 @@ class Health:
     live: tuple[str, str]
 
     def names(self, node: int) -> bool:
-        """Returns whether a problem or an error mentions the node or its host. The summary and notices do not count."""
-        problems = re.sub(r"(?ms)^CLUSTER.*?^PROBLEM|^NOTICE.*", "", self.text)
-        return bool(re.search(rf"\b((node|broker|voter)s?[ =](\d+(, | and ))*|n){node}\b", problems))
+        """Returns whether the node is the subject of a problem, or its host is that of the command's error."""
+        without_notices = self.text.partition("\nNOTICE")[0]
+        return bool(re.search(rf"(?m)^[A-Z_]+ \w+={node}\b|^error:.*\bn{node}:", without_notices))
 
     def summary(self) -> str:
         return f"at node {self.node}: healthy {self.answer}, readiness {self.ready[0]}, liveness {self.live[0]}"
@@ -134,7 +134,7 @@ class Trial:
         machines = self.machines
         ready, live = machines.probe(node, "ready"), machines.probe(node, "live")
         machine = node if self.fault.ask_locally and node in (self.victims or machines.nodes) else CLIENTS
-        command = [*machines.on(machine), "timeout", "40", "nice", "-n", "5", self.launcher, "cluster", "health"]
+        command = [*machines.on(machine), "timeout", "40", self.launcher, "cluster", "health"]
         command += ["--bootstrap", machines.address(node, "grpc"), "--timeout", "10s"]
         if machines.certificates:
             command += ["--ca", str(machines.certificates / "ca.crt")]
