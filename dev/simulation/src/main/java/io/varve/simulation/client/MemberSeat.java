@@ -143,6 +143,7 @@ final class MemberSeat {
         private long number;
         private long heard; // the last answer that what it owns takes into account
         private int intervalMillis = 500;
+        private boolean awaitsAnswer;
 
         Stream(int node) {
             this.node = node;
@@ -162,6 +163,7 @@ final class MemberSeat {
                         .setHeard(heard)
                         .build();
                 connection.send(++number, new ClientRequest.Heartbeat(request));
+                awaitsAnswer = true;
             }
         }
 
@@ -173,7 +175,7 @@ final class MemberSeat {
                 again(this, 0);
                 return;
             }
-            if (epoch > 0) { // else it waits for the answer to its join
+            if (epoch > 0 && !awaitsAnswer) { // Like the Java client, it sends only news while an answer is due.
                 send(HeartbeatRequest.newBuilder().setMemberEpoch(epoch));
             }
             host.after(intervalMillis * NANOS_PER_MILLI, this::beat);
@@ -206,6 +208,7 @@ final class MemberSeat {
         }
 
         private void hear(HeartbeatResponse response) {
+            awaitsAnswer = false;
             epoch = response.getMemberEpoch();
             intervalMillis = response.getHeartbeatIntervalMs();
             coordinator = node;

@@ -135,7 +135,8 @@ final class Tally {
                         .collect(Collectors.joining(", ")));
         List<FaultClass> never = new ArrayList<>(List.of(FaultClass.values()));
         never.removeAll(faults.keySet());
-        if (!never.isEmpty()) {
+        // A campaign has either stalls or the other classes.
+        if (never.remove(FaultClass.STALL) && !never.isEmpty()) {
             lines.add("faults that never happened: " + never);
         }
         return lines;
