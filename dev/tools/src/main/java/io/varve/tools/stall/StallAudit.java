@@ -35,6 +35,7 @@ public final class StallAudit extends Audit {
     private final List<String> args;
     private final Map<String, String> kafka = new HashMap<>();
     private final List<Timeline> timelines = new ArrayList<>();
+    private final List<Runnable> starts = new ArrayList<>();
     private final Map<String, List<Timeline>> byTopic = new LinkedHashMap<>();
     private final ScheduledExecutorService pace = Executors.newSingleThreadScheduledExecutor();
     private final Workloads workloads;
@@ -92,8 +93,9 @@ public final class StallAudit extends Audit {
 
     private boolean start() throws Exception {
         require("the nodes did not start", this::areNodesUp);
-        startOnTopic("varve", 60, workloads::varve);
-        startOnTopic("kafka", 60, timeline -> workloads.kafka(timeline, kafka));
+        int rate = args.size() > 2 ? 20 : 60;
+        startOnTopic("varve", rate, workloads::varve);
+        startOnTopic("kafka", rate, timeline -> workloads.kafka(timeline, kafka));
         var changes = new Timeline("metadata", System::currentTimeMillis);
         schedule(changes, 1, workloads.metadata(changes, "varve"));
         if (args.size() > 2) {
@@ -109,7 +111,8 @@ public final class StallAudit extends Audit {
             }
             byTopic.put("mqtt", byNode);
         }
-        return drain();
+        starts.forEach(Runnable::run); // An earlier start would slow down the set-up on cold nodes.
+        return await(TIMEOUT, () -> isPrompt(0.5));
     }
 
     private void startOnTopic(String name, int perSecond, Function<Timeline, Workloads.Sender> workload) {
@@ -133,7 +136,7 @@ public final class StallAudit extends Audit {
                 }
             });
         };
-        pace.scheduleAtFixedRate(next, 0, 1_000_000 / perSecond, TimeUnit.MICROSECONDS);
+        starts.add(() -> pace.scheduleAtFixedRate(next, 0, 1_000_000 / perSecond, TimeUnit.MICROSECONDS));
     }
 
     private boolean isHealthy() throws InterruptedException {
@@ -149,11 +152,13 @@ public final class StallAudit extends Audit {
             cluster.electPreferredLeaders().join();
             return isHealthy() && cluster.describeHealth().join().partitions().notPreferredLeader() == 0;
         });
-        await(WARM_UP, () -> {
-            long now = System.currentTimeMillis();
-            return timelines.stream().allMatch(one -> one.promptShare(now - 5_000, now - 1_000) == 1);
-        });
+        await(WARM_UP, () -> isPrompt(1));
         return cluster.describeHealth().join().controllerId();
+    }
+
+    private boolean isPrompt(double share) {
+        long now = System.currentTimeMillis();
+        return timelines.stream().allMatch(one -> one.promptShare(now - 5_000, now - 1_000) >= share);
     }
 
     private boolean drain() throws Exception {
