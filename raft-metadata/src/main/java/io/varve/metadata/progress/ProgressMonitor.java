@@ -27,6 +27,9 @@ import java.util.stream.Stream;
 public final class ProgressMonitor {
     private static final int DELAY_TICKS = 40;
 
+    /** The first report may have to wait for a peer's start and for a TLS handshake in a JVM that is still warming up. */
+    private static final int FIRST_CONTACT_SESSIONS = 5;
+
     private final ProgressSettings settings;
     private final Reports reports;
     private final StallJudge judge;
@@ -64,7 +67,7 @@ public final class ProgressMonitor {
         this.reports = new Reports(settings);
         this.judge = new StallJudge(settings, nowNanos);
         this.tickNanos = nowNanos;
-        this.heardNanos = nowNanos;
+        this.heardNanos = nowNanos + FIRST_CONTACT_SESSIONS * settings.sessionNanos();
     }
 
     /** Takes a peer's report, from its request or its response. */
@@ -87,7 +90,8 @@ public final class ProgressMonitor {
     public Outcome tick(Observation own, long nowNanos) {
         long pauseNanos = Math.max(0, nowNanos - tickNanos - settings.tickNanos());
         tickNanos = nowNanos;
-        heardNanos += Math.min(pauseNanos, nowNanos - heardNanos); // A paused node could not have heard anything.
+        // A paused node could not have heard anything.
+        heardNanos += Math.min(pauseNanos, Math.max(0, nowNanos - heardNanos));
         List<ProgressReport> peers = reports.current(own.image(), nowNanos).values().stream()
                 .map(Current::report)
                 .filter(peer -> peer.nodeId() != own.broker().nodeId())

@@ -238,6 +238,15 @@ class ProgressMonitorTest {
     }
 
     @Test
+    void shouldAllowTimeForTheFirstConnectionsAfterItsStart() {
+        monitors.put(1, new ProgressMonitor(SETTINGS, now));
+        fail("reports 1", "1>2", "1>3", "heartbeats 1").run(10);
+        assertThat(outcomes.get(1).view().isCutOff()).isFalse();
+        run(10);
+        assertThat(outcomes.get(1).view().isCutOff()).isTrue();
+    }
+
+    @Test
     void shouldNotBeCutOffWhenTheOtherVotersAreProvenDown() {
         fail("reports 1", "heartbeats 1", "1>2", "1>3");
         monitors.get(1).onFailure(2, true);
