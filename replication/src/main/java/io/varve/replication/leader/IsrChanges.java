@@ -227,10 +227,19 @@ final class IsrChanges {
      * delay it if the leader is the only member.
      */
     private boolean needsStablePeriod(FollowerSession follower, long nowNanos) {
-        int inSync = state.isr().size();
+        int inSync = workingMembers();
         long stablePeriodNanos =
                 inSync > 1 ? epoch.flaps.stablePeriodNanos(follower.node, brokerEpoch(follower.node)) : 0;
         return inSync >= state.minIsr() && follower.pace.needsStablePeriod(stablePeriodNanos, nowNanos);
+    }
+
+    /** P66: a stalled member does not count. As the leader, it may have removed a healthy follower, which must now replace it. */
+    private int workingMembers() {
+        int working = 0;
+        for (int node : state.isr()) {
+            working += epoch.members().isStalled(node) ? 0 : 1;
+        }
+        return working;
     }
 
     List<RejoinWait> rejoinWaits(long nowNanos) {
@@ -238,7 +247,7 @@ final class IsrChanges {
         for (FollowerSession follower : followers.all()) {
             int node = follower.node;
             if (!counted.contains(node) && !slow.isNeededInIsr(node) && needsStablePeriod(follower, nowNanos)) {
-                long periodNanos = state.isr().size() > 1 ? epoch.flaps.stablePeriodNanos(node, brokerEpoch(node)) : 0;
+                long periodNanos = workingMembers() > 1 ? epoch.flaps.stablePeriodNanos(node, brokerEpoch(node)) : 0;
                 waits.add(new RejoinWait(node, periodNanos > 0, follower.pace.stableLeftNanos(periodNanos, nowNanos)));
             }
         }

@@ -199,6 +199,19 @@ class SlowFollowersTest extends LeaderFixture {
     }
 
     @Test
+    void shouldEndTheWaitOfARemovedFollowerWhenAMemberStalls() {
+        begin(List.of(1, 2, 3), 2);
+        stage.appendDurably(1).ack(3, 1).passAlive(2 * SECOND, 2, 3);
+        assertThat(stage.lastProposed()).containsExactly(1, 3);
+        assertThat(stage.lead(List.of(1, 3)).ack(2, 1).lastProposed()).containsExactly(1, 3);
+
+        stage.nodes.slow.add(3);
+        stage.nodes.stalled.add(3);
+        assertThat(stage.membersChanged().lastProposed()).containsExactlyInAnyOrder(1, 2, 3);
+        assertThat(stage.lead(List.of(1, 2, 3)).lastProposed()).containsExactly(1, 2);
+    }
+
+    @Test
     void shouldLeadAloneRatherThanWithAStalledFollower() {
         stage.nodes.stalled.add(3);
         stage.nodes.ineligible.add(2);
