@@ -69,7 +69,17 @@ public record ClusterSnapshot(
         return !survey.isServing(node)
                 && isStale()
                 && !isElecting()
+                && !hasQuorumElsewhere()
                 && image.broker(node).filter(BrokerImage::fenced).isEmpty();
+    }
+
+    /** Whether another node still has current metadata, long after this one lost the controller. The fault is then likely to be here. */
+    boolean hasQuorumElsewhere() {
+        return survey.report(survey.self()).getMetadataAgeMs() >= ELECTION_MILLIS
+                && survey.reports().keySet().stream()
+                        .filter(survey::isServing)
+                        .map(survey::report)
+                        .anyMatch(report -> !report.getMetadataStale() && report.getMetadataAgeMs() == 0);
     }
 
     /** Whether enough voters run that a new controller will soon correct the metadata. */

@@ -42,13 +42,7 @@ public final class StaleMetadata {
                 .findFirst();
         if (cluster.hasQuorumLeader()
                 || (controller.isPresent() && survey.report(self).getStallsCount() > 0)) {
-            return problem(
-                    REASON,
-                    "broker=" + self,
-                    "node %d is stalled or cut off from the controller, so its metadata %s".formatted(self, age(ageMs)),
-                    ageMs,
-                    0,
-                    "ask another node (--bootstrap), where `varve why " + self + "` names the cause");
+            return cutOff(self, ageMs);
         }
         if (controller.isPresent()) {
             return problem(
@@ -75,6 +69,9 @@ public final class StaleMetadata {
                     "ask another node (--bootstrap); check that node %d can resolve and reach the peer port of node %d"
                             .formatted(self, leader));
         }
+        if (cluster.hasQuorumElsewhere()) {
+            return cutOff(self, ageMs);
+        }
         String voters = cluster.voters().stream()
                 .sorted()
                 .filter(voter -> !survey.isServing(voter) || survey.hasLostDisk(voter))
@@ -88,6 +85,16 @@ public final class StaleMetadata {
                 ageMs,
                 NodeListings.count(cluster.image(), partition -> true),
                 nextStep(cluster));
+    }
+
+    private static ClusterProblem cutOff(int self, long ageMs) {
+        return problem(
+                REASON,
+                "broker=" + self,
+                "node %d is stalled or cut off from the controller, so its metadata %s".formatted(self, age(ageMs)),
+                ageMs,
+                0,
+                "ask another node (--bootstrap), where `varve why " + self + "` names the cause");
     }
 
     private static String age(long millis) {

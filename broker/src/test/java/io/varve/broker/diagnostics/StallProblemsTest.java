@@ -32,6 +32,7 @@ class StallProblemsTest {
     private final MetadataImage image = new TestImage().nodes(1, 2, 3).get();
     private final Map<Integer, InspectDiskResponse> reports = new TreeMap<>(Map.of(1, WELL, 2, WELL, 3, WELL));
     private boolean confirmed = true;
+    private int leader = 2;
 
     @Test
     void aShortWaitOfABusyClusterIsNoProblem() {
@@ -73,6 +74,18 @@ class StallProblemsTest {
         assertThat(problems()).containsExactly("METADATA_STALE broker=1", "DISK_STALLED broker=1");
     }
 
+    @Test
+    void aNodeThatAloneHasLostTheControllerBlamesNeitherItNorTheQuorum() {
+        confirmed = false;
+        leader = 0;
+        reports.remove(2);
+        reports.put(
+                1,
+                WELL.toBuilder().setMetadataStale(true).setMetadataAgeMs(25_000).build());
+
+        assertThat(problems()).containsExactly("METADATA_STALE broker=1");
+    }
+
     private void waits(int node, int seconds, Cause... causes) {
         long nanos = TimeUnit.SECONDS.toNanos(seconds);
         report(
@@ -89,7 +102,7 @@ class StallProblemsTest {
     }
 
     private List<String> problems() {
-        var quorum = DescribeQuorumResponse.newBuilder().setLeader(2).build();
+        var quorum = DescribeQuorumResponse.newBuilder().setLeader(leader).build();
         var cluster =
                 new ClusterSnapshot(image, Set.of(1, 2, 3), quorum, new NodeSurvey(1, reports, Map.of()), confirmed);
         var health = new HealthCheck(cluster, new FencedNodeTracker(() -> image, () -> 0)).describe("id");
