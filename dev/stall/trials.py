@@ -20,7 +20,7 @@ FAILOVER_SECONDS = 12
 MOVES = 2  # A role that leaves a node and returns does not yet keep moving.
 ANSWERS = {0: "yes", 10: "no"}  # by the exit code of `cluster health`
 EVENTS = {  # Equal matches in the nodes' logs count once, because every node logs each mark.
-    "fences": r"(?m)^.*fencing node \d+",
+    "fences": r"(?m)^.*ControllerLoop: fencing node \d+",
     "marks": r"node \d+ (?:stalled|has a slow).*; other nodes take over",
     "elections": r"the active controller in term \d+",
 }

@@ -82,7 +82,9 @@ public final class StallAudit extends Audit {
 
     @Override
     protected String status() {
-        return "the pending records are " + each(one -> one.pending(Long.MAX_VALUE));
+        long now = System.currentTimeMillis();
+        return "the pending records are " + each(one -> one.pending(Long.MAX_VALUE)) + ", and the prompt shares "
+                + each(one -> one.promptShare(now - 5_000, now - 1_000));
     }
 
     private String each(Function<Timeline, Object> figure) {
@@ -112,7 +114,8 @@ public final class StallAudit extends Audit {
             byTopic.put("mqtt", byNode);
         }
         starts.forEach(Runnable::run); // An earlier start would slow down the set-up on cold nodes.
-        return await(TIMEOUT, () -> isPrompt(0.5));
+        require("the workloads did not keep up even without a fault", () -> isPrompt(0.5));
+        return true;
     }
 
     private void startOnTopic(String name, int perSecond, Function<Timeline, Workloads.Sender> workload) {
