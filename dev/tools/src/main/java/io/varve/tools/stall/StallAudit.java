@@ -95,20 +95,20 @@ public final class StallAudit extends Audit {
 
     private boolean start() throws Exception {
         require("the nodes did not start", this::areNodesUp);
-        int rate = args.size() > 2 ? 20 : 60;
+        int rate = args.size() > 2 ? 10 : 60; // Five nodes with TLS must fit on two cores.
         startOnTopic("varve", rate, workloads::varve);
         startOnTopic("kafka", rate, timeline -> workloads.kafka(timeline, kafka));
         var changes = new Timeline("metadata", System::currentTimeMillis);
         schedule(changes, 1, workloads.metadata(changes, "varve"));
         if (args.size() > 2) {
-            startOnTopic("transactions", 2, workloads::transactions);
-            startOnTopic("queue", 10, workloads::queue);
+            startOnTopic("transactions", 1, workloads::transactions);
+            startOnTopic("queue", 2, workloads::queue);
             List<Timeline> byNode = new ArrayList<>();
             for (String address : args.get(2).split(",", -1)) {
                 var timeline = new Timeline("mqtt-" + (byNode.size() + 1), System::currentTimeMillis);
                 var devices = new Devices(timeline);
                 require("the devices did not connect", () -> devices.connect(address, Path.of(args.get(3))));
-                schedule(timeline, 2, devices);
+                schedule(timeline, 1, devices);
                 byNode.add(timeline);
             }
             byTopic.put("mqtt", byNode);
