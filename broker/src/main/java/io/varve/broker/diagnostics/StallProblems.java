@@ -47,7 +47,7 @@ public final class StallProblems {
         return found;
     }
 
-    /** Returns the node's own wait if it is a problem, whoever is at fault. */
+    /** Returns the node's own wait if it is a problem, whichever node is at fault. */
     public static Optional<Wait> longWait(ProgressView view) {
         return rootWait(view).filter(wait -> wait.nanos() >= LONG_WAIT.toNanos());
     }

@@ -10,7 +10,7 @@ import java.util.Optional;
  * What a node knows about its own place in the cluster. <i>Immutable.</i>
  *
  * @param superseded whether other nodes may have taken over its roles although its metadata does not say so; it then has no lease
- * @param waits its parts and outgoing links that have made no progress for half a session timeout, whoever is at fault
+ * @param waits its parts and outgoing links that have made no progress for half a session timeout, whichever node is at fault
  * @param stall on a voter, a stalled node that its metadata does not mark, or a controller that was recently deposed for a stall
  */
 public record ProgressView(Contact contact, boolean superseded, List<Wait> waits, Optional<Stall> stall) {
