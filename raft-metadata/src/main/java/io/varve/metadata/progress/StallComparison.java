@@ -129,8 +129,16 @@ final class StallComparison {
                         !isMarked(link.from().nodeId()) && !isMarked(link.to().nodeId()));
     }
 
-    /** A busy disk or thread at either end explains a link's wait. */
+    /**
+     * A busy disk or thread at either end explains a link's wait. If the delays of both ends add up to a stall, they explain any wait, because
+     * the link's heartbeats and handshakes may then time out repeatedly.
+     */
     private long unexplainedNanos(Link link) {
+        long roundTripNanos =
+                link.from().report().recentDelayNanos() + link.to().report().recentDelayNanos();
+        if (roundTripNanos >= settings.stallNanos()) {
+            return 0;
+        }
         long nanos = afterReconnecting(
                 link.nanos(), Math.min(link.from().eligibleNanos(), link.to().eligibleNanos()));
         return isCalm(link.from(), nanos) && isCalm(link.to(), nanos) ? nanos : 0;

@@ -145,6 +145,19 @@ class ProgressMonitorTest {
         assertThat(everFound).isEmpty();
     }
 
+    @Test
+    void shouldBlameALinkOnlyWhenItsEndsAreFastEnoughForItsTimeouts() {
+        fail("2>1");
+        for (int second = 0; second < 20; second++) {
+            fail("busy 1", "busy 2", "busy 3").run(1);
+        }
+        assertThat(everFound).isEmpty();
+
+        faults.keySet().retainAll(Set.of("2>1"));
+        run(11);
+        assertThat(everFound).hasSize(1);
+    }
+
     @ParameterizedTest
     @CsvSource({"2>1 3>1, 1", "2>1 2>3, 2", "3>2, 2", "2>3 3>2, 3", "1>2 2>1, 2"})
     void shouldBlameOneNodeWithoutWhichAllLinksWork(String links, int node) {
