@@ -151,7 +151,7 @@ final class Commits {
                 .max()
                 .orElse(0);
         long patience = Math.max(1_000_000, Math.min(patienceNanos, left));
-        patienceNanos += patienceNanos / 2;
+        patienceNanos = Math.max(patienceNanos, patience + patience / 2); // The deadlines bound it in a long outage.
         return patience;
     }
 
