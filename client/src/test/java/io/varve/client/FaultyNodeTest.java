@@ -155,6 +155,16 @@ class FaultyNodeTest extends GroupFixture {
     }
 
     @Test
+    void shouldSendNoChangeToANodeThatHasJustBecomeSilent() {
+        send(0, "a");
+        cluster.node(await().until(() -> watched(500), id -> id != 0)).standStill();
+
+        ClientContext.await(client.admin().createTopic(NewTopic.of("new", 2, 1)));
+
+        assertThat(producer.partitionsFor("new")).hasSize(2);
+    }
+
+    @Test
     void shouldAskNodesThatRefusedAgainWhileAnotherIsSilent() {
         cluster.node(1).standStill();
         cluster.node(2).close();

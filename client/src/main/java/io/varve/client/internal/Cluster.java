@@ -28,7 +28,7 @@ public final class Cluster {
     /** How long a topic may be missing before it counts as not there. */
     public static final Duration UNKNOWN_TOPIC_GRACE = Duration.ofSeconds(2);
 
-    /** Without a watch, a call checks the nodes if it is this long since the client has heard of them. */
+    /** Without a watch, calls fetch a second node's metadata at most this often. */
     private static final long RECHECK_NANOS = 1_000_000_000;
 
     /** Older metadata is no evidence that a node is alive. */
@@ -254,15 +254,14 @@ public final class Cluster {
     private <Q, R> CompletableFuture<R> askAny(
             MethodDescriptor<Q, R> method, Q question, Repeat repeat, Duration timeout) {
         long now = System.nanoTime();
-        boolean isCurrent = routes.areKnown() && now - heardNanos < RECHECK_NANOS;
         if (!watch.isActive() && now - comparedNanos >= RECHECK_NANOS) {
             comparedNanos = now;
             askSecondNode();
         }
-        if (repeat == Repeat.ANY_TIME || isCurrent) {
+        if (repeat == Repeat.ANY_TIME) {
             return inquire(method, question, repeat, timeout);
         }
-        // Nobody can be asked beside a node that is silent: so who answers is found out by something that does no harm.
+        // A change cannot be taken back from a silent node, so a repeatable request first finds a node that answers.
         return metadata(List.of()).thenCompose(nodes -> inquire(method, question, repeat, timeout));
     }
 

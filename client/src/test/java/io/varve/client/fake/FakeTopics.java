@@ -34,6 +34,9 @@ final class FakeTopics extends TopicServiceGrpc.TopicServiceImplBase {
 
     @Override
     public void createTopics(CreateTopicsRequest request, StreamObserver<CreateTopicsResponse> answer) {
+        if (node.still) {
+            return;
+        }
         CreateTopicsResponse.Builder response = CreateTopicsResponse.newBuilder();
         synchronized (node.cluster) {
             request.getTopicsList().forEach(t -> response.addResults(create(t, request.getValidateOnly())));
