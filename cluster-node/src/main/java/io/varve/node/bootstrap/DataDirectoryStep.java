@@ -70,7 +70,7 @@ final class DataDirectoryStep implements NodeStep {
             directory = DataDirectory.open(
                     files,
                     path,
-                    DirectorySettings.of(watch.watchFileIo(io)).withJournal(journalSettings(config.memory())));
+                    DirectorySettings.of(watch.watchPool(io)).withJournal(journalSettings(config.memory())));
         } catch (LogException e) {
             throw StorageFailures.toStartFailure(path, e);
         } catch (IOException e) {

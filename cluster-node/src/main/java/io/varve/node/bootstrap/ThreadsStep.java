@@ -104,7 +104,7 @@ final class ThreadsStep implements NodeStep {
 
     /** Recompresses the batches of topics that set a compression type. While the heap is nearly full, it runs one task at a time. */
     Executor codecs() {
-        Executor parallel = Objects.requireNonNull(codecs);
+        Executor parallel = watch.watchPool(Objects.requireNonNull(codecs));
         Executor serial = MoreExecutors.newSequentialExecutor(parallel);
         long wantedBytes = HEAP_PER_CODEC_THREAD / 2;
         return task -> (stateMemory.workBytes(wantedBytes) < wantedBytes ? serial : parallel).execute(task);

@@ -30,7 +30,7 @@ public final class ThreadWatch {
     private final List<Watched> watched = new CopyOnWriteArrayList<>();
 
     private abstract static class Watched {
-        private final boolean doesFileIo;
+        private final boolean isPooled;
         private boolean wasBusy;
         private long lastFinished;
         private long sampledNanos;
@@ -38,8 +38,8 @@ public final class ThreadWatch {
         private long delayNanos;
         private long waitNanos;
 
-        Watched(boolean doesFileIo) {
-            this.doesFileIo = doesFileIo;
+        Watched(boolean isPooled) {
+            this.isPooled = isPooled;
         }
 
         /** Returns the thread if it has unfinished work. */
@@ -61,14 +61,14 @@ public final class ThreadWatch {
             }
             long usedNanos = ManagementFactory.getThreadMXBean().getThreadCpuTime(thread.getId()) - cpuNanos;
             cpuNanos += usedNanos;
-            // One I/O task may write for as long as batches arrive.
-            if (!continues || (doesFileIo && usedNanos > 0)) {
+            // One task of a pool may run for as long as batches arrive.
+            if (!continues || (isPooled && usedNanos > 0)) {
                 delayNanos = 0;
                 waitNanos = 0;
                 return LocalWaits.NONE;
             }
             // A large flush takes long. Whether the whole disk hangs is for its probe to say.
-            boolean works = doesFileIo ? isInSystemCall(thread) : usedNanos > elapsedNanos / IDLE_DIVISOR;
+            boolean works = isPooled ? isInSystemCall(thread) : usedNanos > elapsedNanos / IDLE_DIVISOR;
             delayNanos += elapsedNanos;
             waitNanos += works ? elapsedNanos / BUSY_DIVISOR : elapsedNanos;
             return new LocalWaits(List.of(new Wait(Cause.THREAD, "thread " + thread.getName(), waitNanos)), delayNanos);
@@ -159,8 +159,8 @@ public final class ThreadWatch {
         };
     }
 
-    /** Returns an executor whose tasks are watched while they run on this pool of file I/O threads. */
-    public Executor watchFileIo(Executor pool) {
+    /** Returns an executor whose tasks are watched while they run on this pool. Any use of the processor counts as progress. */
+    public Executor watchPool(Executor pool) {
         ThreadLocal<Pooled> own = ThreadLocal.withInitial(() -> {
             watched.removeIf(one -> one instanceof Pooled other && !other.thread.isAlive());
             var pooled = new Pooled();

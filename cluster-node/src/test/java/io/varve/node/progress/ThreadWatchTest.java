@@ -47,7 +47,15 @@ class ThreadWatchTest {
     @Test
     void shouldNameABlockedIoThread() {
         assertReportedOnlyWhileBlocked(
-                watch.watchFileIo(task -> new Thread(task, "log-io-1").start()), "thread log-io-1");
+                watch.watchPool(task -> new Thread(task, "log-io-1").start()), "thread log-io-1");
+    }
+
+    @Test
+    void shouldNotReportAPooledTaskThatUsesTheProcessor() {
+        watch.watchPool(Runnable::run).execute(() -> {
+            sampleAfter(0);
+            assertThat(sampleAfter(60 * SECOND)).isEqualTo(LocalWaits.NONE);
+        });
     }
 
     @Test
