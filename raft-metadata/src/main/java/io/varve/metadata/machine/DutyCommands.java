@@ -13,7 +13,6 @@ import io.varve.metadata.image.MetadataRecord.BrokerRemovedRecord;
 import io.varve.metadata.image.Slowness;
 import io.varve.proto.v1.ErrorReason;
 import java.util.Optional;
-import java.util.function.IntPredicate;
 
 /** Nodes that are to do less, or are gone for good. What follows from a duty, the controller sees to. */
 final class DutyCommands {
@@ -44,11 +43,7 @@ final class DutyCommands {
             draft.emit(new BrokerRecord(broker.withSlowness(c.slowness().map(slow -> slow.since(nowMillis)))));
         }
         if (stalls) {
-            IntPredicate works = node -> draft.image()
-                    .broker(node)
-                    .filter(other -> other.eligible() && !other.isStalled())
-                    .isPresent();
-            draft.eachReplica(broker.id(), (id, p) -> IsrTransitions.bypass(p, broker.id(), works));
+            draft.eachReplica(broker.id(), (id, p) -> IsrTransitions.bypass(p, broker.id(), draft.image()::isWorking));
         }
         return new Done();
     }
