@@ -11,6 +11,7 @@ import io.varve.loop.LoopThread;
 import io.varve.memory.StateMemory;
 import io.varve.memory.StateShare;
 import io.varve.metadata.image.BrokerImage;
+import io.varve.metadata.image.MetadataImage;
 import io.varve.node.config.MemoryPlan;
 import io.varve.node.config.RemoteConfig;
 import io.varve.node.metrics.RemoteMetrics;
@@ -185,13 +186,19 @@ final class TieringFeature implements Feature {
     /** Gives a new store an id, and completes with the id once every node that is neither fenced nor stalled has read it. It fails with a {@link BrokerException}. */
     CompletableFuture<UUID> checkStore() {
         return identify(Uuids.random()).thenCompose(id -> {
-            CompletableFuture<?>[] others = node.image().brokers().values().stream()
-                    .filter(broker -> !broker.fenced() && !broker.isStalled() && broker.id() != node.nodeId())
-                    .map(BrokerImage::id)
+            CompletableFuture<?>[] others = nodesToCheck(node.image(), node.nodeId()).stream()
                     .map(other -> requireStore(other, id))
                     .toArray(CompletableFuture<?>[]::new);
             return CompletableFuture.allOf(others).thenApply(none -> id);
         });
+    }
+
+    /** A node that is left out still compares the store's id with that in the metadata before it uses the store. */
+    static List<Integer> nodesToCheck(MetadataImage image, int self) {
+        return image.brokers().values().stream()
+                .filter(broker -> !broker.fenced() && !broker.isStalled() && broker.id() != self)
+                .map(BrokerImage::id)
+                .toList();
     }
 
     private CompletableFuture<UUID> identify(@Nullable UUID idIfAbsent) {

@@ -7,6 +7,7 @@ import io.varve.metadata.command.CommandBody.AllocateProducerIds;
 import io.varve.metadata.command.CommandBody.CreatePartitions;
 import io.varve.metadata.command.CommandBody.Placement;
 import io.varve.metadata.command.CommandBody.RegisterBroker;
+import io.varve.metadata.image.BrokerImage;
 import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.MetadataError;
 import io.varve.metadata.image.MetadataImage;
@@ -106,6 +107,23 @@ class GenerationsTest {
                 .containsExactly(false, true, false);
         assertThat(Generations.next(image).brokers().values())
                 .noneMatch(node -> node.liveness().diskReplaced());
+    }
+
+    @Test
+    void shouldKeepAStallMarkInASnapshotButNotInARecovery() throws Exception { // P66
+        world.stall(1);
+        MetadataImage survivor = SnapshotCodec.decode(SnapshotCodec.encode(world.image()));
+        assertThat(survivor).isEqualTo(world.image());
+        assertThat(survivor.brokers().values())
+                .extracting(BrokerImage::isStalled)
+                .containsExactly(true, false, false);
+
+        World recovered = World.from(Generations.next(survivor));
+        recovered.apply(registration(1, 0));
+        recovered.unfence(1);
+
+        assertThat(recovered.image().isWorking(1)).isTrue();
+        assertThat(ImageInvariants.violation(recovered.image())).isEmpty();
     }
 
     private static RegisterBroker withNewDisk(int node, String process) {

@@ -86,6 +86,19 @@ class RestoreTest {
     }
 
     @Test
+    void shouldRestoreNoStallMarkAndNotWaitForAStalledNode() { // P66
+        old.image.stalled(1);
+        orders();
+        BackupWorld next = old.successor();
+        next.image.nodes(2, 3).stalled(2);
+
+        next.restore(all().setReplicationFactor(3));
+
+        assertThat(next.topic("orders").mode().isWritable()).isTrue();
+        assertThat(next.topic("orders").partitions().get(0).isr()).containsExactlyInAnyOrder(1, 3);
+    }
+
+    @Test
     void shouldResumeAtTheLogStartWhatBeganAfterTheRestorePoint() {
         orders();
         long point = old.nowMillis();
