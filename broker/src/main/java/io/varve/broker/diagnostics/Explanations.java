@@ -285,10 +285,10 @@ final class Explanations {
                     name + " is unavailable" + error,
                     cluster.survey().isRefused(node) ? NextSteps.start(List.of(node)) : "`varve why " + node + "`");
         }
-        if (image.broker(node).filter(BrokerImage::isStalled).isPresent()) {
+        Optional<LinkFailure> link = cluster.survey().linkFailure(p.leader(), node);
+        if (link.isEmpty() && image.broker(node).filter(BrokerImage::isStalled).isPresent()) {
             return new Lag(name + " is marked as stalled", "`varve why " + node + "`");
         }
-        Optional<LinkFailure> link = cluster.survey().linkFailure(p.leader(), node);
         if (link.isPresent()) {
             return new Lag(
                     "its leader, node " + p.leader() + ", cannot replicate to " + name + ": "

@@ -258,6 +258,13 @@ class FaultTableTest {
     }
 
     @Test
+    void aStallMarkDoesNotHideTheErrorOfTheLinkThatCausedIt() {
+        lag().stall(Cause.LINK).breakLink(1, 3, "unknown host (varve-3:7172)");
+
+        assertThat(topic().toString()).contains("BROKER_STALLED", "unknown host", "host name of node 3 resolve");
+    }
+
+    @Test
     void shouldSayThatNoActionIsNeededOnlyOfAReplicaThatMakesProgress() {
         lag().follower.setSession(ReplicaSession.REPLICA_SESSION_CATCH_UP).setLagRecords(500);
         assertThat(topic().getProblems(0).getNextStep()).contains("if nothing changes");
