@@ -22,9 +22,6 @@ final class ClusterStatus extends ReportCommand {
     @Mixin
     private WatchOptions watch = new WatchOptions();
 
-    @Mixin
-    private ConnectionCheck connectionCheck = new ConnectionCheck();
-
     @Override
     protected int run() {
         AdminCalls calls = connect();
@@ -32,7 +29,7 @@ final class ClusterStatus extends ReportCommand {
     }
 
     private int show(AdminCalls calls) {
-        DescribeClusterResponse cluster = connectionCheck.addTo(calls.cluster(ClusterMessages::describe));
+        DescribeClusterResponse cluster = calls.cluster(ClusterMessages::describe);
         if (output.json()) {
             println(ProtoJson.of(cluster));
         } else {
