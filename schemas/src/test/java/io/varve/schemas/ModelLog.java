@@ -35,6 +35,9 @@ public final class ModelLog implements RegistryLog {
 
     public volatile boolean hasLease = true;
 
+    /** Confirms the metadata while the node has its lease. */
+    public volatile Supplier<CompletableFuture<Void>> confirmation = () -> call(() -> null);
+
     public ModelLog(Supplier<Topic> topic, Executor network) {
         this.topic = topic;
         this.network = network;
@@ -91,7 +94,7 @@ public final class ModelLog implements RegistryLog {
     @Override
     public CompletableFuture<Void> confirmMetadata() {
         return hasLease
-                ? call(() -> null)
+                ? confirmation.get()
                 : CompletableFuture.failedFuture(
                         new BrokerException(ErrorReason.ERROR_REASON_QUORUM_UNAVAILABLE, "no lease"));
     }

@@ -95,6 +95,10 @@ public final class TestRegistry implements AutoCloseable {
         return listener.port();
     }
 
+    public void sendClientsAway() {
+        listener.sendClientsAway();
+    }
+
     public void logIn(String user, String password) {
         headers.put(
                 "Authorization",

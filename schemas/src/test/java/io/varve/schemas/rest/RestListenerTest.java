@@ -6,14 +6,20 @@ import static io.varve.schemas.TestRegistry.avro;
 import static io.varve.schemas.TestRegistry.body;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.varve.broker.fixture.TestBroker;
 import io.varve.broker.fixture.TestSecurity;
+import io.varve.metadata.progress.ProgressView;
+import io.varve.metadata.progress.ProgressView.Contact;
 import io.varve.proto.v1.Operation;
 import io.varve.schemas.TestRegistry;
+import io.varve.schemas.log.BrokerLog;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -90,6 +96,37 @@ class RestListenerTest {
                     .asString(StandardCharsets.UTF_8)
                     .startsWith("HTTP/1.1 " + status);
         }
+    }
+
+    @Test
+    void aCutOffNodeServesTheSchemasThatItHasAndRefusesOtherRequests() {
+        node.register("a", "'int'");
+        try (TestBroker host = new TestBroker()) {
+            var log = new BrokerLog(host.broker.data(), node.controller, () -> CompletableFuture.completedFuture(true));
+            node.log.confirmation = log::confirmMetadata;
+            host.broker.progressChanged(new ProgressView(Contact.EXCLUDED, false, List.of(), Optional.empty()));
+
+            assertThat(node.call("GET /schemas/ids/1")).startsWith("{'schema'");
+            assertThat(List.of(node.call("GET /schemas/ids/2"), node.register("b", "'long'")))
+                    .allMatch(refusal -> refusal.matches("503.*cut off from the cluster.*"));
+
+            host.broker.progressChanged(ProgressView.HEALTHY);
+            assertThat(node.register("b", "'string'")).isEqualTo("{'id':2}");
+        }
+    }
+
+    @Test
+    void aCutOffNodeClosesItsConnectionsAndAcceptsNewOnes() throws IOException {
+        try (var socket = new Socket(InetAddress.getLoopbackAddress(), node.port())) {
+            socket.setSoTimeout(10_000);
+            socket.getOutputStream().write("GET /subjects HTTP/1.1\r\n\r\n".getBytes(StandardCharsets.UTF_8));
+            assertThat(socket.getInputStream().readNBytes(12)).asString().isEqualTo("HTTP/1.1 200");
+
+            node.sendClientsAway();
+
+            assertThat(socket.getInputStream().readAllBytes()).asString().endsWith("[]");
+        }
+        assertThat(node.call("GET /subjects")).isEqualTo("[]");
     }
 
     @Test
