@@ -73,6 +73,14 @@ public record ClusterSnapshot(
                 && image.broker(node).filter(BrokerImage::fenced).isEmpty();
     }
 
+    /** Whether not even the host of another node has answered. This node then cannot tell their failure from its own. */
+    public boolean reachesNoPeer() {
+        return isStale()
+                && survey.reports().size() == 1
+                && !survey.errors().isEmpty()
+                && !survey.errors().containsValue(NodeSurvey.REFUSED);
+    }
+
     /** Whether another node still has current metadata, long after this one lost the controller. The fault is then likely to be here. */
     boolean hasQuorumElsewhere() {
         return survey.report(survey.self()).getMetadataAgeMs() >= ELECTION_MILLIS

@@ -77,11 +77,12 @@ public final class StaleMetadata {
                 .filter(voter -> !survey.isServing(voter) || survey.hasLostDisk(voter))
                 .map(voter -> "; voter " + voter + " " + state(survey, voter))
                 .collect(Collectors.joining());
+        String consequence = cluster.reachesNoPeer() ? "" : ", and no leader can be elected";
         return problem(
                 NO_QUORUM,
                 "",
-                "node %d finds no leader of the metadata quorum, so its metadata %s, and no leader can be elected%s"
-                        .formatted(self, age(ageMs), voters),
+                "node %d finds no leader of the metadata quorum, so its metadata %s%s%s"
+                        .formatted(self, age(ageMs), consequence, voters),
                 ageMs,
                 NodeListings.count(cluster.image(), partition -> true),
                 nextStep(cluster));

@@ -76,7 +76,7 @@ final class Explanations {
         int inSync = NodeListings.count(image, p -> p.isr().contains(id));
         String state = switch (NodeListings.status(broker)) {
             case NODE_STATUS_ALIVE ->
-                cluster.isMissing(id) ? "is not serving" : broker.isStalled() ? "is marked as stalled" : "is alive";
+                cluster.isMissing(id) ? missingState() : broker.isStalled() ? "is marked as stalled" : "is alive";
             case NODE_STATUS_SHUTTING_DOWN -> "is shutting down";
             case NODE_STATUS_DIRECTORY_OFFLINE -> "is fenced: its storage directory failed";
             default -> "is fenced";
@@ -98,6 +98,10 @@ final class Explanations {
                                 led),
                 problems,
                 about(id, health.getNoticesList()));
+    }
+
+    private String missingState() {
+        return cluster.reachesNoPeer() ? "does not answer this node" : "is not serving";
     }
 
     /** A node whose replicas are out of sync is not well, even if the cause is unknown. */
@@ -240,9 +244,10 @@ final class Explanations {
         return HealthCheck.problem(
                 "LEADER_NOT_AVAILABLE",
                 "partition=" + label,
-                label + " can neither be read nor written, because "
+                label + (cluster.reachesNoPeer() ? " may be offline" : " can neither be read nor written")
+                        + ", because "
                         + (p.hasLeader()
-                                ? "its leader, node " + p.leader() + ", is not serving"
+                                ? "its leader, node " + p.leader() + ", " + missingState()
                                 : "it has no leader: " + WaitReasons.forLeader(image, p)),
                 since(p.replicas()),
                 1,

@@ -95,7 +95,9 @@ final class HealthCheck {
         quorumProblems(quorum, stalls.keySet());
         answer.addAllProblems(stalls.values());
         StallProblems.unconfirmed(cluster).ifPresent(answer::addProblems);
-        down.forEach(this::nodeProblem);
+        down.stream()
+                .filter(broker -> broker.fenced() || !cluster.reachesNoPeer())
+                .forEach(this::nodeProblem);
         survey.reports().forEach((node, report) -> diskProblem(node, report.getDisk()));
         MemoryProblems memory = MemoryProblems.of(cluster, node -> true);
         answer.addAllProblems(memory.problems()).addAllNotices(memory.notices());
@@ -107,7 +109,9 @@ final class HealthCheck {
         image.brokers().values().stream().filter(b -> !b.damaged().isEmpty()).forEach(this::damageProblem);
         SlowNodeProblems.of(cluster, () -> image.topics().all().stream().flatMap(topic -> topic.partitions().stream()))
                 .forEach(answer::addProblems);
-        partitionProblems();
+        if (!cluster.reachesNoPeer()) {
+            partitionProblems();
+        }
         listenerNotices();
         Set<Integer> voters = voters(quorum).map(QuorumMember::getNodeId).collect(Collectors.toSet());
         int common = FeatureLevels.common(image, voters);

@@ -36,7 +36,7 @@ final class NextSteps {
 
     /** For any other problem that a node with stale metadata sees. The quorum may be working without that node. */
     static String whileStale(ClusterSnapshot cluster) {
-        return cluster.staleMetadata().getReason().equals(StaleMetadata.REASON)
+        return cluster.reachesNoPeer() || cluster.staleMetadata().getReason().equals(StaleMetadata.REASON)
                 ? "ask another node (--bootstrap)"
                 : "restore the metadata quorum first";
     }

@@ -104,8 +104,18 @@ public final class StallProblems {
         return found;
     }
 
-    /** Stale metadata is reported instead, because it explains a failed probe. */
+    /** Says why this node cannot confirm the cluster's state. Stale metadata, which is reported anyway, explains a failed probe. */
     static Optional<ClusterProblem> unconfirmed(ClusterSnapshot cluster) {
+        if (cluster.reachesNoPeer()) {
+            int self = cluster.survey().self();
+            return Optional.of(HealthCheck.problem(
+                    "PEERS_UNREACHABLE",
+                    subject(self),
+                    "node " + self + " reaches no other node, so it cannot tell whether they are down or it is cut off",
+                    UNKNOWN,
+                    0,
+                    "ask another node (--bootstrap); if that one works, restore the network to node " + self));
+        }
         if (cluster.confirmed() || cluster.isStale()) {
             return Optional.empty();
         }

@@ -50,6 +50,7 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** For each fault, what the health check and the explanations report. Node 1 is asked, and leads the only partition. */
@@ -206,6 +207,24 @@ class FaultTableTest {
         assertThat(health.getStaleMetadata().getSinceMs()).isEqualTo(42_000);
         assertThat(topic().getSummary()).startsWith("according to stale metadata");
         assertThat(topic().getProblems(1).getMessage()).contains("its leader, node 2, is not serving");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0, QUORUM_UNAVAILABLE", "2, METADATA_STALE"})
+    void aNodeThatReachesNoPeerSuspectsItselfAndCallsNoOtherNodeDown(int knownLeader, String reason) {
+        leader = 2;
+        quorumLeader = knownLeader;
+        reports.put(1, WELL.toBuilder().setMetadataStale(true).build());
+        silence(2, NodeSurvey.NO_RESPONSE).silence(3, "connection timed out");
+
+        assertThat(health().getProblemsList())
+                .extracting(ClusterProblem::getReason)
+                .containsExactly(reason, "PEERS_UNREACHABLE");
+        for (Object response : List.of(health(), topic(), explanations().ofNode(2, health()))) {
+            assertThat(response.toString())
+                    .contains("cannot tell", "restore the network to node 1")
+                    .doesNotContain("is not serving", "neither be read", "can be elected", "quorum first");
+        }
     }
 
     @Test

@@ -16,9 +16,6 @@ final class HealthReport {
 
     static String render(DescribeClusterResponse cluster) {
         int problems = cluster.getProblemsCount();
-        int nodes = cluster.getAliveNodesCount() + cluster.getFencedNodesCount();
-        PartitionCounts partitions = cluster.getPartitions();
-        int internal = partitions.getInternalPartitions();
         String text = "CLUSTER     %s   HEALTHY %s%n"
                 .formatted(
                         cluster.getClusterId(),
@@ -30,7 +27,20 @@ final class HealthReport {
             text += "metadata    STALE%s: node %d has no contact with a quorum, so it has probed the nodes%n"
                     .formatted(ageMs < 0 ? "" : ", " + Units.span(ageMs) + " old", cluster.getNodeId());
         }
-        text += "brokers     %d/%d alive   controller %s%s%n"
+        boolean isUnknown = cluster.getProblemsList().stream()
+                .anyMatch(problem -> problem.getReason().equals("PEERS_UNREACHABLE"));
+        text += isUnknown
+                ? "brokers     unknown: node %d reaches no other node%n".formatted(cluster.getNodeId())
+                : counts(cluster);
+        text += problems == 0 ? "" : table("PROBLEM", cluster.getProblemsList());
+        return cluster.getNoticesCount() == 0 ? text : text + table("NOTICE", cluster.getNoticesList());
+    }
+
+    private static String counts(DescribeClusterResponse cluster) {
+        int nodes = cluster.getAliveNodesCount() + cluster.getFencedNodesCount();
+        PartitionCounts partitions = cluster.getPartitions();
+        int internal = partitions.getInternalPartitions();
+        String text = "brokers     %d/%d alive   controller %s%s%n"
                 .formatted(
                         cluster.getAliveNodesCount(),
                         nodes,
@@ -48,8 +58,7 @@ final class HealthReport {
                                 partitions.getUnderMinIsr(),
                                 partitions.getUnderReplicated(),
                                 partitions.getNotPreferredLeader());
-        text += problems == 0 ? "" : table("PROBLEM", cluster.getProblemsList());
-        return cluster.getNoticesCount() == 0 ? text : text + table("NOTICE", cluster.getNoticesList());
+        return text;
     }
 
     private static String quorum(QuorumSummary quorum) {

@@ -84,6 +84,16 @@ class ReportsTest {
     }
 
     @Test
+    void shouldPrintNoCountsFromANodeThatReachesNoPeer() {
+        var health = DescribeClusterResponse.newBuilder().setNodeId(1).addFencedNodes(2);
+        health.addProblemsBuilder().setReason("PEERS_UNREACHABLE");
+
+        assertThat(HealthReport.render(health.build()))
+                .contains("brokers     unknown: node 1 reaches no other node")
+                .doesNotContain("down", "offline");
+    }
+
+    @Test
     void shouldListProblemsWithWhatComesNext() {
         DescribeClusterResponse sick = WHOLE.toBuilder()
                 .setHealthy(false)
