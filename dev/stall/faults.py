@@ -76,7 +76,8 @@ FAULTS = {
     "metadata-disk-of-controller": Fault(freeze("raft"), "c", needs="raft-disk"),
     "large-packets-of-controller": Fault(cut_from_peers(LARGE), "c"),
     "peer-port-of-controller": Fault(cut_from_peers(f"tcp dport {PEER_PORT}"), "c"),
-    "stuck-network-loop": Fault(suspend("network-loop-.*"), silent=True, needs="debugger"),
+    # Kafka's consumer needs about 35 s to leave the silent connection, and the judged third must begin after that.
+    "stuck-network-loop": Fault(suspend("network-loop-.*"), silent=True, seconds=60, needs="debugger"),
     "stuck-controller": Fault(suspend("controller"), "c", needs="debugger"),
     "stuck-log-io": Fault(suspend("io.varve.storage.segment.LogWriter", "writeGroup"), needs="debugger"),
     "everything": Fault(cut_everything, "", prompt=0, ask_locally=True),
