@@ -3,6 +3,7 @@ package io.varve.broker.data;
 
 import io.varve.broker.error.BrokerException;
 import io.varve.broker.error.Refusals;
+import io.varve.metadata.image.BrokerImage;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.PartitionImage;
 import io.varve.metadata.image.TopicImage;
@@ -91,13 +92,19 @@ public final class PartitionLookup {
                 .isPresent();
     }
 
-    /** @throws BrokerException if the partition does not exist, or has no replica here */
+    /** @throws BrokerException if the partition does not exist, or has no replica here that may serve clients */
     Partition partition(TopicImage topic, int partition) {
         Partition found = replicas.find(topic.id(), partition);
-        if (found != null) {
+        if (found != null && !isBypassed(topic, partition)) {
             return found;
         }
         throw elsewhere(topic, partition, known(topic, partition));
+    }
+
+    /** P69: a stalled node refuses from its metadata, because a replica whose thread is stuck never learns that it was replaced. */
+    private boolean isBypassed(TopicImage topic, int partition) {
+        BrokerImage node = image.get().brokers().get(self);
+        return node != null && node.isStalled() && known(topic, partition).leader() != self;
     }
 
     /** @throws BrokerException if the partition does not exist */

@@ -81,10 +81,8 @@ public final class KafkaListener implements ClientListener {
 
     private final FrameServer server;
     private final ShareSessions sessions;
-    private final Broker broker;
 
-    private KafkaListener(FrameServer server, ShareSessions sessions, Broker broker) {
-        this.broker = broker;
+    private KafkaListener(FrameServer server, ShareSessions sessions) {
         this.server = server;
         this.sessions = sessions;
     }
@@ -121,7 +119,7 @@ public final class KafkaListener implements ClientListener {
                         FRAME_TIMEOUT),
                 connection -> new KafkaConnection(
                         connection, apis, policy, broker.authentication(), broker.data(), refused, traffic));
-        return new KafkaListener(server, sessions, broker);
+        return new KafkaListener(server, sessions);
     }
 
     /** Every key that works in all of its versions; `docs/kafka.md` tells people. */
@@ -221,15 +219,10 @@ public final class KafkaListener implements ClientListener {
         return server.port();
     }
 
-    /**
-     * Responses are ordered, so one request that waits for a rebalance, a peer or the disk would hold up the refusals behind it. With current
-     * metadata, the changes of leadership end such requests instead.
-     */
+    /** Responses are ordered, so one request that waits for a rebalance, a peer, the disk or a stuck thread would hold up the refusals behind it. */
     @Override
     public void sendClientsAway() {
-        if (broker.data().progress().superseded()) {
-            server.closeConnections();
-        }
+        server.closeConnections();
     }
 
     @Override

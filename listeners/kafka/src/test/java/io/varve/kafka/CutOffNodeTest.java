@@ -143,6 +143,22 @@ class CutOffNodeTest extends DataListenerFixture {
     }
 
     @Test
+    void shouldNameTheNewLeaderAlthoughItsStuckReplicaStillLeads() throws IOException {
+        client.ask(VERSION, fetch(NAME, 0));
+        node.image.stalled(1);
+        node.leader(0, 2);
+        listener.listener.sendClientsAway();
+
+        client.awaitClose();
+        client = listener.connect();
+        var read = fetched(client.ask(VERSION, fetch(NAME, 0)));
+        assertThat(read.errorCode()).isEqualTo(Errors.NOT_LEADER_OR_FOLLOWER.code());
+        assertThat(read.currentLeader().leaderId()).isEqualTo(2);
+        var write = produced(client.ask(VERSION, produce(NAME, batch(Compression.NONE, System.currentTimeMillis()))));
+        assertThat(write.errorCode()).isEqualTo(Errors.NOT_LEADER_OR_FOLLOWER.code());
+    }
+
+    @Test
     void shouldListAStalledNodeOnlyWhileItLeads() throws IOException {
         var stall = Optional.of(Slowness.ofStall(Slowness.Cause.DISK, "disk", 1));
         node.image.plus(
