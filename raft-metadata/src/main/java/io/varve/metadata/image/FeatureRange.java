@@ -68,6 +68,12 @@ public record FeatureRange(int min, int max) {
     /** From here on nodes exchange progress reports, and the metadata marks stalled nodes (P64, P66). */
     public static final int STALLS = 13;
 
+    /** From here on a topic config selects how leaders check the records in clients' batches. */
+    public static final int RECORD_CHECKS = 13;
+
+    /** From here on the default size limit of batches follows the memory of the nodes. */
+    public static final int LARGE_BATCHES = 13;
+
     /** What this software understands. */
     public static final FeatureRange SUPPORTED = new FeatureRange(1, STALLS);
 
