@@ -2,6 +2,7 @@
 package io.varve.tools.load;
 
 import io.varve.tools.Latencies;
+import io.varve.tools.Pace;
 import io.varve.tools.Program;
 import java.io.PrintStream;
 import java.lang.management.ManagementFactory;
@@ -37,7 +38,7 @@ import org.jspecify.annotations.Nullable;
  * produce millis bytes    sends at full speed until either limit is reached
  * paced millis rate       sends at a fixed rate
  * end-to-end millis       sends a record, waits until the consumer has it, and repeats
- * consume millis          reads the topic repeatedly with every consumer
+ * consume millis [rate]   reads the topic repeatedly with every consumer
  * preload                 reads until the topic is in the page cache
  * backlog millis rate     reads the topic once, and sends at a fixed rate meanwhile
  * compaction millis rate servers log   has the topic "log" compacted, and sends at a fixed rate meanwhile
@@ -150,7 +151,8 @@ final class LogLoad {
             case "paced" -> sender().sendAtRate(rate, () -> System.nanoTime() - deadlineNanos >= 0, latencies);
             case "end-to-end" -> exchange(deadlineNanos, latencies);
             case "consume" ->
-                inParallel(receiver -> receiver.readRepeatedly(deadlineNanos)).join();
+                inParallel(receiver -> receiver.readRepeatedly(deadlineNanos, new Pace(rate)))
+                        .join();
             case "backlog" -> {
                 CompletableFuture<Void> reading = inParallel(receiver -> receiver.readOnce(deadlineNanos));
                 try {

@@ -3,6 +3,7 @@ package io.varve.tools.load;
 
 import io.varve.tools.Latencies;
 import io.varve.tools.Ledger;
+import io.varve.tools.Pace;
 import io.varve.tools.Program;
 import java.nio.ByteBuffer;
 import java.time.Instant;
@@ -31,6 +32,8 @@ import java.util.concurrent.locks.LockSupport;
  * slow_ms          drain: how long one record in 1,000 takes
  * keys             drain, Varve alone: the number of keys, whose records must stay in order
  * rate             paced: records sent per second; delayed: records due per second
+ * limit            the most records that the workers process per second
+ * marks            1 to print the number of processed records when the measurement begins, and when it ends
  * kill             paced: the process that is killed after a quarter of the measured records
  * delay_ms         delayed, Varve alone: the time until the first record is due
  * </pre>
@@ -57,6 +60,7 @@ final class QueueLoad {
     private final int slowMillis;
     private final int total;
     private final Ledger ledger;
+    private final Pace pace;
     /** By record: the time from when it was to be sent, or was due, until a worker first had it. */
     private final long[] latencyMicros;
 
@@ -67,7 +71,11 @@ final class QueueLoad {
     private final CountDownLatch over = new CountDownLatch(1);
 
     /** The clock, the nodes' CPU time and the number of processed records, at one end of the measurement. */
-    private record Mark(long nanos, long nodeNanos, int count) {}
+    private record Mark(long nanos, long nodeNanos, int count) {
+        void print() {
+            System.out.println(count);
+        }
+    }
 
     private QueueLoad(String[] args) {
         driver = args[1].equals("rabbit") ? new RabbitDriver(args[2]) : Driver.open(args[1], args[2]);
@@ -80,6 +88,7 @@ final class QueueLoad {
         slowMillis = options.number("slow_ms");
         // Workers run idle at the end of a backlog, so its last records are not measured.
         total = warmUp + records + (args[0].equals("drain") ? records / 10 : 0);
+        pace = new Pace(options.number("limit"));
         ledger = new Ledger(keys);
         ledger.acknowledgedBelow(total);
         latencyMicros = new long[total];
@@ -92,6 +101,9 @@ final class QueueLoad {
 
     private void run(String workload) throws Exception {
         driver.createQueue(topic, keys > 0);
+        if (options.number("marks") == 1) {
+            var unused = began.thenAccept(Mark::print).thenCompose(printed -> ended.thenAccept(Mark::print));
+        }
         switch (workload) {
             case "drain" -> drain();
             case "paced" -> paced();
@@ -211,6 +223,7 @@ final class QueueLoad {
                     startWithoutTheRest(joined);
                 }
             }
+            pace.await(values.size());
             for (byte[] value : values) {
                 process(ByteBuffer.wrap(value));
             }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.tools.load;
 
+import io.varve.tools.Pace;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.BitSet;
@@ -34,9 +35,11 @@ final class Receiver implements Driver.Handler, AutoCloseable {
     }
 
     /** Reads until the deadline, and starts each partition again when it is almost at its end. */
-    void readRepeatedly(long deadlineNanos) {
+    void readRepeatedly(long deadlineNanos, Pace pace) {
         do {
+            long before = records;
             pollAndRewind();
+            pace.await(records - before);
         } while (System.nanoTime() - deadlineNanos < 0);
     }
 

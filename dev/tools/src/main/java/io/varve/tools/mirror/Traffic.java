@@ -2,8 +2,10 @@
 package io.varve.tools.mirror;
 
 import io.varve.tools.Latencies;
+import io.varve.tools.Pace;
 import io.varve.tools.Program;
 import io.varve.tools.TopicReader;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -32,12 +34,19 @@ final class Traffic {
                 .toList();
     }
 
-    /** Spreads the records evenly over the partitions, and throws the failure of the last one. */
+    /**
+     * Spreads the records evenly over the partitions, and throws the failure of the last one. The setting {@code rate}
+     * limits the records per second, and the others are the producer's.
+     */
     static void send(Servers servers, String topic, int records, Map<String, String> settings) throws Exception {
-        try (var producer = servers.producer(settings)) {
+        Pace pace = new Pace(Integer.parseInt(settings.getOrDefault("rate", "0")));
+        Map<String, String> configs = new HashMap<>(settings);
+        configs.remove("rate");
+        try (var producer = servers.producer(configs)) {
             int partitions = producer.partitionsFor(topic).size();
             Future<RecordMetadata> last = null;
             for (int i = 0; i < records; i++) {
+                pace.await(1);
                 last = producer.send(new ProducerRecord<>(topic, i % partitions, null, VALUES.get(i % VALUES.size())));
             }
             if (last != null) {
