@@ -8,6 +8,7 @@ import time
 from dataclasses import dataclass
 
 from cluster import HOME, Cluster
+from counts import Counter, Counts
 from mqtt_systems import SYSTEMS, Server, Varve
 
 ANSWER_SECONDS = 60
@@ -24,6 +25,9 @@ class Row:
     warmup: int = 0  # of a JVM, in lengths of a run
     systems: tuple[str, ...] = ("varve", "mosquitto", "nats", "rabbit")
     reads_log: bool = False  # whether Varve's receiver is a consumer of the log instead of a subscriber
+
+    def includes(self, system: str) -> bool:
+        return ("varve" if system == "before" else system) in self.systems
 
 
 CLUSTERS = ("varve", "nats", "rabbit")
@@ -48,6 +52,7 @@ class Trial:
         self.title = server.title
         self.generator = Cluster([])
         self.runs: list[Figures] = []
+        self.counts: list[Counts] = []
         self.failure = ""
 
     def connect(self, clients: int) -> None:
@@ -83,6 +88,14 @@ class Trial:
         figures = self.ask(seconds, seconds)
         for name, one in processes.items():
             figures[name] = (one.cpu_seconds() - before[name]) * 1e6 / figures["delivered"]
+        return figures
+
+    def measure_with_counts(self, seconds: float) -> Figures:
+        with Counter(self.server.cluster.pids()) as counter:
+            counter.start()
+            figures = self.measure(seconds)
+            counter.stop()
+            self.counts.append(counter.result(figures["delivered"]))
         return figures
 
     def close(self) -> None:

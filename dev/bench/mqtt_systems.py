@@ -101,7 +101,7 @@ class Varve(Server):
     def launch(self, directory: Path) -> None:
         self.cluster = VarveCluster(directory, self.port, len(self.nodes), own_sessions=True)
         self.ports = [self.cluster.port(node, "mqtt") for node in self.nodes]
-        self.cluster.format("mqtt", settings={"mqtt.max.in.flight": IN_FLIGHT})
+        self.cluster.format("mqtt", settings={"mqtt.max.in.flight": IN_FLIGHT}, launcher=self.executable())
         self.cluster.start()
         self.await_ready()
 
@@ -115,6 +115,15 @@ class Varve(Server):
         memory = super().memory_kib()
         heap = int(self.jcmd(1, "GC.class_histogram").split()[-1])  # It begins with a full collection.
         return memory | {"live": heap / 1024, "live+direct": (heap + float(direct[1])) / 1024}
+
+
+class VarveBefore(Varve):
+    """The nodes of another checkout."""
+
+    title = "Varve before"
+
+    def executable(self) -> str:
+        return f"{self.installation}/varve"
 
 
 class Mosquitto(Server):
@@ -208,4 +217,11 @@ class Artemis(Server):
         return [f"{home}/bin/artemis", "run"]
 
 
-SYSTEMS = {"varve": Varve, "mosquitto": Mosquitto, "nats": Nats, "rabbit": RabbitMq, "artemis": Artemis}
+SYSTEMS = {
+    "varve": Varve,
+    "mosquitto": Mosquitto,
+    "nats": Nats,
+    "rabbit": RabbitMq,
+    "artemis": Artemis,
+    "before": VarveBefore,
+}

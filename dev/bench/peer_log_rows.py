@@ -28,6 +28,13 @@ class Row:
     warm_up: float = 2
     # An estimate of the seconds that the row needs besides its load, to divide --minutes among the rows.
     overhead: float = 20
+    # Whether a run counts the nodes' work, for --counts.
+    has_counts: bool = False
+
+    def with_counts(self, rate: int | None) -> "Row":
+        """Returns the row at this rate, or else at its own or its workload's. Some workloads ignore a rate."""
+        rate = rate or self.options.get("rate") or COUNTS_RATES.get(self.workload, 0)
+        return replace(self, has_counts=True, options=self.options | {"rate": rate})
 
     @property
     def writes(self) -> bool:
@@ -49,6 +56,8 @@ class Row:
 
 TUNED = {"batch": 256 << 10, "linger": 10, "buffer": 128 << 20}
 PACED = {"rate": 2000, "linger": 0}
+# The records per second that replace full speed with --counts. Both systems sustain them on two cores.
+COUNTS_RATES = {"consume": 100_000, "fleet": 20_000}
 KEYED = {"keys": 100_000}
 THROUGHPUT = ["MiB/s", "nodes", "client", "machine"]
 LATENCY = ["p50", "p99", "per_record", "client_per_record", "machine_per_record"]

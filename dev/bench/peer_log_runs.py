@@ -14,6 +14,7 @@ from pathlib import Path
 
 import peer_machine as machine
 from cluster import Cluster
+from counts import Counter, Counts
 from peer_generator import Generator
 from peer_log_rows import BACKLOG, ROWS, TUNED, Row
 from peer_systems import LIB, KafkaClient, VarveClient, ask, run, tool
@@ -56,6 +57,7 @@ class Measurement:
     figures: dict[str, float]
     # The thread groups of "nodes" and of "client".
     profile: dict[str, dict[str, list[float]]]
+    counts: Counts | None = None
 
 
 def library(client: KafkaClient, row: Row) -> str:
@@ -199,12 +201,21 @@ class Runner:
         self.open(client, row, topic)
         if row.workload in ("backlog", "compaction") or row.keeps_topic:
             machine.evict_segments(self.directory)
-        self.prepare()
-        measurement = self.measure(client, row, seconds, max_bytes or self.max_bytes, profile)
+        with Counter(client.cluster.pids()) if row.has_counts else contextlib.nullcontext() as counter:
+            self.prepare()
+            measurement = self.measure(client, row, seconds, max_bytes or self.max_bytes, profile, counter)
         self.close_and_check(client, row, topic)
         return measurement
 
-    def measure(self, client: KafkaClient, row: Row, seconds: float, max_bytes: int, profile: bool) -> Measurement:
+    def measure(
+        self,
+        client: KafkaClient,
+        row: Row,
+        seconds: float,
+        max_bytes: int,
+        profile: bool,
+        counter: Counter | None = None,
+    ) -> Measurement:
         generator = self.generators[library(client, row)]
         parts = {"nodes": client.cluster.pids(), "client": [generator.process.pid]}
         bystanders = [pid for cluster in self.clusters - {client.cluster} for pid in cluster.pids()]
@@ -215,11 +226,15 @@ class Runner:
             return used | {"other": other, "machine": machine.busy_seconds() - other, "disk": machine.bytes_from_disk()}
 
         threads_before = {part: machine.threads(ids) for part, ids in parts.items()}
+        if counter:
+            counter.start()
         before = counters()
         figures = generator.ask(row.workload, millis=round(1000 * seconds), bytes=max_bytes, **row.options)
         if row.workload == "produce":
             time.sleep(TAIL_SECONDS)
         used = {name: value - before[name] for name, value in counters().items()}
+        if counter:
+            counter.stop()
         threads = {part: machine.threads(ids) for part, ids in parts.items()}
         names = {thread: name for name, thread in generator.ask("threads").items()} if profile else {}
         shares = {part: machine.thread_shares(threads_before[part], threads[part], names) for part in parts}
@@ -234,7 +249,8 @@ class Runner:
             figures |= {f"{part}_per_record": 1000 * used[part] / figures["records"] for part in ("client", "machine")}
         figures |= {f"{part}_jit": shares[part].get("JIT", [0])[0] for part in parts}
         figures["other_system_cores"] = used["other"] / figures["duration"]
-        return Measurement(figures, shares)
+        size = figures["bytes"] if "MiB/s" in row.figures else 0
+        return Measurement(figures, shares, counter.result(figures["records"], size) if counter else None)
 
     def restart(self, client: KafkaClient) -> Measurement:
         """Measures the start of all nodes, and their first records. The profile covers the start."""

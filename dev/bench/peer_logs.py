@@ -4,6 +4,7 @@
 import argparse
 import contextlib
 import time
+from dataclasses import replace
 
 import peer_machine as machine
 from peer_log_rows import ROWS, WARM_UP, WITHOUT_COMPACTION, Row
@@ -16,6 +17,8 @@ MIN_RUN_SECONDS, MAX_RUN_SECONDS = 2, 4
 QUICK_WARM_UP_SHARES = {1: 0.85, 2: 0.85, 3: 0.5, 4: 0.4, 5: 0.3}
 PROFILE_SECONDS = 2
 SHUTDOWN_SECONDS = 10
+# The time allowed for attaching perf and reading its trace, in one run of all systems.
+COUNTS_SECONDS = 60
 
 
 class Schedule:
@@ -45,6 +48,8 @@ class Schedule:
             self.results.write(row=name, system=client.label, profile=measurement.profile)
         else:
             self.results.put(name, client.label, number, measurement.figures)
+        if measurement.counts:
+            self.results.write(row=name, system=client.label, counts=measurement.counts)
 
     def scaled(self, seconds: float) -> float:
         return max(0.3, seconds * self.asked.scale)
@@ -68,7 +73,8 @@ class Schedule:
                 longest = MIN_RUN_SECONDS if self.asked.quick else MAX_RUN_SECONDS
                 seconds = self.scaled(min(longest, max(MIN_RUN_SECONDS, self.affordable_seconds(steady[index:]))))
                 seconds *= ROWS[name].stretch
-                with self.results.guarded(name, round(120 + 3 * ROWS[name].overhead + 4 * self.asked.runs * seconds)):
+                per_run = 4 * seconds + COUNTS_SECONDS * self.asked.counts
+                with self.results.guarded(name, round(120 + 3 * ROWS[name].overhead + self.asked.runs * per_run)):
                     self.steady_row(name, seconds)
                 self.clean_up(steady[index + 1 :])
         finally:
@@ -146,6 +152,8 @@ class Schedule:
         if row.workload == "consume":
             for client in self.pair(row):
                 runner.preload_backlog(client)
+        if self.asked.counts:
+            row = replace(row, bare=None)  # The baseline has another rate.
         clients, turns = self.participants(row), self.turns(row)
         # The topics are created in advance, because Kafka's followers take up to a second to begin fetching one.
         kept = {client: runner.create(client, row) for client in clients if row.keeps_topic}
@@ -157,7 +165,8 @@ class Schedule:
                     length = self.scaled(PROFILE_SECONDS)
                 else:
                     length = seconds if number > 0 else self.scaled(row.warm_up)
-                self.save(name, client, number, runner.run(client, row, topic, length, profile=number is None))
+                load = row.with_counts(self.asked.rate) if self.asked.counts and number in self.numbers else row
+                self.save(name, client, number, runner.run(client, load, topic, length, profile=number is None))
                 if row.workload == "produce" and not kept:
                     if topic is last_topics[client]:
                         last_topics.pop(client).read_back()

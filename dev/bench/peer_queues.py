@@ -4,12 +4,14 @@
 import argparse
 import functools
 import json
+import subprocess
 import sys
 from collections.abc import Callable
 from dataclasses import dataclass, field
 from typing import Protocol
 
 import peer_rabbit
+from counts import Counter
 from peer_rabbit import Rabbit
 from peer_systems import JAVA_QUIET, KafkaClient, VarveClient, ask, run, tool
 
@@ -33,6 +35,8 @@ class Row:
     shared: bool = False
     # RabbitMQ would need minutes for a backlog that the others drain in seconds.
     rabbit_scale: float = 1
+    # The records per second to which --counts limits the workers of a backlog.
+    counts_rate: int = 10_000
 
 
 DRAIN = ["records/s", "per_1000"]
@@ -55,6 +59,7 @@ ROWS = {
         workers=64,
         max_records=1,
         options={"confirm": 1, "warmup_s": 12, "records_s": 10},
+        counts_rate=500,
     ),
     "queue-paced": Row(
         "queue: 2,000 records/s, from send to handler",
@@ -74,6 +79,7 @@ ROWS = {
         max_records=1,
         # The warm-up lasts until the first slow records have ended, and the measurement for two of their periods.
         options={"slow_ms": 10_000, "warmup_s": 11, "records_s": 20},
+        counts_rate=500,
     ),
     "queue-ordered": Row(
         "queue: the backlog with 10,000 ordered keys",
@@ -125,6 +131,7 @@ class Bench(Protocol):
     warm: bool
 
     def put(self, row: str, client: str, number: int, figures: dict[str, float]) -> None: ...
+    def write(self, **entry: object) -> None: ...
     def load(self, client: System, work: Callable[[], tuple[str, float]]) -> tuple[str, float]: ...
 
 
@@ -143,10 +150,30 @@ def target(system: System) -> list[str]:
     return ["rabbit" if isinstance(system, Rabbit) else "kafka", system.servers]
 
 
-def measure(bench: Bench, system: System, name: str, number: int, scale: float) -> None:
+def run_with_counts(bench: Bench, system: System, name: str, command: list[str]) -> str:
+    """Counts between the generator's two marks, which excludes the writing of the backlog and the warm-up."""
+    with (
+        Counter(system.cluster.pids()) as counter,
+        subprocess.Popen([*command, "marks=1"], stdout=subprocess.PIPE, text=True) as load,
+    ):
+        try:
+            first = load.stdout.readline()
+            counter.start()
+            last = load.stdout.readline()
+            counter.stop()
+            text = load.communicate()[0]
+        finally:
+            load.kill()
+        if load.returncode != 0:
+            raise SystemExit(f"QueueLoad ended with {load.returncode}\n{first}{last}{text}")
+        bench.write(row=name, system=system.label, counts=counter.result(int(last) - int(first)))
+        return text
+
+
+def measure(bench: Bench, system: System, name: str, number: int, asked: argparse.Namespace) -> None:
     """Runs a row once, on a new topic or on new quorum queues."""
     row = ROWS[name]
-    options = load_options(row, scale * (row.rabbit_scale if isinstance(system, Rabbit) else 1))
+    options = load_options(row, asked.scale * (row.rabbit_scale if isinstance(system, Rabbit) else 1))
     bench.topics += 1
     topic = f"bench-{bench.topics}"
     if row.workload == "delayed":
@@ -164,7 +191,14 @@ def measure(bench: Bench, system: System, name: str, number: int, scale: float) 
         java += ["-XX:TieredStopAtLevel=1"]
     command = [*tool(*java, "QueueLoad"), row.workload, *target(system), topic, ",".join(map(str, pids))]
     command += [f"{option}={value}" for option, value in options.items()]
-    result = json.loads(bench.load(system, functools.partial(run, command))[0])
+    if asked.counts and number > 0 and not row.kills:
+        if row.workload == "drain":
+            command.append(f"limit={asked.rate or row.counts_rate}")
+        elif asked.rate:
+            command.append(f"rate={asked.rate}")
+        result = json.loads(run_with_counts(bench, system, name, command))
+    else:
+        result = json.loads(bench.load(system, functools.partial(run, command))[0])
     if row.kills:
         bench.warm = False
         system.cluster.start(victim + 1)
@@ -217,7 +251,7 @@ def rows(bench: Bench, names: list[str], asked: argparse.Namespace) -> None:
         for name, number in turns:
             for system in systems:
                 if takes_part(system, ROWS[name], number):
-                    measure(bench, system, name, number, asked.scale)
+                    measure(bench, system, name, number, asked)
     finally:
         if rabbit:
             rabbit.stop()

@@ -7,6 +7,7 @@ import statistics
 from collections.abc import Collection, Iterator
 from typing import NamedTuple
 
+import counts
 import peer_queues
 from peer_systems import KAFKA
 
@@ -170,6 +171,8 @@ class Report:
             parts += table(section + self.java, lines)
         parts += table(f"Conditions{self.java}, Varve / Kafka", list(self.conditions()))
         parts += table(f"Varve's CPU time by thread group{self.java}", list(self.profiles()))
+        if counted := [(one["row"], one["system"], one["counts"]) for one in self.entries if "counts" in one]:
+            parts.append(counts.table(counted))
         return "\n\n".join(parts)
 
     def plot(self, picture: str) -> None:

@@ -17,7 +17,7 @@ import time
 import urllib.parse
 from pathlib import Path
 
-from cluster import HOST, Cluster
+from cluster import HOST, VARVE, Cluster
 from systems import Refused, Run, Varve, require
 
 BUCKET, REGION, ACCESS_KEY, SECRET_KEY = "varve", "us-east-1", "campaign", "the-right-secret"
@@ -59,10 +59,12 @@ def written_bytes(pid: int) -> int:
 class TieredVarve(Varve):
     """Nodes that upload and apply retention every second or two."""
 
+    launcher = VARVE
+
     def launch(self, settings: Settings | None = None, protocols: tuple[str, ...] = ("kafka",)) -> None:
         self.commands.clear()
         intervals = {"remote.upload.interval.ms": 2000, "retention.check.interval.ms": 1000}
-        self.format(*protocols, settings=intervals | (settings or {}))
+        self.format(*protocols, settings=intervals | (settings or {}), launcher=self.launcher)
         self.start()
 
     def restart_with(self, settings: Settings) -> None:
