@@ -6,8 +6,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The verdict on a batch's header, size and CRC, without a look at the records: a broker never decompresses to store. Wrong records inside a valid
- * batch are refused by {@link BatchReader}. A valid batch costs no allocation. <i>Immutable.</i>
+ * The verdict on a batch's header, size and CRC, without a look at the records, which {@link RecordCheck} reads.
+ * A valid batch costs no allocation. <i>Immutable.</i>
  *
  * @param detail empty for a valid batch, else a sentence with both numbers
  */
@@ -45,7 +45,7 @@ public record BatchCheck(Kind kind, String detail) {
     /** A record's length, attributes, two deltas, key length, value length and header count take a byte each. */
     private static final int RECORD_BYTES_MIN = 7;
 
-    /** The most that a node decompresses of one batch. It is enough for more than 9 million records. */
+    /** The most that a reader on a node holds of one batch. It is enough for more than 9 million records. */
     private static final long READABLE_BYTES = 64 << 20;
 
     /** Above {@link #READABLE_BYTES}, a batch may declare 18 records for each of its bytes. The formats alone would allow billions in 1 MiB. */
@@ -146,7 +146,12 @@ public record BatchCheck(Kind kind, String detail) {
             case GZIP -> storedBytes * 1_032; // 2 bits copy 258 bytes.
             case ZSTD -> storedBytes * 32_768; // 4 bytes fill a block of 128 KiB.
         };
-        return Math.min(possible, Math.max(READABLE_BYTES, storedBytes * LARGE_RATIO_MAX));
+        return Math.min(possible, expandedBytesMax(storedBytes));
+    }
+
+    /** Returns how many bytes a producer's compressed records may expand to. */
+    public static long expandedBytesMax(long storedBytes) {
+        return Math.max(READABLE_BYTES, storedBytes * LARGE_RATIO_MAX);
     }
 
     private static BatchCheck checkFields(ByteBuffer b, int at) {

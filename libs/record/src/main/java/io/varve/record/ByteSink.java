@@ -7,9 +7,11 @@ import java.util.Arrays;
 /** A growing array with a limit that no single allocation exceeds. Confined to one thread. */
 final class ByteSink extends OutputStream {
     private static final int INITIAL_BYTES_MIN = 64;
+    private static final int BLOCK_BYTES_MIN = 8 << 10;
+    static final int BLOCK_BYTES = 64 << 10;
 
     private final int limit;
-    // 0 <= size <= bytes.length <= limit
+    // 0 <= size <= min(bytes.length, limit)
     private byte[] bytes;
     private int size;
 
@@ -20,8 +22,21 @@ final class ByteSink extends OutputStream {
 
     /** Writes into the given array until it needs a larger one. */
     ByteSink(byte[] initial) {
-        this.limit = Integer.MAX_VALUE;
+        this(initial, Integer.MAX_VALUE);
+    }
+
+    ByteSink(byte[] initial, int limit) {
+        this.limit = limit;
         this.bytes = initial;
+    }
+
+    static InvalidBatchException tooLarge(long limit) {
+        return new InvalidBatchException(
+                BatchCheck.Kind.TOO_LARGE, "the records exceed " + limit + " bytes once decompressed");
+    }
+
+    void clear() {
+        size = 0;
     }
 
     int size() {
@@ -41,13 +56,18 @@ final class ByteSink extends OutputStream {
     /** Makes room for {@code count} bytes behind {@link #size}, to be claimed with {@link #skip}. */
     void reserve(int count) {
         if (count > limit - size) {
-            throw new InvalidBatchException(
-                    BatchCheck.Kind.TOO_LARGE, "the records exceed " + limit + " bytes once decompressed");
+            throw tooLarge(limit);
         }
         if (count > bytes.length - size) {
             long doubled = Math.max((long) size + count, 2L * bytes.length);
             bytes = Arrays.copyOf(bytes, (int) Math.min(doubled, limit));
         }
+    }
+
+    /** Makes room for a decoder that can fill any amount, and returns that amount. It is 0 only at the limit. */
+    int reserveBlock() {
+        reserve(Math.min(room(), BLOCK_BYTES_MIN));
+        return Math.min(BLOCK_BYTES, Math.min(room(), bytes.length - size));
     }
 
     /** Claims bytes that are there already, or that the caller fills later. */

@@ -3,11 +3,10 @@ package io.varve.record;
 
 import com.github.luben.zstd.Zstd;
 import com.github.luben.zstd.ZstdException;
-import java.io.ByteArrayInputStream;
+import java.io.EOFException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
-import java.util.zip.GZIPInputStream;
 import java.util.zip.GZIPOutputStream;
 import org.xerial.snappy.SnappyError;
 
@@ -19,7 +18,7 @@ final class Compression {
     private static final int GZIP_BUFFER_BYTES = 8192;
     private static final int ZSTD_LEVEL = 3;
     /** First guess of the output's size in terms of the input's; wrong guesses cost time only. */
-    private static final int EXPECTED_RATIO = 4;
+    static final int EXPECTED_RATIO = 4;
     /** A declared size is used as the first guess only up to this ratio, so that a few bytes cannot ask for the whole limit. */
     private static final int DECLARED_RATIO_MAX = 64;
 
@@ -66,20 +65,46 @@ final class Compression {
         try {
             switch (codec) {
                 case NONE -> sink.write(input, inputAt, length);
-                case GZIP -> gunzip(input, inputAt, length, sink);
-                case SNAPPY -> SnappyFrames.decompress(input, inputAt, length, sink);
-                case LZ4 -> Lz4Frame.decompress(input, inputAt, length, sink);
                 case ZSTD -> unzstd(input, inputAt, length, sink);
+                case GZIP, SNAPPY, LZ4 -> {
+                    try (BlockDecoder blocks = open(codec, ByteBuffer.wrap(input, inputAt, length), maxBytes, false)) {
+                        blocks.readAll(sink);
+                    }
+                }
             }
-        } catch (InvalidBatchException e) {
-            throw e;
-        } catch (IOException | RuntimeException e) { // codecs throw many kinds for damaged input
-            throw new InvalidBatchException(
-                    BatchCheck.Kind.BAD_COMPRESSION, codec.lowerCaseName() + ": " + e.getMessage(), e);
-        } catch (LinkageError | SnappyError e) {
-            throw new CodecMissingException(codec, e);
+        } catch (IOException | RuntimeException | LinkageError | SnappyError e) {
+            throw failure(codec, e);
         }
         return ByteBuffer.wrap(sink.array(), 0, sink.size());
+    }
+
+    /**
+     * Opens compressed bytes. The decoder may move the buffer's position.
+     *
+     * @param isStrict whether to refuse readable input that Kafka's Java consumer cannot read
+     */
+    static BlockDecoder open(BatchCodec codec, ByteBuffer source, int memoryBytes, boolean isStrict)
+            throws IOException {
+        return switch (codec) {
+            case NONE -> throw new IllegalArgumentException("the records are not compressed");
+            case GZIP -> new GzipDecoder(source);
+            case SNAPPY -> new SnappyFrames(source);
+            case LZ4 -> new Lz4Frame(source, isStrict);
+            case ZSTD -> new ZstdDecoder(source, memoryBytes);
+        };
+    }
+
+    /** Translates what a codec has thrown. Codecs throw many kinds of exceptions for damaged input. */
+    static RuntimeException failure(BatchCodec codec, Throwable thrown) {
+        if (thrown instanceof InvalidBatchException invalid) {
+            return invalid;
+        }
+        if (thrown instanceof Error) {
+            return new CodecMissingException(codec, thrown);
+        }
+        String problem = thrown instanceof EOFException ? "the stream is truncated" : thrown.getMessage();
+        return new InvalidBatchException(
+                BatchCheck.Kind.BAD_COMPRESSION, codec.lowerCaseName() + ": " + problem, thrown);
     }
 
     private static void zstd(byte[] source, int at, int length, ByteSink target) {
@@ -93,16 +118,6 @@ final class Compression {
             out.write(source, at, length);
         } catch (IOException e) {
             throw new UncheckedIOException(e); // a sink in memory does not fail
-        }
-    }
-
-    private static void gunzip(byte[] source, int at, int length, ByteSink target) throws IOException {
-        try (GZIPInputStream in =
-                new GZIPInputStream(new ByteArrayInputStream(source, at, length), GZIP_BUFFER_BYTES)) {
-            byte[] buffer = new byte[GZIP_BUFFER_BYTES];
-            for (int n = in.read(buffer); n >= 0; n = in.read(buffer)) {
-                target.write(buffer, 0, n);
-            }
         }
     }
 

@@ -2,6 +2,7 @@
 package io.varve.record;
 
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import net.jpountz.lz4.LZ4Compressor;
 import net.jpountz.lz4.LZ4Exception;
 import net.jpountz.lz4.LZ4Factory;
@@ -18,9 +19,9 @@ import net.jpountz.xxhash.XXHashFactory;
  * block: size int32, highest bit: stored as is | bytes | [block checksum int32]
  * </pre>
  *
- * Integers are little-endian. The batch's CRC32C covers everything, so that the content checksum is not checked again. <i>Thread-safe.</i>
+ * Integers are little-endian. The batch's CRC32C covers everything, so that the content checksum is not checked again. <i>Confined to one thread.</i>
  */
-final class Lz4Frame {
+final class Lz4Frame implements BlockDecoder {
     private static final int MAGIC = 0x184d2204;
     private static final int FLG_VERSION = 0x40;
     private static final int FLG_VERSION_MASK = 0xc0;
@@ -29,6 +30,8 @@ final class Lz4Frame {
     private static final int FLG_CONTENT_SIZE = 0x08;
     private static final int FLG_CONTENT_CHECKSUM = 0x04;
     private static final int FLG_DICTIONARY = 0x01;
+    private static final int FLG_RESERVED = 0x02;
+    private static final int BD_RESERVED = 0x8f;
     private static final int BD_64_KIB = 4;
     private static final int BD_SHIFT = 4;
     private static final int BLOCK_BYTES = 64 * 1024;
@@ -43,14 +46,45 @@ final class Lz4Frame {
     private static final LZ4SafeDecompressor DECOMPRESSOR = LZ4.safeDecompressor();
     private static final XXHash32 HASH = XXHashFactory.fastestInstance().hash32();
 
-    private final byte[] source;
+    private final ByteBuffer source;
+    private final boolean isStrict;
     private final int end;
+    private final int flags;
+    private final int blockMax;
     private int position;
+    private boolean hadEmptyBlock;
 
-    private Lz4Frame(byte[] source, int at, int length) {
+    /** @param isStrict whether to refuse a readable frame that Kafka's Java consumer cannot read */
+    Lz4Frame(ByteBuffer source, boolean isStrict) throws IOException {
         this.source = source;
-        this.position = at;
-        this.end = at + length;
+        this.isStrict = isStrict;
+        this.position = source.position();
+        this.end = source.limit();
+        if (readInt() != MAGIC) {
+            throw new IOException("the data is not an LZ4 frame");
+        }
+        int descriptorAt = position;
+        require(2);
+        flags = source.get(position++);
+        int blockDescriptor = source.get(position++);
+        blockMax = blockMax(blockDescriptor);
+        if (isStrict && ((flags & FLG_RESERVED) != 0 || (blockDescriptor & BD_RESERVED) != 0)) {
+            throw new IOException("the frame header has reserved bits set");
+        }
+        if ((flags & FLG_VERSION_MASK) != FLG_VERSION || (flags & FLG_DICTIONARY) != 0) {
+            throw new IOException("frame flags 0x" + Integer.toHexString(flags & 0xff) + " are not supported");
+        }
+        if ((flags & FLG_INDEPENDENT) == 0) {
+            throw new IOException("linked blocks are not supported");
+        }
+        if ((flags & FLG_CONTENT_SIZE) != 0) {
+            skip(Long.BYTES);
+        }
+        byte headerChecksum = (byte) (HASH.hash(source, descriptorAt, position - descriptorAt, 0) >>> 8);
+        require(1);
+        if (source.get(position++) != headerChecksum) {
+            throw new IOException("the frame header checksum does not match");
+        }
     }
 
     static void compress(byte[] source, int at, int length, ByteSink target) {
@@ -75,10 +109,6 @@ final class Lz4Frame {
         target.writeIntLittleEndian(0);
     }
 
-    static void decompress(byte[] source, int at, int length, ByteSink target) throws IOException {
-        new Lz4Frame(source, at, length).read(target);
-    }
-
     /** Corrects the header checksum of a frame in message format 0, where Kafka computed it over the magic number too. */
     static void repairHeaderChecksum(byte[] frame) {
         int descriptorAt = Integer.BYTES;
@@ -89,49 +119,46 @@ final class Lz4Frame {
         }
     }
 
-    private void read(ByteSink target) throws IOException {
-        if (readInt() != MAGIC) {
-            throw new IOException("the data is not an LZ4 frame");
+    @Override
+    public boolean next(ByteSink target) throws IOException {
+        int sizeField = readInt();
+        if (sizeField == 0) {
+            skip((flags & FLG_CONTENT_CHECKSUM) == 0 ? 0 : Integer.BYTES);
+            return false;
         }
-        int descriptorAt = position;
-        require(2);
-        int flags = source[position++];
-        int blockMax = blockMax(source[position++]);
-        if ((flags & FLG_VERSION_MASK) != FLG_VERSION || (flags & FLG_DICTIONARY) != 0) {
-            throw new IOException("frame flags 0x" + Integer.toHexString(flags & 0xff) + " are not supported");
+        int blockAt = position;
+        int sizeBefore = target.size();
+        block(sizeField, target);
+        if (target.size() == sizeBefore) {
+            hadEmptyBlock = true;
+        } else if (isStrict && hadEmptyBlock) {
+            throw new IOException("data follows an empty block, which Kafka's clients take for the end");
         }
-        if ((flags & FLG_INDEPENDENT) == 0) {
-            throw new IOException("linked blocks are not supported");
+        if ((flags & FLG_BLOCK_CHECKSUM) != 0) {
+            int checksum = readInt();
+            if (isStrict && checksum != HASH.hash(source, blockAt, sizeField & ~STORED, 0)) {
+                throw new IOException("a block checksum does not match");
+            }
         }
-        if ((flags & FLG_CONTENT_SIZE) != 0) {
-            skip(Long.BYTES);
-        }
-        byte headerChecksum = (byte) (HASH.hash(source, descriptorAt, position - descriptorAt, 0) >>> 8);
-        require(1);
-        if (source[position++] != headerChecksum) {
-            throw new IOException("the frame header checksum does not match");
-        }
-        for (int size = readInt(); size != 0; size = readInt()) {
-            block(size, blockMax, target);
-            skip((flags & FLG_BLOCK_CHECKSUM) == 0 ? 0 : Integer.BYTES);
-        }
-        skip((flags & FLG_CONTENT_CHECKSUM) == 0 ? 0 : Integer.BYTES);
+        return true;
     }
 
-    private void block(int sizeField, int blockMax, ByteSink target) throws IOException {
+    private void block(int sizeField, ByteSink target) throws IOException {
         int size = sizeField & ~STORED;
         if (size > blockMax) {
             throw new IOException("a block has " + size + " bytes, but the frame allows at most " + blockMax);
         }
         require(size);
         if ((sizeField & STORED) != 0) {
-            target.write(source, position, size);
+            target.skip(size);
+            source.get(position, target.array(), target.size() - size, size);
         } else {
             int most = (int) Math.min(blockMax, (long) size * RATIO_MAX + RATIO_SLACK_BYTES);
             int allowed = Math.min(most, target.room());
             target.reserve(allowed);
             try {
-                target.skip(DECOMPRESSOR.decompress(source, position, size, target.array(), target.size(), allowed));
+                ByteBuffer output = ByteBuffer.wrap(target.array());
+                target.skip(DECOMPRESSOR.decompress(source, position, size, output, target.size(), allowed));
             } catch (LZ4Exception e) {
                 target.reserve(most); // throws when the limit, not the input, was the reason
                 throw e;
@@ -150,10 +177,7 @@ final class Lz4Frame {
 
     private int readInt() throws IOException {
         require(Integer.BYTES);
-        int value = source[position] & 0xff
-                | (source[position + 1] & 0xff) << 8
-                | (source[position + 2] & 0xff) << 16
-                | (source[position + 3] & 0xff) << 24;
+        int value = Integer.reverseBytes(source.getInt(position));
         position += Integer.BYTES;
         return value;
     }

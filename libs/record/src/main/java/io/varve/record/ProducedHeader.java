@@ -32,7 +32,17 @@ public final class ProducedHeader {
      * @throws InvalidBatchException if the records had to be read and are malformed; the batch is then unchanged
      */
     public static void normalize(ByteBuffer b, int at, long nowMillis, boolean verifyUnlessCurrent) {
-        long max = maxTimestamp(b, at, nowMillis, verifyUnlessCurrent);
+        boolean isTrusted = trustsMax(b, at, nowMillis, verifyUnlessCurrent);
+        rewrite(b, at, isTrusted ? BatchHeader.maxTimestamp(b, at) : readMax(b, at, nowMillis));
+    }
+
+    /** Normalizes a batch without reading its records, whose newest timestamp {@link RecordCheck#check} has returned. */
+    public static void normalize(ByteBuffer b, int at, long nowMillis, boolean verifyUnlessCurrent, long newest) {
+        long computed = newest == BatchTimes.NO_TIMESTAMP ? nowMillis : newest;
+        rewrite(b, at, trustsMax(b, at, nowMillis, verifyUnlessCurrent) ? BatchHeader.maxTimestamp(b, at) : computed);
+    }
+
+    private static void rewrite(ByteBuffer b, int at, long max) {
         short attributes =
                 (short) (BatchHeader.attributes(b, at) & (BatchHeader.CODEC_MASK | BatchHeader.TRANSACTIONAL_BIT));
         boolean changed = max != BatchHeader.maxTimestamp(b, at) || attributes != BatchHeader.attributes(b, at);
@@ -56,14 +66,17 @@ public final class ProducedHeader {
                         || BatchHeader.baseSequence(b, at) != BatchHeader.NO_SEQUENCE);
     }
 
-    private static long maxTimestamp(ByteBuffer b, int at, long nowMillis, boolean verifyUnlessCurrent) {
+    private static boolean isPlausible(ByteBuffer b, int at) {
+        return BatchHeader.timestampType(b, at) == TimestampType.CREATE_TIME && BatchTimes.hasPlausibleMax(b, at);
+    }
+
+    private static boolean trustsMax(ByteBuffer b, int at, long nowMillis, boolean verifyUnlessCurrent) {
         long stated = BatchHeader.maxTimestamp(b, at);
-        boolean plausible =
-                BatchHeader.timestampType(b, at) == TimestampType.CREATE_TIME && BatchTimes.hasPlausibleMax(b, at);
         boolean single = BatchHeader.recordCount(b, at) == 1 && stated == BatchHeader.baseTimestamp(b, at);
-        if (plausible && (!verifyUnlessCurrent || single || Math.abs(stated - nowMillis) <= CURRENT_MILLIS)) {
-            return stated;
-        }
+        return isPlausible(b, at) && (!verifyUnlessCurrent || single || Math.abs(stated - nowMillis) <= CURRENT_MILLIS);
+    }
+
+    private static long readMax(ByteBuffer b, int at, long nowMillis) {
         try {
             long limit =
                     Math.min(BatchTimes.DECOMPRESSED_BYTES_MAX, COMPRESSION_RATIO_MAX * BatchHeader.sizeInBytes(b, at));
@@ -76,6 +89,8 @@ public final class ProducedHeader {
         } catch (CodecMissingException e) {
             // The batch is valid, and the node reports a missing codec when it starts.
         }
-        return plausible ? stated : Math.max(nowMillis, BatchHeader.baseTimestamp(b, at));
+        return isPlausible(b, at)
+                ? BatchHeader.maxTimestamp(b, at)
+                : Math.max(nowMillis, BatchHeader.baseTimestamp(b, at));
     }
 }

@@ -17,20 +17,25 @@ public final class Recompression {
      * @throws CodecMissingException if this process cannot use one of the codecs
      */
     public static ByteBuffer to(BatchCodec codec, ByteBuffer batch, int maxBatchBytes) {
-        ByteBuffer records = Compression.decompress(
-                Objects.requireNonNull(BatchHeader.codec(batch, 0)),
-                batch,
-                BatchHeader.SIZE_BYTES,
-                BatchHeader.sizeInBytes(batch, 0) - BatchHeader.SIZE_BYTES,
-                Math.max(maxBatchBytes, BatchTimes.DECOMPRESSED_BYTES_MAX));
+        BatchCodec sent = Objects.requireNonNull(BatchHeader.codec(batch, 0));
+        int length = BatchHeader.sizeInBytes(batch, 0) - BatchHeader.SIZE_BYTES;
+        int limit = Math.max(maxBatchBytes, BatchTimes.DECOMPRESSED_BYTES_MAX);
+        ByteBuffer records = sent == BatchCodec.NONE && batch.hasArray()
+                ? batch.slice(BatchHeader.SIZE_BYTES, length)
+                : Compression.decompress(sent, batch, BatchHeader.SIZE_BYTES, length, limit);
         ByteSink sink = new ByteSink(BatchHeader.SIZE_BYTES + records.limit() / 2, Integer.MAX_VALUE);
         sink.skip(BatchHeader.SIZE_BYTES);
-        Compression.compress(codec, records.array(), 0, records.limit(), sink);
+        Compression.compress(codec, records.array(), records.arrayOffset(), records.limit(), sink);
         if (sink.size() > maxBatchBytes) {
             throw new InvalidBatchException(
                     BatchCheck.Kind.TOO_LARGE,
                     "the recompressed batch would have " + sink.size() + " bytes, but the limit is " + maxBatchBytes);
         }
+        return withHeader(sink, batch, codec);
+    }
+
+    /** Completes a batch whose records follow the space for a header in the sink. */
+    static ByteBuffer withHeader(ByteSink sink, ByteBuffer batch, BatchCodec codec) {
         ByteBuffer result = ByteBuffer.wrap(sink.array(), 0, sink.size()).put(0, batch, 0, BatchHeader.SIZE_BYTES);
         result.putInt(BatchHeader.LENGTH_AT, sink.size() - BatchHeader.PREFIX_BYTES);
         result.putShort(BatchHeader.ATTRIBUTES_AT, (short)

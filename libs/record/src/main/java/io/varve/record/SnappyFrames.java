@@ -2,14 +2,14 @@
 package io.varve.record;
 
 import java.io.IOException;
-import java.util.Arrays;
+import java.nio.ByteBuffer;
 import org.xerial.snappy.Snappy;
 
 /**
  * Snappy as Java clients frame it: a 16-byte header, then blocks of [compressed length int32][raw snappy]. Other clients send one raw block without a
- * header, which is read too. <i>Thread-safe.</i>
+ * header, which is read too. <i>Confined to one thread.</i>
  */
-final class SnappyFrames {
+final class SnappyFrames implements BlockDecoder {
     private static final byte[] MAGIC = {(byte) 0x82, 'S', 'N', 'A', 'P', 'P', 'Y', 0};
     private static final int VERSION = 1;
     private static final int OLDEST_READER_VERSION = 1;
@@ -18,7 +18,20 @@ final class SnappyFrames {
     /** The best a snappy block can do is 64 bytes for 3; a block that declares more is damaged. */
     private static final int RATIO_MAX = 32;
 
-    private SnappyFrames() {}
+    private static final long MAGIC_BITS = ByteBuffer.wrap(MAGIC).getLong();
+    private static final ArraySource INPUT = new ThreadArray();
+
+    private final ByteBuffer source;
+    private final boolean isFramed;
+
+    SnappyFrames(ByteBuffer source) {
+        this.source = source;
+        int at = source.position();
+        this.isFramed = source.remaining() >= HEADER_BYTES && source.getLong(at) == MAGIC_BITS;
+        if (isFramed) {
+            source.position(at + HEADER_BYTES);
+        }
+    }
 
     static void compress(byte[] source, int at, int length, ByteSink target) {
         target.write(MAGIC, 0, MAGIC.length);
@@ -37,28 +50,29 @@ final class SnappyFrames {
         }
     }
 
-    static void decompress(byte[] source, int at, int length, ByteSink target) throws IOException {
-        int end = at + length;
-        if (length < HEADER_BYTES || !Arrays.equals(source, at, at + MAGIC.length, MAGIC, 0, MAGIC.length)) {
-            block(source, at, length, target);
-            return;
+    @Override
+    public boolean next(ByteSink target) throws IOException {
+        if (!source.hasRemaining()) {
+            return false;
         }
-        int position = at + HEADER_BYTES;
-        while (position < end) {
-            if (end - position < Integer.BYTES) {
-                throw new IOException("only " + (end - position) + " bytes remain where a block length is expected");
-            }
-            int size = (source[position] & 0xff) << 24
-                    | (source[position + 1] & 0xff) << 16
-                    | (source[position + 2] & 0xff) << 8
-                    | (source[position + 3] & 0xff);
-            position += Integer.BYTES;
-            if (size < 0 || size > end - position) {
-                throw new IOException("a block declares " + size + " bytes, but only " + (end - position) + " remain");
-            }
-            block(source, position, size, target);
-            position += size;
+        if (isFramed && source.remaining() < Integer.BYTES) {
+            throw new IOException("only " + source.remaining() + " bytes remain where a block length is expected");
         }
+        int size = isFramed ? source.getInt() : source.remaining();
+        if (size < 0 || size > source.remaining()) {
+            throw new IOException("a block declares " + size + " bytes, but only " + source.remaining() + " remain");
+        }
+        int at = source.position();
+        source.position(at + size);
+        if (source.hasArray()) {
+            block(source.array(), source.arrayOffset() + at, size, target);
+        } else {
+            byte[] input = INPUT.take(size);
+            source.get(at, input, 0, size);
+            block(input, 0, size, target);
+            INPUT.recycle(input);
+        }
+        return true;
     }
 
     private static void block(byte[] source, int at, int size, ByteSink target) throws IOException {

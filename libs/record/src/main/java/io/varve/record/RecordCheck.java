@@ -1,0 +1,215 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.record;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+import org.xerial.snappy.SnappyError;
+
+/**
+ * Checks that consumers can read the records of a produced batch, whose format {@link RecordCursor} describes. It holds one decompressed block
+ * at a time, and allocates nothing per record. Its methods take a batch at index 0 that has passed {@link BatchCheck#checkProduced}, and do not
+ * change it. <i>Thread-safe.</i>
+ */
+public final class RecordCheck {
+    private static final ArraySource OUTPUT = new ThreadArray();
+    private static final int NULL_LENGTH = -1;
+
+    private record Blocks(BlockDecoder decoder, ByteSink sink, long expandedBytesMax) {}
+
+    private final ByteBuffer batch;
+    private final int count;
+    private final @Nullable Blocks blocks;
+
+    private ByteBuffer block;
+    private int position;
+    private int blockEnd;
+    private long bytesBeforeBlock;
+    private int index;
+    private long recordEnd;
+
+    /** @param blocks null if the batch is not compressed */
+    private RecordCheck(ByteBuffer batch, @Nullable Blocks blocks) {
+        this.batch = batch;
+        this.count = BatchHeader.recordCount(batch, 0);
+        this.blocks = blocks;
+        this.block = batch;
+        if (blocks == null) {
+            position = BatchHeader.SIZE_BYTES;
+            blockEnd = BatchHeader.sizeInBytes(batch, 0);
+        }
+    }
+
+    /**
+     * Checks the compression, every length, the offset deltas and the number of records.
+     *
+     * @param requiresKeys whether a record without a key is refused, as in a compacted topic
+     * @param memoryBytes limits the decompressed bytes that are held at a time: a block of lz4 or snappy, or the used window of zstd
+     * @param expandedBytesMax limits the decompressed bytes in total, and so the time of the check
+     * @return the newest timestamp of the records, or {@link BatchTimes#NO_TIMESTAMP}
+     * @throws InvalidBatchException if the records are malformed, or TOO_LARGE if they exceed a limit
+     * @throws CodecMissingException if this process cannot use the codec
+     */
+    public static long check(ByteBuffer batch, boolean requiresKeys, int memoryBytes, long expandedBytesMax) {
+        BatchCodec codec = Objects.requireNonNull(BatchHeader.codec(batch, 0));
+        try {
+            if (codec == BatchCodec.NONE) {
+                return new RecordCheck(batch, null).records(requiresKeys);
+            }
+            ByteSink sink = new ByteSink(OUTPUT.take(ByteSink.BLOCK_BYTES), memoryBytes);
+            try (BlockDecoder decoder = open(codec, batch, memoryBytes)) {
+                return new RecordCheck(batch, new Blocks(decoder, sink, expandedBytesMax)).records(requiresKeys);
+            } finally {
+                OUTPUT.recycle(sink.array());
+            }
+        } catch (IOException | RuntimeException | LinkageError | SnappyError e) {
+            throw Compression.failure(codec, e);
+        }
+    }
+
+    /**
+     * Returns the batch without compression, for a caller that needs all records at once. This checks the compression and throws as
+     * {@link #check} does, so checking the result is equivalent to checking the original.
+     */
+    public static ByteBuffer uncompressed(ByteBuffer batch, int maxBytes) {
+        BatchCodec codec = Objects.requireNonNull(BatchHeader.codec(batch, 0));
+        if (codec == BatchCodec.NONE) {
+            return batch;
+        }
+        ByteSink sink = new ByteSink(Compression.EXPECTED_RATIO * BatchHeader.sizeInBytes(batch, 0), maxBytes);
+        sink.skip(BatchHeader.SIZE_BYTES);
+        try (BlockDecoder decoder = open(codec, batch, maxBytes)) {
+            decoder.readAll(sink);
+        } catch (IOException | RuntimeException | LinkageError | SnappyError e) {
+            throw Compression.failure(codec, e);
+        }
+        return Recompression.withHeader(sink, batch, BatchCodec.NONE);
+    }
+
+    private static BlockDecoder open(BatchCodec codec, ByteBuffer batch, int memoryBytes) throws IOException {
+        int length = BatchHeader.sizeInBytes(batch, 0) - BatchHeader.SIZE_BYTES;
+        return Compression.open(codec, batch.slice(BatchHeader.SIZE_BYTES, length), memoryBytes, true);
+    }
+
+    private long records(boolean requiresKeys) throws IOException {
+        long baseTimestamp = BatchHeader.baseTimestamp(batch, 0);
+        long newest = BatchTimes.NO_TIMESTAMP;
+        for (index = 0; index < count; index++) {
+            newest = Math.max(newest, baseTimestamp + nextRecord(requiresKeys));
+        }
+        if (position < blockEnd || nextBlock()) {
+            throw new InvalidBatchException(
+                    BatchCheck.Kind.BAD_RECORD,
+                    "the batch has extra bytes after the last of its " + count + " records");
+        }
+        return newest;
+    }
+
+    /** Returns the record's timestamp delta. */
+    private long nextRecord(boolean requiresKeys) throws IOException {
+        int length = varint();
+        recordEnd = bytesBeforeBlock + position + length;
+        skip("its attributes", 1, 1);
+        long timestampDelta = Varints.unzigzag(unsigned(Varints.LONG_BYTES_MAX));
+        int offsetDelta = varint();
+        if (offsetDelta != index) {
+            throw bad("has the offset delta " + offsetDelta + " instead of " + index);
+        }
+        int keyLength = varint();
+        if (requiresKeys && keyLength == NULL_LENGTH) {
+            throw bad("has no key, which the compacted topic requires");
+        }
+        skip("its key", keyLength, NULL_LENGTH);
+        skip("its value", varint(), NULL_LENGTH);
+        int headers = varint();
+        if (headers < 0) {
+            throw bad("declares " + headers + " headers");
+        }
+        for (int i = 0; i < headers; i++) {
+            skip("a header's key", varint(), 0);
+            skip("a header's value", varint(), NULL_LENGTH);
+        }
+        if (remaining() != 0) {
+            throw bad("declares " + length + " bytes, but its fields have " + (length - remaining()));
+        }
+        return timestampDelta;
+    }
+
+    private long remaining() {
+        return recordEnd - bytesBeforeBlock - position;
+    }
+
+    private void skip(String field, int length, int lengthMin) throws IOException {
+        if (length < lengthMin || length > remaining()) {
+            throw bad("needs " + length + " bytes for " + field + ", but has " + remaining() + " left");
+        }
+        int left = Math.max(0, length);
+        while (left > blockEnd - position) {
+            left -= blockEnd - position;
+            requireBlock();
+        }
+        position += left;
+    }
+
+    private int varint() throws IOException {
+        long raw = unsigned(Varints.INT_BYTES_MAX);
+        if (raw >>> Integer.SIZE != 0) {
+            throw bad("has a varint of more than 32 bits");
+        }
+        return (int) Varints.unzigzag(raw);
+    }
+
+    private long unsigned(int maxBytes) throws IOException {
+        byte next = nextByte();
+        long raw = next & 0x7f;
+        for (int i = 1; next < 0; i++) {
+            if (i == maxBytes) {
+                throw bad("has a varint of more than " + maxBytes + " bytes");
+            }
+            next = nextByte();
+            raw |= (next & 0x7fL) << (7 * i);
+        }
+        return raw;
+    }
+
+    private byte nextByte() throws IOException {
+        if (position == blockEnd) {
+            requireBlock();
+        }
+        return block.get(position++);
+    }
+
+    private void requireBlock() throws IOException {
+        if (!nextBlock()) {
+            throw bad("is missing or truncated");
+        }
+    }
+
+    /** Moves to the next block that is not empty, or returns false at the end of the input. */
+    private boolean nextBlock() throws IOException {
+        if (blocks == null) {
+            return false;
+        }
+        ByteSink sink = blocks.sink();
+        sink.clear();
+        while (sink.size() == 0) {
+            if (!blocks.decoder().next(sink)) {
+                return false;
+            }
+        }
+        bytesBeforeBlock += blockEnd;
+        block = ByteBuffer.wrap(sink.array());
+        position = 0;
+        blockEnd = sink.size();
+        if (bytesBeforeBlock + blockEnd > blocks.expandedBytesMax()) {
+            throw ByteSink.tooLarge(blocks.expandedBytesMax());
+        }
+        return true;
+    }
+
+    private InvalidBatchException bad(String problem) {
+        return new InvalidBatchException(
+                BatchCheck.Kind.BAD_RECORD, "record " + (index + 1) + " of " + count + " " + problem);
+    }
+}
