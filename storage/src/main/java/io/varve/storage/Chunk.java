@@ -36,9 +36,9 @@ public final class Chunk {
     private final int sizeBytes;
     private final int lastOffsetDelta;
     private final int recordCount;
-    private final long producerId;
-    private final short producerEpoch;
-    private final int baseSequence;
+    private long producerId;
+    private short producerEpoch;
+    private int baseSequence;
     private final boolean transactional;
     private long baseOffset;
     private int leaderEpoch;
@@ -53,14 +53,19 @@ public final class Chunk {
         sizeBytes = buffer.readableBytes();
         lastOffsetDelta = BatchHeader.lastOffsetDelta(bytes, 0);
         recordCount = BatchHeader.recordCount(bytes, 0);
-        producerId = BatchHeader.producerId(bytes, 0);
-        producerEpoch = BatchHeader.producerEpoch(bytes, 0);
-        baseSequence = BatchHeader.baseSequence(bytes, 0);
         transactional = BatchHeader.isTransactional(bytes, 0);
         baseOffset = BatchHeader.baseOffset(bytes, 0);
         leaderEpoch = BatchHeader.partitionLeaderEpoch(bytes, 0);
-        maxTimestamp = BatchHeader.maxTimestamp(bytes, 0);
+        reloadHeader();
         countOpen(1);
+    }
+
+    /** Reads the fields that {@code ProducedHeader} may have rewritten. Only the chunk's sole owner may call this, before the append. */
+    public void reloadHeader() {
+        producerId = BatchHeader.producerId(bytes, 0);
+        producerEpoch = BatchHeader.producerEpoch(bytes, 0);
+        baseSequence = BatchHeader.baseSequence(bytes, 0);
+        maxTimestamp = BatchHeader.maxTimestamp(bytes, 0);
     }
 
     private void countOpen(long change) {

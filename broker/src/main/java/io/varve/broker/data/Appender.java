@@ -163,6 +163,10 @@ public final class Appender implements AutoCloseable {
             charge(bytes.readableBytes(), reservedBytes > 0);
             pending.sizeBytes = bytes.readableBytes();
             pending.partition = partition(image, batch.partition());
+            // The node itself encodes the batches of unary calls and dead letters.
+            boolean isEncodedByClient = path != null && path != RefusedBatches.Path.GRPC_UNARY;
+            pending.validation = isEncodedByClient ? topic.validation() : RecordValidation.NONE;
+            pending.verifiesMaxTimestamp = options.verifiesMaxTimestamp();
             coordinatorCheck = check(pending.partition, batch, options, pending);
         } catch (RuntimeException e) {
             bytes.release();
@@ -238,7 +242,7 @@ public final class Appender implements AutoCloseable {
         return plane.lookup.partition(topic, partition);
     }
 
-    /** Also normalizes the batch's header in place. Returns null unless the batch is transactional. */
+    /** Also normalizes the batch's header in place, unless the check of its records will. Returns null unless the batch is transactional. */
     private @Nullable CoordinatorCheck check(
             Partition partition, ProduceBatch batch, AppendOptions options, PendingAppend pending) {
         if (batch.acks() == Acks.ACKS_UNSPECIFIED || batch.acks() == Acks.UNRECOGNIZED) {
@@ -271,7 +275,9 @@ public final class Appender implements AutoCloseable {
             pending.expectedEndOffset = expectedEndOffset;
         }
         try {
-            ProducedHeader.normalize(bytes, 0, System.currentTimeMillis(), options.verifiesMaxTimestamp());
+            if (pending.validation == RecordValidation.NONE) {
+                ProducedHeader.normalize(bytes, 0, System.currentTimeMillis(), options.verifiesMaxTimestamp());
+            }
         } catch (InvalidBatchException e) {
             throw refused(
                     ErrorReason.ERROR_REASON_INVALID_RECORD,

@@ -12,7 +12,7 @@ import java.util.concurrent.TimeUnit;
  *
  * @param timers run short tasks that never block
  * @param calls encode and decode the records of unary calls
- * @param codecs recompress batches
+ * @param codecs check and recompress batches
  * @param allocator provides the buffers of batches
  */
 public record DataResources(

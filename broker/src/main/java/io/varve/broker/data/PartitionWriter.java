@@ -41,6 +41,12 @@ import org.jspecify.annotations.Nullable;
  * budget. <i>Thread-safe</i>; no method blocks.
  */
 public final class PartitionWriter {
+    /** A larger compressed batch is checked on a codec thread, because the handoff then costs little beside the check. */
+    private static final int INLINE_BATCH_BYTES = 128 << 10;
+
+    /** How long one source may decompress on its event loop without a pause. One request can carry thousands of small batches. */
+    private static final long INLINE_BURST_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+
     /** Decides what happens to a valid batch that cannot be converted to the topic's codec. */
     public enum Origin {
         /** The batch is refused. */
@@ -58,6 +64,9 @@ public final class PartitionWriter {
 
         /** The size of the batch, or of its conversion if that is larger. */
         int sizeBytes;
+
+        RecordValidation validation = RecordValidation.NONE;
+        boolean verifiesMaxTimestamp;
 
         private @Nullable PartitionWriter writer;
         private long startNanos;
@@ -81,7 +90,7 @@ public final class PartitionWriter {
     }
 
     private final AppendGate disk;
-    private final int maxBatchBytes;
+    private volatile int maxBatchBytes; // volatile: raised with the feature level
     private final ByteBufAllocator allocator;
     private final LongSupplier nanoTime;
     private final LongConsumer onAppended;
@@ -114,6 +123,11 @@ public final class PartitionWriter {
     /** Sets the registry for the topics that validate schema ids. Until then, their batches are refused retriably. */
     public void validateWith(SchemaIds ids) {
         schemaIds = ids;
+    }
+
+    /** Changes the node's limit, whose default depends on the feature level. */
+    public void limitBatches(int bytes) {
+        maxBatchBytes = bytes;
     }
 
     AppendGate disk() {
@@ -232,6 +246,9 @@ public final class PartitionWriter {
         private final Executor afterBarrier;
         private CompletableFuture<?> lastQueued = CompletableFuture.completedFuture(null);
 
+        /** Advances by twice the time of each inline decompression, so it gains on the clock while they take over half the thread. */
+        private long inlineUntilNanos = nanoTime.getAsLong();
+
         // Only the batch at the head of the queue uses these two.
         private @Nullable CompletableFuture<Void> barrier;
         private long barrierNanos;
@@ -260,9 +277,10 @@ public final class PartitionWriter {
             write.writer = PartitionWriter.this;
             write.startNanos = nanoTime.getAsLong();
             write.sizeBytes = append.chunk().sizeBytes();
-            boolean matches =
-                    codec == null || codec == BatchHeader.codec(append.chunk().nioBuffer(), 0);
-            if (matches && queuedForCodecs.get() == 0 && (check == null || passesAtOnce(check, partition, append))) {
+            ByteBuffer batch = append.chunk().nioBuffer();
+            boolean matches = codec == null || codec == BatchHeader.codec(batch, 0);
+            if (matches && queuedForCodecs.get() == 0 && passesAtOnce(check, partition, batch, write)) {
+                append.chunk().reloadHeader();
                 partition.append(append);
             } else { // A batch that needs no conversion waits too, so that it does not overtake an earlier one.
                 appendAfterCodecs(partition, append, matches ? null : codec, check, write);
@@ -273,18 +291,31 @@ public final class PartitionWriter {
             var unused = lastQueued.whenComplete((done, failure) -> action.run());
         }
 
-        /** An uncompressed batch is scanned on the calling thread, which has just read it for its checksum. */
-        private boolean passesAtOnce(SchemaIdCheck check, Partition partition, Append append) {
-            return BatchHeader.codec(append.chunk().nioBuffer(), 0) == BatchCodec.NONE
-                    && scan(check, partition, append) == null;
+        /** An uncompressed or small batch is checked on the calling thread, which has just read it for its checksum. */
+        private boolean passesAtOnce(
+                @Nullable SchemaIdCheck check, Partition partition, ByteBuffer batch, Write write) {
+            if (check == null && write.validation == RecordValidation.NONE) {
+                return true;
+            }
+            if (BatchHeader.codec(batch, 0) == BatchCodec.NONE) {
+                return write.validation.passesQuickly(batch, write.verifiesMaxTimestamp)
+                        && (check == null || scan(check, partition, batch) == null);
+            }
+            long aheadNanos = Math.max(0, inlineUntilNanos - write.startNanos);
+            if (check != null || write.sizeBytes > INLINE_BATCH_BYTES || aheadNanos > INLINE_BURST_NANOS) {
+                return false;
+            }
+            boolean passes = write.validation.passesQuickly(batch, write.verifiesMaxTimestamp);
+            inlineUntilNanos = write.startNanos + aheadNanos + 2 * (nanoTime.getAsLong() - write.startNanos);
+            return passes;
         }
 
-        private @Nullable Failure scan(SchemaIdCheck check, Partition partition, Append append) {
+        private @Nullable Failure scan(SchemaIdCheck check, Partition partition, ByteBuffer batch) {
             SchemaIds ids = schemaIds;
             return ids == null
                     ? check.unavailable(
                             new BrokerException(ErrorReason.ERROR_REASON_NOT_ENOUGH_REPLICAS, "the node is starting"))
-                    : check.scan(append.chunk().nioBuffer(), maxBatchBytes(partition.maxBatchBytes()), ids);
+                    : check.scan(batch, maxBatchBytes(partition.maxBatchBytes()), ids);
         }
 
         private void appendAfterCodecs(
@@ -296,15 +327,17 @@ public final class PartitionWriter {
             long timeoutNanos = append.deadlineNanos() - nanoTime.getAsLong(); // It restarts after the conversion.
             queuedForCodecs.incrementAndGet();
             // The steps are linked before the first can run, so that none of them runs on this thread by chance.
-            CompletableFuture<@Nullable Failure> validated = new CompletableFuture<>();
+            CompletableFuture<ByteBuffer> validated = new CompletableFuture<>();
             CompletableFuture<?> previous = lastQueued;
-            lastQueued = validated.thenAccept(failure -> {
+            lastQueued = validated.handle((batch, failure) -> {
                 try {
                     if (failure != null) {
                         append.chunk().release();
-                        throw new BrokerException(failure.error());
+                        throw new BrokerException(BrokerException.errorOf(failure));
                     }
-                    Chunk chunk = codec == null ? append.chunk() : convert(partition, append.chunk(), codec, write);
+                    Chunk chunk =
+                            codec == null ? append.chunk() : convert(partition, append.chunk(), batch, codec, write);
+                    chunk.reloadHeader();
                     partition.append(new Append(
                             chunk,
                             append.acks(),
@@ -319,9 +352,10 @@ public final class PartitionWriter {
                 } finally {
                     queuedForCodecs.decrementAndGet();
                 }
+                return true; // The queue must not retain the decompressed batch.
             });
             var unused = previous.whenCompleteAsync(
-                    (done, ignored) -> validate(check, write, append, true, validated), codecs);
+                    (done, ignored) -> validate(check, write, append, codec != null, true, validated), codecs);
         }
 
         /** An unknown id suspends the source's queue, but not the thread, for one barrier (R4). No decompressed records are kept meanwhile. */
@@ -329,13 +363,24 @@ public final class PartitionWriter {
                 @Nullable SchemaIdCheck check,
                 Write write,
                 Append append,
+                boolean converts,
                 boolean mayWait,
-                CompletableFuture<@Nullable Failure> result) {
+                CompletableFuture<ByteBuffer> result) {
             try {
-                Failure failure = check == null ? null : scan(check, Objects.requireNonNull(write.partition), append);
-                if (check == null || failure == null || !failure.isUnknownId() || !mayWait) {
-                    result.complete(failure);
+                Partition partition = Objects.requireNonNull(write.partition);
+                ByteBuffer batch = write.validation.check(
+                        append.chunk().nioBuffer(),
+                        write.verifiesMaxTimestamp,
+                        converts || check != null,
+                        maxBatchBytes(partition.maxBatchBytes()),
+                        partition.name());
+                Failure failure = check == null ? null : scan(check, partition, batch);
+                if (check == null || failure == null) {
+                    result.complete(batch);
                     return;
+                }
+                if (!failure.isUnknownId() || !mayWait) {
+                    throw new BrokerException(failure.error());
                 }
                 // A barrier serves every batch that arrived before it began, so a queue waits for a failing one only
                 // once.
@@ -346,22 +391,22 @@ public final class PartitionWriter {
                 var unused = barrier.whenCompleteAsync(
                         (done, cause) -> {
                             if (cause == null) {
-                                validate(check, write, append, false, result);
+                                validate(check, write, append, converts, false, result);
                             } else {
-                                result.complete(check.unavailable(cause));
+                                Error error = check.unavailable(cause).error();
+                                result.completeExceptionally(new BrokerException(error));
                             }
                         },
                         afterBarrier);
             } catch (RuntimeException | OutOfMemoryError e) {
-                result.complete(new Failure(BrokerException.errorOf(e), false));
+                result.completeExceptionally(e);
             }
         }
 
         /** Takes over the original chunk. */
-        private Chunk convert(Partition partition, Chunk original, BatchCodec codec, Write write) {
+        private Chunk convert(Partition partition, Chunk original, ByteBuffer validated, BatchCodec codec, Write write) {
             try {
-                ByteBuffer batch =
-                        Recompression.to(codec, original.nioBuffer(), maxBatchBytes(partition.maxBatchBytes()));
+                ByteBuffer batch = Recompression.to(codec, validated, maxBatchBytes(partition.maxBatchBytes()));
                 if (batch.remaining() > write.sizeBytes) {
                     write.onGrowth(batch.remaining() - write.sizeBytes);
                     write.sizeBytes = batch.remaining();

@@ -21,6 +21,7 @@ public final class TopicAccess {
     private final @Nullable Error error;
     private final @Nullable BatchCodec codec;
     private final @Nullable SchemaIdCheck schemaIdCheck;
+    private final RecordValidation validation;
     private final boolean isOwnedByRegistry;
 
     /** Exactly one of {@code image} and {@code error} is null. */
@@ -30,6 +31,7 @@ public final class TopicAccess {
         this.error = error;
         this.codec = image == null ? null : PartitionWriter.codec(image);
         this.schemaIdCheck = image == null ? null : SchemaIdCheck.of(image);
+        this.validation = image == null ? RecordValidation.NONE : RecordValidation.of(image);
         this.isOwnedByRegistry = image != null && SchemaTopic.isOwned(image);
     }
 
@@ -70,6 +72,10 @@ public final class TopicAccess {
     @Nullable
     SchemaIdCheck schemaIdCheck() {
         return schemaIdCheck;
+    }
+
+    RecordValidation validation() {
+        return validation;
     }
 
     boolean isOwnedByRegistry() {

@@ -8,9 +8,11 @@ import static org.awaitility.Awaitility.await;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import io.varve.broker.error.BrokerException;
+import io.varve.broker.fixture.MalformedBatches;
 import io.varve.broker.fixture.TestBatch;
 import io.varve.broker.fixture.TestDataPlane;
 import io.varve.broker.security.Caller;
+import io.varve.metadata.image.MetadataRecord.TopicRecord;
 import io.varve.proto.v1.Acks;
 import io.varve.proto.v1.Error;
 import io.varve.proto.v1.ErrorReason;
@@ -22,10 +24,13 @@ import io.varve.record.BatchCodec;
 import io.varve.record.BatchHeader;
 import io.varve.record.RecordHeader;
 import io.varve.replication.AppendResult;
+import io.varve.storage.Durability;
 import io.varve.transport.ProduceBatch;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -166,6 +171,87 @@ class AppenderTest {
                     .isEqualTo(ErrorReason.ERROR_REASON_INVALID_RECORD);
             assertThat(append(node, appender, batch(BatchCodec.GZIP, 0, 5_000)).join())
                     .isZero();
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"compression.type, lz4", "confluent.key.schema.validation, true"})
+    void shouldRefuseMalformedRecordsThatAreDecompressedForAnotherReason(String config, String value) {
+        try (TestDataPlane node = new TestDataPlane(path);
+                Appender appender = appender(node)) {
+            node.configure(config, value);
+
+            assertThat(MalformedBatches.all().values())
+                    .map(batch -> error(append(node, appender, batch)).getMessage())
+                    .allMatch(message -> message.contains("orders-0: the batch fails record.validation"));
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "none, compact, true, true",
+        "structure, compact, false, true",
+        "strict, delete, false, true",
+        "strict, compact, false, false"
+    })
+    void shouldCheckAsMuchAsTheTopicAsks(String level, String policy, boolean takesMalformed, boolean takesKeyless) {
+        try (TestDataPlane node = new TestDataPlane(path);
+                Appender appender = appender(node);
+                Appender deadLetters = node.plane.internalAppender()) {
+            var configs = new TreeMap<>(Map.of("record.validation", level, "cleanup.policy", policy));
+            node.image.plus(new TopicRecord(TestDataPlane.TOPIC, TestDataPlane.NAME, configs, Durability.FLUSHED));
+            byte[] malformed = MalformedBatches.all().values().iterator().next();
+
+            assertThat(List.of(
+                            append(node, appender, malformed),
+                            append(node, appender, TestBatch.of(1, 1)),
+                            append(node, appender, batch(BatchCodec.LZ4, 0, 1)),
+                            append(node, deadLetters, TestBatch.of(1, 1))))
+                    .map(result -> catchThrowable(result::join) == null)
+                    .containsExactly(takesMalformed, takesKeyless, true, true);
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1, 2000000", "5000, 500000"})
+    void shouldMoveLongDecompressionToTheCodecThreadsAndKeepTheOrder(int batchesMax, int valueBytes) {
+        try (TestDataPlane node = new TestDataPlane(path);
+                Appender appender = appender(node)) {
+            byte[] expanding = batch(BatchCodec.GZIP, 0, valueBytes);
+            BatchHeader.setProducer(ByteBuffer.wrap(expanding), 0, -1, (short) -1, -1);
+            node.codecs.pause();
+            int sent = 0;
+            AtomicInteger submitted = new AtomicInteger();
+            for (; sent < batchesMax && submitted.get() == sent; sent++) {
+                append(node, appender, expanding);
+                appender.afterSubmitted(submitted::incrementAndGet);
+            }
+            var last = append(node, appender, TestBatch.of(1, 1));
+            assertThat(submitted).hasValue(sent - 1);
+
+            node.codecs.resume();
+
+            assertThat(last.join()).isEqualTo(2L * sent);
+            assertThat(stored(node, 2L * sent - 2).position(BatchHeader.MAGIC_AT))
+                    .isEqualTo(ByteBuffer.wrap(expanding).position(BatchHeader.MAGIC_AT));
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"producer, 10", "producer, 1000000", "zstd, 10"})
+    void shouldTakeAMissingMaxTimestampFromTheCheckedRecords(String type, int valueBytes) {
+        try (TestDataPlane node = new TestDataPlane(path);
+                Appender appender = appender(node)) {
+            node.configure("compression.type", type);
+            byte[] sent = batch(BatchCodec.LZ4, 0, valueBytes);
+            ByteBuffer header = ByteBuffer.wrap(sent).putLong(BatchHeader.MAX_TIMESTAMP_AT, -1);
+            BatchHeader.setProducer(header, 0, -1, (short) 0, 0);
+
+            ByteBuffer stored = stored(node, append(node, appender, sent).join());
+
+            assertThat(BatchHeader.maxTimestamp(stored, 0)).isEqualTo(1_001);
+            assertThat(BatchHeader.baseSequence(stored, 0)).isEqualTo(-1);
+            assertThat(BatchHeader.crc(stored, 0)).isEqualTo(BatchHeader.computeCrc(stored, 0));
         }
     }
 

@@ -12,8 +12,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Loads the native code of all codecs when the node starts. A node stores and serves batches without looking inside; what lacks a codec is its compaction,
- * and the calls that take records one by one. So it starts, and says what is missing before anybody misses it. <i>Thread-safe.</i>
+ * Loads the native code of all codecs when the node starts. A node without a codec still stores and serves its batches, but cannot check,
+ * compact or decode their records. It therefore starts, and reports the missing codec. <i>Thread-safe.</i>
  */
 public record CodecCheck(NodeHealth health) implements Runnable {
 

@@ -10,6 +10,7 @@ import static io.varve.kafka.fixture.RecordRequests.produce;
 import static io.varve.kafka.fixture.RecordRequests.produced;
 import static io.varve.kafka.fixture.RecordRequests.sequenced;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.varve.client.NewTopic;
 import io.varve.it.process.RunningNode;
@@ -18,6 +19,7 @@ import io.varve.proto.Ports;
 import io.varve.record.BatchHeader;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.file.Files;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -35,6 +37,7 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.CompressionType;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.RecordBatch;
+import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.apache.kafka.common.requests.AbstractResponse;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
@@ -136,9 +139,26 @@ class KafkaRecordsIT {
     }
 
     @Test
-    void shouldApplyTimestampBoundsToTheComputedMaxTimestamp() throws IOException {
+    void shouldNameTheClientOfAMalformedBatchInTheLog() throws IOException {
+        ByteBuffer sent = batch(Compression.NONE, System.currentTimeMillis());
+        sent.put(BatchHeader.SIZE_BYTES, (byte) 2); // The record declares one byte.
+        BatchHeader.setProducer(sent, 0, -1, (short) -1, -1);
+
+        assertThat(ask(7, produce(topic, sent)).errorCounts()).containsOnlyKeys(Errors.INVALID_RECORD);
+        var log = NODE.files().workDirectory().resolve("node.log");
+        await().untilAsserted(() -> assertThat(Files.readString(log))
+                .containsPattern("refused a batch of client .*conversation.* fails record.validation"));
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2_000_000}) // A codec thread checks the larger batch.
+    void shouldApplyTimestampBoundsToTheComputedMaxTimestamp(int valueBytes) throws IOException {
         long now = System.currentTimeMillis();
-        ByteBuffer sent = batch(Compression.NONE, now, now + 48 * HOUR);
+        ByteBuffer sent = MemoryRecords.withRecords(
+                        Compression.lz4().build(),
+                        new SimpleRecord(now, new byte[valueBytes]),
+                        new SimpleRecord(now + 48 * HOUR, new byte[1]))
+                .buffer();
         sent.putLong(BatchHeader.MAX_TIMESTAMP_AT, -1);
         BatchHeader.setProducer(sent, 0, -1, (short) -1, 0);
 

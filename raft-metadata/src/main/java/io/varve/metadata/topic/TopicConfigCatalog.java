@@ -39,6 +39,7 @@ public final class TopicConfigCatalog {
     public static final String MIN_CLEANABLE_DIRTY_RATIO = "min.cleanable.dirty.ratio";
     public static final String MIN_COMPACTION_LAG_MS = "min.compaction.lag.ms";
     public static final String MIN_INSYNC_REPLICAS = "min.insync.replicas";
+    public static final String RECORD_VALIDATION = "record.validation";
     public static final String RETENTION_BYTES = "retention.bytes";
     public static final String RETENTION_MS = "retention.ms";
     public static final String SCHEMA_REGISTRY = "schema.registry";
@@ -113,6 +114,17 @@ public final class TopicConfigCatalog {
                                 + " Retention, compaction and requests to delete records still apply. Kafka has no such config."));
         add(levels, FeatureRange.TIERING, TieringConfigs.KEYS.toArray(TopicConfigKey[]::new));
         add(levels, FeatureRange.SCHEMAS, SchemaConfigs.KEYS.toArray(TopicConfigKey[]::new));
+        add(
+                levels,
+                FeatureRange.RECORD_CHECKS,
+                words(
+                        RECORD_VALIDATION,
+                        List.of("structure", "strict", "none"),
+                        "How the leader checks the records in a producer's batch. With 'structure', a batch that"
+                                + " consumers could not decompress or parse is refused with INVALID_RECORD. With 'strict', a"
+                                + " compacted topic also refuses records without a key, as Kafka does. With 'none', only the"
+                                + " batch's header and checksum are checked, which saves CPU time but lets a faulty producer"
+                                + " block consumers. Kafka has no such config."));
         return Collections.unmodifiableNavigableMap(levels);
     }
 
@@ -139,7 +151,8 @@ public final class TopicConfigCatalog {
                         MAX_MESSAGE_BYTES_LIMIT,
                         1024 * 1024,
                         "The maximum size of a record batch, after compression. A larger batch is refused with"
-                                + " MESSAGE_TOO_LARGE. The value cannot exceed the node setting max.batch.bytes."),
+                                + " MESSAGE_TOO_LARGE. The value cannot exceed the smallest max.batch.bytes among the"
+                                + " nodes, whose default follows their memory."),
                 number(
                         MESSAGE_TIMESTAMP_AFTER_MAX_MS,
                         0,
@@ -377,6 +390,7 @@ public final class TopicConfigCatalog {
                     MESSAGE_TIMESTAMP_AFTER_MAX_MS,
                     MESSAGE_TIMESTAMP_BEFORE_MAX_MS,
                     MESSAGE_TIMESTAMP_TYPE,
+                    RECORD_VALIDATION,
                     SchemaConfigs.KEY_VALIDATION,
                     SchemaConfigs.VALUE_VALIDATION,
                     SEGMENT_BYTES -> "with the next batch";

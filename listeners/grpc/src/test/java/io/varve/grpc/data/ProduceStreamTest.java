@@ -8,6 +8,7 @@ import io.grpc.ClientCall;
 import io.grpc.Status;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
+import io.varve.broker.fixture.MalformedBatches;
 import io.varve.broker.fixture.TestBatch;
 import io.varve.broker.fixture.TestDataPlane;
 import io.varve.proto.v1.Acks;
@@ -98,6 +99,20 @@ class ProduceStreamTest extends DataServerFixture {
         server.node.diskFull = null;
         producer.send(0, Acks.ACKS_ALL, good);
         assertThat(producer.result().getBaseOffset()).isZero();
+    }
+
+    @Test
+    void shouldRefuseMalformedRecordsWithEveryCodec() {
+        start();
+        Producer producer = new Producer(server);
+        for (byte[] batch : MalformedBatches.all().values()) {
+            producer.send(0, Acks.ACKS_ALL, batch);
+            producer.expect(ErrorReason.ERROR_REASON_INVALID_RECORD);
+        }
+
+        producer.send(0, Acks.ACKS_ALL, TestBatch.of(1, 10));
+        assertThat(producer.result().getBaseOffset()).isZero();
+        assertThat(server.node.refused).containsOnly("GRPC_STREAM INVALID_RECORD");
     }
 
     @Test

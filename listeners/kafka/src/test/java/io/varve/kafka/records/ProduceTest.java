@@ -11,6 +11,7 @@ import static io.varve.kafka.fixture.RecordRequests.sequenced;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.varve.broker.fixture.MalformedBatches;
 import io.varve.broker.fixture.TestBatch;
 import io.varve.broker.fixture.TestDataPlane;
 import io.varve.broker.fixture.TestSchemaIds;
@@ -19,6 +20,7 @@ import io.varve.kafka.fixture.TestConnection;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeoutException;
@@ -77,6 +79,34 @@ class ProduceTest extends DataListenerFixture {
                 .as("0 would be a valid offset")
                 .isEqualTo(-1);
         assertThat(node.refused).singleElement().asString().startsWith("KAFKA ");
+    }
+
+    @Test
+    void shouldRefuseMalformedRecordsWithEveryCodec() throws IOException {
+        start();
+        var malformed = MalformedBatches.all();
+        for (var batch : malformed.entrySet()) {
+            var response = client.ask(VERSION, produce(NAME, ByteBuffer.wrap(batch.getValue())));
+            assertThat(response.errorCounts()).as(batch.getKey()).containsOnlyKeys(Errors.INVALID_RECORD);
+        }
+
+        assertThat(produced(client.ask(VERSION, sized(1))).baseOffset()).isZero();
+        assertThat(node.refused).hasSize(malformed.size()).containsOnly("KAFKA INVALID_RECORD");
+    }
+
+    @Test
+    void shouldAcceptABatchThatExpandsAThousandfoldOnlyWithinTheLimit() throws IOException {
+        start();
+
+        assertThat(client.ask(VERSION, expandingTo(20)).errorCounts()).containsOnlyKeys(Errors.NONE);
+        assertThat(client.ask(VERSION, expandingTo(65)).errorCounts()).containsOnlyKeys(Errors.MESSAGE_TOO_LARGE);
+    }
+
+    private static ProduceRequestData expandingTo(int mebibytes) {
+        SimpleRecord[] records = new SimpleRecord[mebibytes];
+        Arrays.fill(records, new SimpleRecord(1, new byte[1 << 20]));
+        MemoryRecords batch = MemoryRecords.withRecords(Compression.zstd().build(), records);
+        return produce(NAME, batch.buffer());
     }
 
     @Test

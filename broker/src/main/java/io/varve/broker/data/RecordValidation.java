@@ -1,0 +1,85 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.broker.data;
+
+import io.varve.broker.error.BrokerException;
+import io.varve.broker.error.Refusals;
+import io.varve.metadata.image.TopicImage;
+import io.varve.metadata.topic.TopicConfigCatalog;
+import io.varve.proto.v1.ErrorReason;
+import io.varve.record.BatchCheck;
+import io.varve.record.BatchHeader;
+import io.varve.record.BatchTimes;
+import io.varve.record.CodecMissingException;
+import io.varve.record.InvalidBatchException;
+import io.varve.record.ProducedHeader;
+import io.varve.record.RecordCheck;
+import java.nio.ByteBuffer;
+
+/** Applies a topic's {@code record.validation} to a batch, and normalizes its header with the result of the same pass. <i>Immutable.</i> */
+enum RecordValidation {
+    /** The methods do nothing, so the caller must normalize the header. */
+    NONE,
+    STRUCTURE,
+    STRUCTURE_AND_KEYS;
+
+    /** The slowest codec expands this much in a few milliseconds. */
+    private static final int QUICK_BYTES = 1 << 20;
+
+    static RecordValidation of(TopicImage topic) {
+        return switch (TopicConfigCatalog.value(topic, TopicConfigCatalog.RECORD_VALIDATION)) {
+            case "none" -> NONE;
+            case "strict" -> TopicConfigCatalog.isCompacted(topic) ? STRUCTURE_AND_KEYS : STRUCTURE;
+            default -> STRUCTURE;
+        };
+    }
+
+    /** Checks a batch on an event loop. After false, {@link #check} must decide. */
+    boolean passesQuickly(ByteBuffer batch, boolean verifiesMax) {
+        if (this == NONE) {
+            return true;
+        }
+        try {
+            long newest = RecordCheck.check(batch, this == STRUCTURE_AND_KEYS, QUICK_BYTES, QUICK_BYTES);
+            ProducedHeader.normalize(batch, 0, System.currentTimeMillis(), verifiesMax, newest);
+            return true;
+        } catch (InvalidBatchException | CodecMissingException | OutOfMemoryError undecided) {
+            return false;
+        }
+    }
+
+    /**
+     * Checks a batch on a codec thread.
+     *
+     * @param keepsRecords whether the caller reads the records next
+     * @return the batch, or an uncompressed copy that saves the caller a second decompression
+     * @throws BrokerException if the batch is refused
+     */
+    ByteBuffer check(ByteBuffer batch, boolean verifiesMax, boolean keepsRecords, int maxBatchBytes, String partition) {
+        if (this == NONE) {
+            return batch;
+        }
+        long nowMillis = System.currentTimeMillis();
+        int memoryBytes = Math.max(maxBatchBytes, BatchTimes.DECOMPRESSED_BYTES_MAX);
+        long expandedBytesMax = BatchCheck.expandedBytesMax(BatchHeader.sizeInBytes(batch, 0));
+        try {
+            ByteBuffer read = keepsRecords ? RecordCheck.uncompressed(batch, memoryBytes) : batch;
+            long newest = RecordCheck.check(read, this == STRUCTURE_AND_KEYS, memoryBytes, expandedBytesMax);
+            ProducedHeader.normalize(batch, 0, nowMillis, verifiesMax, newest);
+            if (keepsRecords) {
+                ProducedHeader.normalize(read, 0, nowMillis, verifiesMax, newest);
+            }
+            return read;
+        } catch (CodecMissingException e) {
+            // The node has a health problem for this. Refusing would stop every producer that uses the codec.
+            ProducedHeader.normalize(batch, 0, nowMillis, verifiesMax);
+            return batch;
+        } catch (InvalidBatchException e) {
+            // Not CORRUPT_MESSAGE: the checksum was right, so a retry would not help.
+            boolean isTooLarge = e.kind() == BatchCheck.Kind.TOO_LARGE;
+            throw new BrokerException(Refusals.of(
+                    isTooLarge ? ErrorReason.ERROR_REASON_MESSAGE_TOO_LARGE : ErrorReason.ERROR_REASON_INVALID_RECORD,
+                    "partition " + partition + ": the batch fails record.validation: " + e.getMessage(),
+                    isTooLarge ? "send smaller batches" : "correct the producer, or upgrade its client library"));
+        }
+    }
+}
