@@ -22,10 +22,10 @@ public final class BatchFilter {
      * The batch without what {@code choice} does not keep; null if it keeps everything.
      *
      * @return a heap buffer from position 0 to limit
-     * @throws InvalidBatchException if its records cannot be read
+     * @throws InvalidBatchException if any of its records cannot be read; {@code choice} has then seen none
      */
     public static @Nullable ByteBuffer thin(ByteBuffer batch, int at, int maxDecompressedBytes, Choice choice) {
-        KeyCursor records = KeyCursor.of(batch, at, maxDecompressedBytes);
+        KeyCursor records = KeyCursor.of(batch, at, maxDecompressedBytes).checked();
         ByteBuffer memory = records.memory();
         byte[] kept = null;
         int size = BatchHeader.SIZE_BYTES;

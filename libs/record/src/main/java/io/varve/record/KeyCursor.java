@@ -78,6 +78,37 @@ public final class KeyCursor {
         return count;
     }
 
+    /**
+     * Checks every field of every record, so that the caller never acts on a part of a malformed batch. Must be called before {@link #next}.
+     *
+     * @return this cursor, still before its first record
+     * @throws InvalidBatchException if a {@link BatchReader} could not read all records
+     */
+    public KeyCursor checked() {
+        int from = nextAt;
+        while (next()) {
+            int recordEnd = nextAt;
+            nextAt = valueAt;
+            skipField(valueLength, recordEnd);
+            int headers = varint(recordEnd);
+            for (int i = 0; i < headers; i++) {
+                int nameLength = varint(recordEnd);
+                if (nameLength < 0) {
+                    throw bad("a record header has no key");
+                }
+                skipField(nameLength, recordEnd);
+                skipField(varint(recordEnd), recordEnd);
+            }
+            if (headers < 0 || nextAt != recordEnd) {
+                throw bad("the fields of the record at offset " + offset() + " do not add up to its length");
+            }
+        }
+        nextAt = from;
+        seen = 0;
+        offsetDelta = -1;
+        return this;
+    }
+
     /** Reads the next record; false after the last one. */
     public boolean next() {
         if (seen == count) {

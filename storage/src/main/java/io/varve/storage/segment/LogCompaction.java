@@ -179,7 +179,7 @@ final class LogCompaction implements CompactionPass {
             return true;
         }
         try {
-            KeyCursor records = KeyCursor.of(batch, at, MAX_DECOMPRESSED_BYTES);
+            KeyCursor records = KeyCursor.of(batch, at, MAX_DECOMPRESSED_BYTES).checked();
             while (records.next()) {
                 if (records.offset() < plan.dirtyFrom() || records.keyLength() == KeyCursor.NO_KEY) {
                     continue;
