@@ -38,6 +38,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Gives the dispatcher the partitions that this node leads. The listeners have already charged each publish to its client's quota and to the produce
@@ -50,6 +52,7 @@ public final class PartitionLogs implements DataLogs {
     /** The dispatcher decompresses no batch to more than this, so a larger message stays uncompressed. */
     private static final int CONVERTED_BYTES_MAX = 16 << 20;
 
+    private static final Logger LOG = LoggerFactory.getLogger(PartitionLogs.class);
     private static final int READ_BYTES = 256 << 10;
     private static final long APPEND_TIMEOUT_MILLIS = 30_000;
 
@@ -95,6 +98,17 @@ public final class PartitionLogs implements DataLogs {
                 partition.logEndOffset());
         // A replica that has just become a follower may have truncated its log.
         return partition.knowsEnd(leaderEpoch) ? positions : null;
+    }
+
+    @Override
+    public void skipped(DataPartition id, long firstOffset, long lastOffset, String why) {
+        LOG.warn(
+                "MQTT subscribers of {}-{} skipped offsets {} to {}, because their batch cannot be read: {}",
+                image.get().topic(id.topicId()).map(TopicImage::name).orElseGet(id.topicId()::toString),
+                id.partition(),
+                firstOffset,
+                lastOffset,
+                why);
     }
 
     @Override

@@ -10,11 +10,13 @@ import io.varve.mqttcoordinator.link.MqttLimits;
 import io.varve.mqttcoordinator.link.MqttObserver.Drop;
 import io.varve.mqttcoordinator.link.MqttStatus;
 import io.varve.proto.v1.MqttMessage;
+import io.varve.record.FaultyBatch;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** M11: retention, message expiry and the limits refuse or count what they leave out. All client ids and retained names belong to one shard. */
@@ -99,6 +101,21 @@ class DropsTest {
         assertThat(subscriber.payloads()).containsExactly("old", "excess", "new");
         assertThat(publisher.payloads()).containsExactly("new");
         assertThat(cluster.dropped).isEqualTo(Map.of(Drop.RETAINED_LIMIT, 1L));
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void shouldSkipAFaultyBatchAsAWholeAndCountItOnce(FaultyBatch fault) {
+        publish(message(NAME, "before", 1));
+        MemoryPartition partition = cluster.data.get(0);
+        var unused = partition.write(partition.epoch, fault.bytes());
+        publish(message(NAME, "after", 1).setRetain(true));
+        publisher.subscribe("#", 1);
+        cluster.run(1000);
+
+        assertThat(subscriber.payloads()).containsExactly("before", "after");
+        assertThat(publisher.payloads()).containsExactly("after");
+        assertThat(cluster.dropped).isEqualTo(Map.of(Drop.INVALID_RECORD, (long) FaultyBatch.OFFSETS));
     }
 
     @Test

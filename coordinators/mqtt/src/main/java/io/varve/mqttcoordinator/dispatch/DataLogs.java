@@ -53,6 +53,9 @@ public interface DataLogs {
             Parser parser,
             Consumer<@Nullable Page> done);
 
+    /** Tells the operator that no subscriber receives these offsets, because their batch cannot be read. */
+    default void skipped(DataPartition partition, long firstOffset, long lastOffset, String why) {}
+
     /** Turns batches into a page. */
     interface Parser {
         /** @param endOffset the offset after the batches, including those that were left out; it is above the offset that was asked for */

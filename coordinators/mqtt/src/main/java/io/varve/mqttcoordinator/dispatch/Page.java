@@ -70,7 +70,11 @@ public final class Page {
         }
     }
 
+    /** A batch that is skipped as a whole. */
+    record Unreadable(long firstOffset, long lastOffset, int records, String why) {}
+
     final long startOffset;
+    final List<Unreadable> unreadable = new ArrayList<>();
     final List<Item> items = new ArrayList<>();
     final Set<String> ids = new HashSet<>();
     long endOffset;
@@ -132,14 +136,19 @@ public final class Page {
                     return;
                 }
             } catch (InvalidBatchException e) {
-                invalid += BatchHeader.recordCount(batches, at);
+                unreadable.add(new Unreadable(
+                        BatchHeader.baseOffset(batches, at),
+                        BatchHeader.lastOffset(batches, at),
+                        BatchHeader.recordCount(batches, at),
+                        String.valueOf(e.getMessage())));
+                bytes += 2 * OBJECT_BYTES;
             }
         }
     }
 
     /** Returns false if the page is full. */
     private boolean parseBatch(ByteBuffer batches, int at, Consumer<KeyCursor> each) {
-        KeyCursor record = KeyCursor.of(batches, at, DECOMPRESSED_BYTES_MAX);
+        KeyCursor record = KeyCursor.of(batches, at, DECOMPRESSED_BYTES_MAX).checked();
         bytes += OBJECT_BYTES
                 + (BatchHeader.codec(batches, at) == BatchCodec.NONE
                         ? 0

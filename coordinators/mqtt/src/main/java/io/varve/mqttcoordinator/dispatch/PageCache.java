@@ -19,6 +19,8 @@ import org.jspecify.annotations.Nullable;
 
 /** Loads pages on demand, so that all shards and scans at one position share one read and one parse. <i>Confined to the loop.</i> */
 final class PageCache {
+    private static final int REPORTED_BATCHES_MAX = 4096;
+
     private record Key(DataPartition partition, long offset) {}
 
     private final Cores cores;
@@ -28,6 +30,7 @@ final class PageCache {
     private final Map<Key, Set<Consumer<@Nullable Page>>> loads = new HashMap<>();
     private final Map<Key, Runnable> cancellations = new LinkedHashMap<>();
     private final Map<DataPartition, Long> countedEndOffsets = new HashMap<>();
+    private final Set<Key> reportedBatches = new LinkedHashSet<>();
     private long bytes;
 
     PageCache(Cores cores, DataLogs logs) {
@@ -80,7 +83,19 @@ final class PageCache {
         }
     }
 
+    /** M11: pages overlap and are loaded in any order, so the latest reports are remembered by batch. */
+    private void report(DataPartition partition, Page.Unreadable batch) {
+        if (reportedBatches.add(new Key(partition, batch.firstOffset()))) {
+            cores.observer().dropped(MqttObserver.Drop.INVALID_RECORD, batch.records());
+            logs.skipped(partition, batch.firstOffset(), batch.lastOffset(), batch.why());
+            if (reportedBatches.size() > REPORTED_BATCHES_MAX) {
+                reportedBatches.remove(reportedBatches.iterator().next());
+            }
+        }
+    }
+
     private void keep(Key key, Page page) {
+        page.unreadable.forEach(batch -> report(key.partition(), batch));
         if (page.invalid > 0 && page.startOffset >= countedEndOffsets.getOrDefault(key.partition(), 0L)) {
             countedEndOffsets.put(key.partition(), page.endOffset);
             cores.observer().dropped(MqttObserver.Drop.INVALID_RECORD, page.invalid);

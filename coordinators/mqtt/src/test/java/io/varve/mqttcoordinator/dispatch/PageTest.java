@@ -10,6 +10,7 @@ import io.varve.proto.coordinator.v1.LogPosition;
 import io.varve.proto.coordinator.v1.LoggedMessage;
 import io.varve.record.BatchBuilder;
 import io.varve.record.BatchCodec;
+import io.varve.record.FaultyBatch;
 import io.varve.record.RecordHeader;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -18,6 +19,8 @@ import java.util.List;
 import java.util.UUID;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 class PageTest {
     private static final List<Route> ROUTES = List.of(new Route("#", new UUID(0, 1), true, true, List.of()));
@@ -50,6 +53,20 @@ class PageTest {
         }
 
         assertThat(offsets).isEqualTo(LongStream.range(0, 40_000).boxed().toList());
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void shouldNameTheOffsetsOfAFaultyBatch(FaultyBatch fault) {
+        append(1, "a", 1, List.of());
+        log.put(fault.bytes().putLong(0, endOffset));
+        endOffset += FaultyBatch.OFFSETS;
+        append(1, "a", 1, List.of());
+
+        Page page = parse(0);
+
+        assertThat(page.items).map(item -> item.offset).containsExactly(0L, 4L);
+        assertThat(page.unreadable).map(batch -> batch.firstOffset() + " to " + batch.lastOffset()).containsExactly("1 to 3");
     }
 
     @Test
