@@ -62,7 +62,6 @@ final class RecordRead implements ReadHandle.Listener {
     private @Nullable ReadResponse empty;
     private boolean isTimeUp;
     private long skippedBytes;
-    private long batchEnd; // of the batch that is being decoded
 
     private RecordRead(ReadSession session, ReadRequest request) {
         this.session = session;
@@ -156,13 +155,6 @@ final class RecordRead implements ReadHandle.Listener {
                 if (!response.isDone()) {
                     decode(delivery);
                 }
-            } catch (InvalidBatchException e) { // The producer's records are malformed, although the CRC is right.
-                response.completeExceptionally(new BrokerException(Refusals.of(
-                        ErrorReason.ERROR_REASON_CORRUPT_MESSAGE,
-                        "partition " + partition + ": a batch at or after offset " + offset + " is corrupt: "
-                                + e.getMessage(),
-                        "",
-                        Map.of(ReadSession.BATCH_END_OFFSET, Long.toString(batchEnd)))));
             } catch (RuntimeException | java.lang.Error e) { // The client must get a response in every case.
                 response.completeExceptionally(e);
             } finally {
@@ -203,27 +195,42 @@ final class RecordRead implements ReadHandle.Listener {
         int taken = 0;
         for (int at = 0; at < bytes.limit(); ) {
             int size = BatchHeader.sizeInBytes(bytes, at);
-            batchEnd = BatchHeader.nextOffset(bytes, at);
+            long batchEnd = BatchHeader.nextOffset(bytes, at);
             BatchReader records = VisibleBatches.isAborted(aborted, bytes, at)
                     ? null
                     : BatchReader.of(bytes.slice(at, size), StoredRecords.DECOMPRESSED_MAX); // T16
-            while (records != null && records.hasNext()) {
-                LogRecord record = records.next();
-                if (record.offset() < offset) {
-                    continue;
+            try {
+                while (records != null && records.hasNext()) {
+                    LogRecord record = records.next();
+                    if (record.offset() < offset) {
+                        continue;
+                    }
+                    StoredRecord stored = StoredRecords.of(record, bytes, at);
+                    taken += stored.getSerializedSize();
+                    if (isFull(answer, taken)) {
+                        return next;
+                    }
+                    answer.addRecords(stored);
+                    next = record.offset() + 1;
                 }
-                StoredRecord stored = StoredRecords.of(record, bytes, at);
-                taken += stored.getSerializedSize();
-                if (isFull(answer, taken)) {
-                    return next;
+            } catch (InvalidBatchException e) {
+                if (answer.getRecordsCount() > 0) {
+                    return next; // The next read reports the batch, so skipping it then loses no readable record.
                 }
-                answer.addRecords(stored);
-                next = record.offset() + 1;
+                throw corrupt(BatchHeader.baseOffset(bytes, at), batchEnd, e);
             }
             next = Math.max(next, batchEnd);
             at += size;
         }
         return next;
+    }
+
+    private BrokerException corrupt(long baseOffset, long endOffset, InvalidBatchException cause) {
+        return new BrokerException(Refusals.of(
+                ErrorReason.ERROR_REASON_CORRUPT_MESSAGE,
+                "partition " + partition + ": the batch at offset " + baseOffset + " is corrupt: " + cause.getMessage(),
+                "to skip it, read from offset " + endOffset,
+                Map.of("offset", Long.toString(baseOffset), ReadSession.BATCH_END_OFFSET, Long.toString(endOffset))));
     }
 
     /** At least one record goes out, however large. */

@@ -18,6 +18,7 @@ import io.varve.metadata.image.TopicImage;
 import io.varve.proto.ErrorReasons;
 import io.varve.proto.v1.ErrorReason;
 import io.varve.queue.QueueCoordinator;
+import io.varve.queue.core.Grant;
 import io.varve.queue.core.PendingBudget;
 import io.varve.queue.core.QueueObserver;
 import io.varve.queue.core.QueuePartition;
@@ -207,7 +208,30 @@ public final class NodeQueues implements AutoCloseable {
 
         @Override
         public QueueObserver observer(OpenCore core) {
-            return observers.apply(core.partition());
+            QueueObserver counts = observers.apply(core.partition());
+            return new QueueObserver() {
+                @Override
+                public void acquired(Grant grant) {
+                    counts.acquired(grant);
+                }
+
+                @Override
+                public void outcome(long firstOffset, long lastOffset, QueueObserver.Outcome outcome) {
+                    if (outcome == QueueObserver.Outcome.UNREADABLE) { // Q10: there may be no dead letter to name them.
+                        LOG.warn(
+                                "{}: skipped offsets {} to {}, because their batch cannot be read",
+                                core.leadership().name(),
+                                firstOffset,
+                                lastOffset);
+                    }
+                    counts.outcome(firstOffset, lastOffset, outcome);
+                }
+
+                @Override
+                public void confirmed(long millis) {
+                    counts.confirmed(millis);
+                }
+            };
         }
 
         @Override

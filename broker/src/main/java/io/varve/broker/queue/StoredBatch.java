@@ -9,6 +9,7 @@ import io.varve.queue.core.Grant;
 import io.varve.queue.core.QueueBatch;
 import io.varve.queue.core.QueueSettings;
 import io.varve.queue.scan.BatchScanner;
+import io.varve.record.BatchCodec;
 import io.varve.record.BatchHeader;
 import io.varve.record.BatchSlicer;
 import io.varve.record.CodecMissingException;
@@ -37,6 +38,8 @@ final class StoredBatch implements QueueBatch {
 
     /** The heap that all slicers of a node may occupy. Above it, batches are sent whole. */
     private static final long SLICERS_BYTES_MAX = 16 << 20;
+
+    private static final int CHECK_ON_LOOP_BYTES_MAX = 64 << 10;
 
     private final ByteBuf read;
     private final int at;
@@ -83,13 +86,18 @@ final class StoredBatch implements QueueBatch {
             StoredBatch batch = new StoredBatch(read, at, header, slicersBytes, onReleased);
             if (VisibleBatches.isAborted(abortedByProducer, header, 0)) {
                 batch.contents = BatchContents.Whole.NONE; // Q19
-            } else if (!BatchScanner.needsScan(header, 0, mode)) {
-                batch.contents = BatchScanner.contents(header, 0, mode);
+            } else if (!BatchScanner.needsScan(header, 0, mode) && isCheapToCheck(header)) {
+                batch.scan(mode);
             }
             batches.add(batch);
             at += batch.sizeBytes;
         }
         return batches;
+    }
+
+    /** Checking a small, uncompressed batch on the loop costs less than handing it to the scan pool. */
+    private static boolean isCheapToCheck(ByteBuffer header) {
+        return BatchHeader.codec(header, 0) == BatchCodec.NONE && BatchHeader.sizeInBytes(header, 0) <= CHECK_ON_LOOP_BYTES_MAX;
     }
 
     boolean needsScan() {
@@ -99,7 +107,14 @@ final class StoredBatch implements QueueBatch {
     /** @throws CodecMissingException if this process cannot use the batch's codec */
     void scan(QueueSettings.Mode mode) {
         if (contents == null) {
-            contents = BatchScanner.contents(bytes(), 0, mode);
+            ByteBuffer bytes = bytes();
+            contents = BatchScanner.contents(bytes, 0, mode);
+            // Q10: a worker cannot be relied on to reject records that it cannot parse.
+            if (contents == BatchContents.Whole.ALL
+                    && !BatchScanner.needsScan(bytes, 0, mode)
+                    && BatchScanner.isMalformed(bytes, 0)) {
+                contents = BatchContents.Whole.UNREADABLE;
+            }
         }
     }
 

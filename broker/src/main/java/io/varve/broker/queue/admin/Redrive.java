@@ -46,10 +46,13 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * One call of {@code Redrive} (Q13). It reads once from the first partition of the dead-letter topic that has dead letters left, acts on them, and
@@ -57,6 +60,7 @@ import org.jspecify.annotations.Nullable;
  * one after the other, on any thread.</i>
  */
 final class Redrive {
+    private static final Logger LOG = LoggerFactory.getLogger(Redrive.class);
     private static final String GROUP_SUFFIX = ".redrive";
     private static final int MAX_RECORDS = 10_000;
     private static final int READ_BYTES = 2 << 20;
@@ -206,6 +210,7 @@ final class Redrive {
                         .setMaxRecords(maxRecords)
                         .setMaxBytes(READ_BYTES)
                         .build())
+                .exceptionally(failure -> skipUnreadable(at, failure))
                 .thenCompose(read -> {
                     long next = Math.min(read.getNextOffset(), at.getEndOffset());
                     if (next < at.getEndOffset()) {
@@ -215,6 +220,25 @@ final class Redrive {
                 })
                 .orTimeout(caller.timeLeft().toNanos(), TimeUnit.NANOSECONDS)
                 .whenComplete((done, failure) -> session.close());
+    }
+
+    /** Returns an empty read that ends after an unreadable batch, and rethrows any other failure. */
+    private ReadResponse skipUnreadable(RedrivePosition at, Throwable failure) {
+        Map<String, String> batch = BrokerException.errorOf(failure).getMetadataMap();
+        String end = batch.get(ReadSession.BATCH_END_OFFSET);
+        // A leader of an earlier release names no offset, and also withholds the readable records before the batch.
+        if (end == null || !batch.containsKey("offset")) {
+            throw new CompletionException(BrokerException.unwrap(failure));
+        }
+        long next = Math.min(Long.parseLong(end), at.getEndOffset());
+        LOG.warn(
+                "a redrive from {}-{} skipped offsets {} to {}, because their batch cannot be read",
+                deadLetters.name(),
+                at.getPartition(),
+                at.getOffset(),
+                next - 1);
+        response.setSkipped(response.getSkipped() + next - at.getOffset());
+        return ReadResponse.newBuilder().setNextOffset(next).build();
     }
 
     private List<StoredDeadLetter> letters(ReadResponse read, long endOffset) {

@@ -14,6 +14,7 @@ import static org.assertj.core.api.Assertions.tuple;
 
 import com.google.protobuf.ByteString;
 import io.varve.broker.data.ReadSession;
+import io.varve.broker.fixture.TestBatch;
 import io.varve.broker.fixture.TestSecurity;
 import io.varve.broker.queue.QueueSession;
 import io.varve.broker.queue.dead.DeadLetterHeaders;
@@ -30,6 +31,7 @@ import io.varve.proto.v1.RedriveResponse;
 import io.varve.proto.v1.Resource;
 import io.varve.proto.v1.StoredRecord;
 import io.varve.queue.core.Ack;
+import io.varve.record.FaultyBatch;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -159,6 +161,24 @@ class RedriveTest {
                 .contains("has no dead-letter topic");
         assertThat(refusal(fixture.admin.redrive(root(), unknown.build())).getMessage())
                 .contains("names partition 1");
+    }
+
+    @Test
+    void shouldSkipAndCountTheOffsetsOfFaultyBatches() {
+        for (FaultyBatch fault : FaultyBatch.values()) {
+            TestBatch.store(fixture.node, fixture.node.partition(DEAD), fault.bytes().array());
+        }
+
+        RedriveResponse step = redrive(request());
+        assertThat(step.getRedriven()).isEqualTo(4);
+        long skipped = step.getSkipped();
+        while (step.getRemaining() > 0) {
+            step = redrive(request());
+            assertThat(step.getSkipped()).isPositive();
+            skipped += step.getSkipped();
+        }
+
+        assertThat(skipped).isEqualTo((long) FaultyBatch.values().length * FaultyBatch.OFFSETS);
     }
 
     private void reject(long first, long last) {

@@ -8,13 +8,11 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
-import io.varve.broker.data.AppendOptions;
 import io.varve.broker.data.ReadSession;
 import io.varve.broker.error.BrokerException;
 import io.varve.broker.error.Futures;
 import io.varve.broker.fixture.TestBatch;
 import io.varve.broker.fixture.TestDataPlane;
-import io.varve.broker.fixture.TestProducer;
 import io.varve.broker.security.Caller;
 import io.varve.memory.StateMemory;
 import io.varve.metadata.image.GroupConfig;
@@ -22,7 +20,6 @@ import io.varve.metadata.image.MetadataRecord;
 import io.varve.proto.Uuids;
 import io.varve.proto.coordinator.v1.DeadLetterBatch;
 import io.varve.proto.internal.v1.ForwardBatchRequest;
-import io.varve.proto.v1.Acks;
 import io.varve.proto.v1.AppendRequest;
 import io.varve.proto.v1.Error;
 import io.varve.proto.v1.ErrorReason;
@@ -33,7 +30,6 @@ import io.varve.proto.v1.StoredRecord;
 import io.varve.queue.core.DeadRecord;
 import io.varve.queue.core.QueuePartition;
 import io.varve.record.BatchHeader;
-import io.varve.transport.ProduceBatch;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -376,8 +372,7 @@ class DeadLetterWriterTest {
         batch[BatchHeader.SIZE_BYTES] = 100;
         ByteBuffer bytes = ByteBuffer.wrap(batch);
         bytes.putInt(BatchHeader.CRC_AT, BatchHeader.computeCrc(bytes, 0));
-        var produced = new ProduceBatch(0, TestDataPlane.TOPIC, 1, 0, Acks.ACKS_ALL, 0, node.buffer(batch));
-        TestProducer.append(node, Caller.cluster(), produced, AppendOptions.DEFAULT);
+        TestBatch.store(node, node.partition(1), batch);
     }
 
     private List<StoredRecord> letters() {

@@ -206,7 +206,7 @@ class UnaryQueuesTest {
         malformed[BatchHeader.SIZE_BYTES] = 100; // The record claims more bytes than there are.
         ByteBuffer bytes = ByteBuffer.wrap(malformed);
         bytes.putInt(BatchHeader.CRC_AT, BatchHeader.computeCrc(bytes, 0));
-        append(malformed);
+        TestBatch.store(here.data, here.data.partition(1), malformed);
         append(TestBatch.of(1, 10));
 
         assertThat(offsets(receive(request()))).containsExactly(1L);

@@ -3,7 +3,9 @@ package io.varve.queue.scan;
 
 import io.varve.queue.core.BatchContents;
 import io.varve.queue.core.QueueSettings;
+import io.varve.record.BatchCheck;
 import io.varve.record.BatchHeader;
+import io.varve.record.BatchTimes;
 import io.varve.record.CodecMissingException;
 import io.varve.record.InvalidBatchException;
 import io.varve.record.KeyCursor;
@@ -57,12 +59,27 @@ public final class BatchScanner {
         return !BatchHeader.isControl(batch, at) && BatchHeader.recordCount(batch, at) != 0; // Q17, Q19
     }
 
+    /**
+     * Checks the records of a batch that {@link #contents} describes by its header (Q10). A batch that is too large for this check, or whose codec is
+     * missing, passes, because a worker may be able to read it.
+     */
+    public static boolean isMalformed(ByteBuffer batch, int at) {
+        try {
+            KeyCursor.of(batch, at, BatchTimes.DECOMPRESSED_BYTES_MAX).checked();
+            return false;
+        } catch (InvalidBatchException e) {
+            return e.kind() != BatchCheck.Kind.TOO_LARGE;
+        } catch (CodecMissingException e) {
+            return false;
+        }
+    }
+
     private static boolean hasGaps(ByteBuffer batch, int at) {
         return BatchHeader.recordCount(batch, at) != BatchHeader.lastOffsetDelta(batch, at) + 1L; // Q17
     }
 
     private static BatchContents scan(ByteBuffer batch, int at, QueueSettings.Mode mode) {
-        KeyCursor records = KeyCursor.of(batch, at, MAX_DECOMPRESSED_BYTES);
+        KeyCursor records = KeyCursor.of(batch, at, MAX_DECOMPRESSED_BYTES).checked();
         int count = records.recordCount();
         long baseOffset = BatchHeader.baseOffset(batch, at);
         int[] offsetDeltas = new int[count];
