@@ -12,8 +12,10 @@ import io.varve.client.internal.messages.AdminMessages;
 import io.varve.client.internal.messages.SchemaMessages;
 import java.io.IOException;
 import java.time.Instant;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -121,6 +123,15 @@ public final class ConsumeCommand extends ClientCommand {
     private List<Integer> partitions = List.of();
 
     @Option(
+            names = "--resume",
+            paramLabel = "POSITIONS",
+            split = ",",
+            hideParamSyntax = true,
+            description = "Read only these partitions, each from its own offset, such as orders:0=42,orders:1=7. The"
+                    + " command prints this option when it stops at a malformed batch.")
+    private Map<String, Long> resumed = new LinkedHashMap<>();
+
+    @Option(
             names = {"-g", "--group"},
             paramLabel = "GROUP",
             description =
@@ -202,11 +213,7 @@ public final class ConsumeCommand extends ClientCommand {
                             style != Style.RAW || (format != null && format.matches("(?s)jsonl?|.*%\\|.*"))));
             printer = printer();
         } catch (InvalidFormatException e) {
-            // kcat's way to say it.
-            String hint = from != null && from.matches("-\\d+")
-                    ? "use --tail " + from.substring(1) + " to start that many records before the end"
-                    : "see varve consume --help";
-            throw CommandFailure.usage(String.valueOf(e.getMessage()), hint);
+            throw CommandFailure.usage(String.valueOf(e.getMessage()), formatHint());
         }
         try (VarveClient client = connection.client(console(), rack)) {
             noteUnknownRack(client);
@@ -219,6 +226,7 @@ public final class ConsumeCommand extends ClientCommand {
                 queue.run(console(), connection, client, work, printer, input);
                 return ExitStatus.OK.code();
             }
+            ResumeHint resume = new ResumeHint(spec(), topics, limit);
             if (group != null) {
                 new GroupReading(
                                 console(),
@@ -229,11 +237,12 @@ public final class ConsumeCommand extends ClientCommand {
                                         request.from().start(),
                                         follow,
                                         limit == null ? Long.MAX_VALUE : limit,
-                                        request.view()))
+                                        request.view()),
+                                resume)
                         .run(client);
                 return ExitStatus.OK.code();
             }
-            ReadPlan whole = connection.ask(console(), () -> ReadPlan.make(client, request));
+            ReadPlan whole = connection.ask(console(), () -> ReadPlan.make(client, request, resumed));
             ReadPlan plan = tail == null
                     ? whole
                     : TailSearch.narrow(client, whole, Math.toIntExact(tail), connection.timeout(console()));
@@ -243,10 +252,18 @@ public final class ConsumeCommand extends ClientCommand {
                             plan,
                             printer,
                             limit == null ? Long.MAX_VALUE : limit,
-                            () -> connection.waitFor("the remaining records", console()))
+                            () -> connection.waitFor("the remaining records", console()),
+                            resume)
                     .run(client);
         }
         return ExitStatus.OK.code();
+    }
+
+    /** In kcat, a negative offset counts from the end. */
+    private String formatHint() {
+        return from != null && from.matches("-\\d+")
+                ? "use --tail " + from.substring(1) + " to start that many records before the end"
+                : "see varve consume --help";
     }
 
     private RecordDecoder decoder(VarveClient client) {
@@ -260,6 +277,11 @@ public final class ConsumeCommand extends ClientCommand {
                         .map(OptionSpec::longestName)
                         .toList(),
                 format);
+        if (!resumed.isEmpty() && (from != null || tail != null || group != null || !partitions.isEmpty())) {
+            throw CommandFailure.usage(
+                    "--from, --tail, --partitions and --group cannot be combined with --resume",
+                    "omit those options, or omit --resume");
+        }
         if (follow && to != null) {
             throw CommandFailure.usage("--follow cannot be combined with --to " + to, "omit one of them");
         }

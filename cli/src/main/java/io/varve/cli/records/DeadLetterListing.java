@@ -49,8 +49,8 @@ public final class DeadLetterListing {
                 new Position.End(),
                 false,
                 new LogBounds.View(Isolation.READ_UNCOMMITTED, false));
-        ReadPlan plan = withoutSkipped(connection.ask(console, () -> ReadPlan.make(client, all)));
-        new Reading(console, plan, printer(), request.limit(), () -> connection.waitFor("the dead letters", console))
+        ReadPlan plan = withoutSkipped(connection.ask(console, () -> ReadPlan.make(client, all, Map.of())));
+        new Reading(console, plan, printer(), request.limit(), () -> connection.waitFor("the dead letters", console), null)
                 .run(client);
         return listed;
     }

@@ -2,6 +2,7 @@
 package io.varve.cli.records;
 
 import io.varve.cli.Console;
+import io.varve.cli.Failures;
 import io.varve.cli.Interruption;
 import io.varve.cli.Throughput;
 import io.varve.cli.Units;
@@ -12,6 +13,7 @@ import io.varve.client.OffsetAndMetadata;
 import io.varve.client.Start;
 import io.varve.client.TopicPartition;
 import io.varve.client.VarveClient;
+import io.varve.client.errors.CorruptRecordException;
 import io.varve.client.errors.UnknownMemberIdException;
 import io.varve.client.errors.WakeupException;
 import java.io.IOException;
@@ -44,6 +46,7 @@ final class GroupReading {
     private final Console console;
     private final RecordPrinter printer;
     private final Request request;
+    private final ResumeHint resume;
     private final Map<TopicPartition, Long> ends = new HashMap<>();
     private final Map<TopicPartition, ReadRecord.Log> logs = new HashMap<>();
     private final Map<TopicPartition, OffsetAndMetadata> committed = new HashMap<>();
@@ -51,10 +54,11 @@ final class GroupReading {
     private long printed;
     private long printedBytes;
 
-    GroupReading(Console console, RecordPrinter printer, Request request) {
+    GroupReading(Console console, RecordPrinter printer, Request request, ResumeHint resume) {
         this.console = console;
         this.printer = printer;
         this.request = request;
+        this.resume = resume;
     }
 
     void run(VarveClient client) throws IOException {
@@ -81,13 +85,7 @@ final class GroupReading {
     }
 
     private void finish() throws IOException {
-        try {
-            printer.end();
-            console.out().flush();
-        } catch (IOException e) {
-            throw new Console.OutputClosed(e);
-        }
-        printer.notice().ifPresent(console::note);
+        Reading.end(printer, console);
         console.err()
                 .println(Units.grouped(printed) + (printed == 1 ? " record, " : " records, ")
                         + Throughput.since(startNanos, printed, printedBytes) + ", committed in group "
@@ -132,6 +130,10 @@ final class GroupReading {
                 }
                 commitSkipped(consumer, unfinished);
             }
+        } catch (CorruptRecordException e) {
+            MalformedBatch batch = MalformedBatch.of(e);
+            Reading.end(printer, console);
+            throw Failures.of(e).withHint(resume.inGroup(request.group(), batch, printed));
         } catch (WakeupException e) {
             // Ctrl-C.
         }

@@ -116,7 +116,7 @@ final class QueueOptions {
                 throw CommandFailure.usage(
                         "--group cannot be combined with --queue, because a worker is not in a consumer group",
                         "omit one of them");
-            case "--from", "--to", "--tail", "--partitions" ->
+            case "--from", "--to", "--tail", "--partitions", "--resume" ->
                 throw CommandFailure.usage(
                         option + " cannot be combined with --queue, because the queue chooses the records",
                         "omit it; to move the queue, use varve queue reset " + name + " --to POSITION");

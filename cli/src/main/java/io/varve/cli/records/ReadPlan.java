@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.records;
 
+import io.varve.cli.CommandFailure;
 import io.varve.client.Isolation;
 import io.varve.client.TopicPartition;
 import io.varve.client.VarveClient;
@@ -37,8 +38,16 @@ record ReadPlan(Map<TopicPartition, Range> ranges, List<String> notices, boolean
             boolean follow,
             LogBounds.View view) {}
 
-    static ReadPlan make(VarveClient client, Request request) {
-        List<TopicPartition> partitions = partitions(client, request);
+    /** @param resumed if not empty, the only partitions to read, as TOPIC:PARTITION, with their first offsets */
+    static ReadPlan make(VarveClient client, Request request, Map<String, Long> resumed) {
+        List<TopicPartition> partitions = partitions(client, request).stream()
+                .filter(partition -> resumed.isEmpty() || resumed.containsKey(ResumeHint.name(partition)))
+                .toList();
+        if (partitions.size() < resumed.size() || resumed.values().stream().anyMatch(offset -> offset < 0)) {
+            throw CommandFailure.usage(
+                    "--resume has a negative offset, or names a partition that is not in " + String.join(", ", request.topics()),
+                    "write each position as TOPIC:PARTITION=OFFSET");
+        }
         Set<String> notices = new LinkedHashSet<>();
         LogBounds bounds = LogBounds.forReading(client.admin(), partitions, request.view(), notices);
         Map<TopicPartition, Long> begins = bounds.offsets(request.from());
@@ -48,7 +57,7 @@ record ReadPlan(Map<TopicPartition, Range> ranges, List<String> notices, boolean
             long start = bounds.start(partition);
             long watermark = bounds.log(partition).highWatermark();
             long readableEnd = bounds.end(partition);
-            long begin = begins.getOrDefault(partition, 0L);
+            long begin = resumed.getOrDefault(ResumeHint.name(partition), begins.getOrDefault(partition, 0L));
             if (begin < start) {
                 notices.add(partition + " begins at offset " + start + ": the earlier records, from offset " + begin
                         + ", have been deleted");

@@ -4,6 +4,7 @@ package io.varve.cli.records;
 import io.varve.cli.CommandFailure;
 import io.varve.cli.Console;
 import io.varve.cli.ExitStatus;
+import io.varve.cli.Failures;
 import io.varve.cli.Interruption;
 import io.varve.cli.Table;
 import io.varve.cli.Throughput;
@@ -16,6 +17,7 @@ import io.varve.client.Isolation;
 import io.varve.client.OutOfRange;
 import io.varve.client.TopicPartition;
 import io.varve.client.VarveClient;
+import io.varve.client.errors.CorruptRecordException;
 import io.varve.client.errors.WakeupException;
 import io.varve.client.internal.messages.AbortMarkers;
 import io.varve.client.internal.messages.StorageErrors;
@@ -40,6 +42,7 @@ final class Reading {
     private final long limit;
     private final Supplier<WaitIndicator> silences;
 
+    private final @Nullable ResumeHint resume;
     // Those that are not read to their end yet.
     private final Map<TopicPartition, ReadPlan.Range> open;
     private final long startNanos = System.nanoTime();
@@ -48,13 +51,17 @@ final class Reading {
     private boolean toldWaiting;
     private boolean toldAborted;
 
-    /** @param silences begins one whenever nothing comes */
-    Reading(Console console, ReadPlan plan, RecordPrinter printer, long limit, Supplier<WaitIndicator> silences) {
+    /**
+     * @param silences begins one whenever nothing comes
+     * @param resume null to skip a malformed batch with a note, instead of failing
+     */
+    Reading(Console console, ReadPlan plan, RecordPrinter printer, long limit, Supplier<WaitIndicator> silences, @Nullable ResumeHint resume) {
         this.console = console;
         this.plan = plan;
         this.printer = printer;
         this.limit = limit;
         this.silences = silences;
+        this.resume = resume;
         this.open = new LinkedHashMap<>(plan.ranges());
     }
 
@@ -75,7 +82,8 @@ final class Reading {
         }
     }
 
-    private void finish(boolean interrupted) throws IOException {
+    /** Completes the output, such as a JSON array. */
+    static void end(RecordPrinter printer, Console console) {
         try {
             printer.end();
             console.out().flush();
@@ -83,6 +91,10 @@ final class Reading {
             throw new Console.OutputClosed(e);
         }
         printer.notice().ifPresent(console::note);
+    }
+
+    private void finish(boolean interrupted) throws IOException {
+        end(printer, console);
         if (interrupted || plan.follow()) {
             console.err()
                     .println(Units.grouped(printed)
@@ -103,7 +115,7 @@ final class Reading {
         try {
             while (!interrupted.get() && printed < limit && !open.isEmpty()) {
                 long before = positions(consumer);
-                ConsumerRecords<byte[], byte[]> records = consumer.poll(POLL);
+                ConsumerRecords<byte[], byte[]> records = poll(consumer);
                 tellStorageError(console, consumer);
                 if (records.isEmpty() && positions(consumer) == before) {
                     checkTimeout(consumer, silence);
@@ -119,6 +131,23 @@ final class Reading {
             // Ctrl-C.
         } finally {
             silence.close();
+        }
+    }
+
+    private ConsumerRecords<byte[], byte[]> poll(Consumer<byte[], byte[]> consumer) {
+        try {
+            return consumer.poll(POLL);
+        } catch (CorruptRecordException e) {
+            MalformedBatch batch = MalformedBatch.of(e);
+            consumer.seek(batch.partition(), batch.endOffset());
+            if (resume == null) {
+                console.note(e.getMessage() + "; continuing at offset " + batch.endOffset());
+                return new ConsumerRecords<>(Map.of());
+            }
+            Map<TopicPartition, Long> positions = new LinkedHashMap<>();
+            open.keySet().forEach(partition -> positions.put(partition, consumer.position(partition)));
+            end(printer, console);
+            throw Failures.of(e).withHint(resume.at(positions, printed));
         }
     }
 

@@ -7,6 +7,7 @@ import io.varve.client.ConsumerRecords;
 import io.varve.client.OutOfRange;
 import io.varve.client.TopicPartition;
 import io.varve.client.VarveClient;
+import io.varve.client.errors.CorruptRecordException;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -73,7 +74,13 @@ final class TailSearch {
         consumer.seek(partition, from);
         long progressNanos = System.nanoTime();
         for (long before = from; before < end; before = consumer.position(partition)) {
-            ConsumerRecords<byte[], byte[]> records = consumer.poll(POLL);
+            ConsumerRecords<byte[], byte[]> records;
+            try {
+                records = consumer.poll(POLL);
+            } catch (CorruptRecordException e) { // It is reported later if it lies among the last records.
+                consumer.seek(partition, MalformedBatch.of(e).endOffset());
+                continue;
+            }
             for (ConsumerRecord<byte[], byte[]> each : records) {
                 if (each.offset() < end) {
                     last.addLast(each.offset());

@@ -105,6 +105,11 @@ final class FetchedBatches {
         return openAt < 0 ? 0 : BatchHeader.baseOffset(bytes, openAt);
     }
 
+    /** The offset after the batch that {@link #current} opened last. */
+    long batchEndOffset() {
+        return openAt < 0 ? 0 : BatchHeader.nextOffset(bytes, openAt);
+    }
+
     /** The epoch of the leader that appended the batch that is open. */
     int leaderEpoch() {
         return BatchHeader.partitionLeaderEpoch(bytes, openAt);

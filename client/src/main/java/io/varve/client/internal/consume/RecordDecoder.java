@@ -10,6 +10,7 @@ import io.varve.client.Outcome;
 import io.varve.client.Serde;
 import io.varve.client.TopicPartition;
 import io.varve.client.errors.SchemaRegistryUnavailableException;
+import io.varve.record.BatchCheck.Kind;
 import io.varve.record.BatchReader;
 import io.varve.record.InvalidBatchException;
 import io.varve.record.LogRecord;
@@ -17,6 +18,7 @@ import io.varve.record.RecordHeader;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -87,7 +89,7 @@ public final class RecordDecoder<K, V> {
                     cursor.lastReadEpoch = head.leaderEpoch();
                 }
             } catch (InvalidBatchException e) {
-                cursor.fail(damaged(cursor, head.baseOffset(), e), true);
+                cursor.fail(damaged(cursor, head, e), true);
                 return;
             } catch (SchemaRegistryUnavailableException e) {
                 head.reopen();
@@ -155,16 +157,24 @@ public final class RecordDecoder<K, V> {
                         .toList();
     }
 
-    private static ErrorDetails damaged(PartitionCursor cursor, long baseOffset, InvalidBatchException e) {
+    private static ErrorDetails damaged(PartitionCursor cursor, FetchedBatches head, InvalidBatchException e) {
+        long baseOffset = head.baseOffset();
+        Map<String, String> metadata = new HashMap<>(detail(cursor.partition, baseOffset));
+        String hint = "seek past the batch to continue";
+        // With any other damage, the header's last offset cannot be trusted.
+        if (e.kind() == Kind.BAD_RECORD || e.kind() == Kind.BAD_COMPRESSION || e.kind() == Kind.TOO_LARGE) {
+            metadata.put("batchEndOffset", Long.toString(head.batchEndOffset()));
+            hint = "seek to offset " + head.batchEndOffset() + " to continue after the batch";
+        }
         return new ErrorDetails(
                 ErrorCode.DATA_LOSS,
                 "CORRUPT_MESSAGE",
                 "partition " + cursor.partition + ": the batch at offset " + baseOffset + " is damaged: "
                         + e.getMessage(),
-                "seek past the batch to continue",
+                hint,
                 false,
                 Outcome.NOT_APPLIED,
-                detail(cursor.partition, baseOffset),
+                metadata,
                 e);
     }
 
