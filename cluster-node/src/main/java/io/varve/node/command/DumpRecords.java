@@ -81,6 +81,7 @@ public final class DumpRecords implements Callable<Integer> {
         noteTransactions(dump);
         if (dump.damagedBatches() > 0) {
             lost.add(dump.damagedBatches() + " damaged batches were skipped");
+            lost.addAll(dump.unreadableBatches());
         }
         if (!lost.isEmpty()) {
             throw new StartFailure(

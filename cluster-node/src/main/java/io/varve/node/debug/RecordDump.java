@@ -21,6 +21,7 @@ import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -28,12 +29,14 @@ import org.jspecify.annotations.Nullable;
 /** Prints the records in files of a log, one JSON object per line. Only reads. Confined to one thread. */
 public final class RecordDump {
     private static final int MAX_DECOMPRESSED_BYTES = 1 << 30;
+    private static final int NAMED_BATCHES_MAX = 100;
     private static final String ABORTED = "aborted";
     private static final String OPEN = "open";
 
     private final PrintWriter out;
     private final JsonGenerator json;
     private final boolean showsTransactions;
+    private final List<String> unreadableBatches = new ArrayList<>();
     private long damagedBatches;
     private long abortedRecords;
     private long openRecords;
@@ -75,6 +78,11 @@ public final class RecordDump {
     /** Batches that were skipped because they are damaged. */
     public long damagedBatches() {
         return damagedBatches;
+    }
+
+    /** Describes the first damaged batches whose records cannot be decoded, which a dump of the headers does not reveal. */
+    public List<String> unreadableBatches() {
+        return List.copyOf(unreadableBatches);
     }
 
     /** Returns the number of records of aborted transactions that were found. */
@@ -155,6 +163,10 @@ public final class RecordDump {
             }
         } catch (InvalidBatchException e) {
             damagedBatches++;
+            if (unreadableBatches.size() < NAMED_BATCHES_MAX) {
+                unreadableBatches.add("log " + origin.log() + ": the batch at offsets " + BatchHeader.baseOffset(batch, 0)
+                        + " to " + BatchHeader.lastOffset(batch, 0) + " cannot be read: " + e.getMessage());
+            }
         }
         json.flush();
         if (out.checkError()) {

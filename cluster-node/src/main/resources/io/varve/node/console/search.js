@@ -132,6 +132,18 @@ export class Search {
     }
   }
 
+  /** As `Reader.read`, but reports a corrupt batch and continues after it. */
+  async read(partition, start, end, signal) {
+    try {
+      return await this.reader.read(partition, start, end, signal);
+    } catch (error) {
+      const batchEnd = Number(error.metadata?.batchEndOffset ?? 0);
+      if (batchEnd <= start || this.errors.length >= this.pageSize) throw error;
+      this.errors.push(error);
+      return { records: [], next: Math.min(batchEnd, end), deleted: 0 };
+    }
+  }
+
   /** The records that one partition may buffer. */
   share(records) {
     return fitting(records, this.pageSize, LIST_BYTES / this.cursors.length);
@@ -140,7 +152,7 @@ export class Search {
   /** Returns whether it found more than it could keep. */
   async stepOn(cursor, signal) {
     const end = cursor.step === READ_RECORDS ? cursor.end : Math.min(cursor.end, cursor.start + cursor.step);
-    const { records, next } = await this.reader.read(cursor.partition, cursor.start, end, signal);
+    const { records, next } = await this.read(cursor.partition, cursor.start, end, signal);
     cursor.records = this.share(records);
     const firstDropped = records[cursor.records.length];
     cursor.start = Number(firstDropped?.offset ?? next);
@@ -154,7 +166,7 @@ export class Search {
     let kept = [];
     let matches = 0;
     for (let offset = begin; offset < cursor.end; ) {
-      const { records, next, deleted } = await this.reader.read(cursor.partition, offset, cursor.end, signal);
+      const { records, next, deleted } = await this.read(cursor.partition, offset, cursor.end, signal);
       if (deleted > 0) cursor.start = next;
       matches += records.length;
       kept = this.share([...records.reverse(), ...kept]);

@@ -5,9 +5,12 @@ import static io.varve.tiering.format.TestBatches.batch;
 import static io.varve.tiering.store.StoreAssertions.assertFails;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.netty.buffer.Unpooled;
 import io.varve.proto.tiering.v1.Manifest;
 import io.varve.proto.tiering.v1.ObjectEntry;
+import io.varve.record.BatchCopy;
 import io.varve.record.BatchHeader;
+import io.varve.record.FaultyBatch;
 import io.varve.replication.RemoteLog.Block;
 import io.varve.storage.AbortedRange;
 import io.varve.storage.TimestampOffset;
@@ -27,6 +30,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** O9 to O11. A block of 16 KiB stands for 1 MiB, and a round of the store's calls for its latency. */
 class RemoteReaderTest {
@@ -330,6 +335,28 @@ class RemoteReaderTest {
         store.objects().put(missing, removed);
         store.objects().get(corrupt)[500] ^= 1;
         assertThat(readToEnd(0)).isCompletedWithValue(3L);
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void shouldUploadFindAndRestoreAFaultyBatchUnchanged(FaultyBatch fault) {
+        ByteBuffer faulty = fault.bytes();
+        BatchHeader.assign(faulty, 0, 0, 1);
+        faulty.putLong(BatchHeader.MAX_TIMESTAMP_AT, -1); // This makes the upload read the records.
+        faulty.putInt(BatchHeader.CRC_AT, BatchHeader.computeCrc(faulty, 0));
+        DataObjectWriter writer = new DataObjectWriter(0, BLOCK_BYTES);
+        writer.add(Unpooled.wrappedBuffer(faulty), List.of());
+        upload(writer);
+        commit();
+
+        Block block = reader.read(PREFIX, 0, false).join();
+        BatchCopy restored = new BatchCopy(0, Integer.MAX_VALUE);
+        restored.addAll(block.batches().asReadOnlyBuffer());
+        block.release();
+
+        assertThat(restored.batches()).containsExactly(faulty);
+        assertThat(reader.offsetForTimestamp(PREFIX, FaultyBatch.TIMESTAMP, 0, FaultyBatch.OFFSETS).join())
+                .hasValueSatisfying(found -> assertThat(found.offset()).isZero());
     }
 
     @Test

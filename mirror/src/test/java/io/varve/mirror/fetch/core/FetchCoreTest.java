@@ -6,12 +6,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.varve.metadata.image.TopicMode;
 import io.varve.metadata.image.TopicMode.PauseReason;
 import io.varve.mirror.fetch.core.FetchWorld.Topic;
+import io.varve.record.FaultyBatch;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 class FetchCoreTest {
     private static final Map<String, String> COMPACTED =
@@ -406,6 +409,18 @@ class FetchCoreTest {
 
         assertThat(orders.mirror.end).isEqualTo(2);
         assertThat(orders.progress().getSkippedOffsets()).isEqualTo(1);
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void shouldCopyAFaultyBatchUnchangedAndContinueAfterIt(FaultyBatch fault) {
+        orders.source.write("a").add(fault.bytes());
+        world.settle();
+
+        world.outage(2_000, () -> orders.source.write("b"));
+
+        assertThat(orders.mirror.batches).hasSize(3).isEqualTo(orders.source.batches);
+        assertThat(orders.pause()).isEmpty();
     }
 
     @Test
