@@ -51,7 +51,7 @@ public final class PartitionReader {
     private volatile boolean closed; // read by the loop, set by any thread
     private long position;
     private long deliveredBytes;
-    private boolean announced;
+    private long announcedOffsets = -1; // their sum, which changes with any of them because none decreases
     private boolean epochChecked; // whether the consumer's last read epoch was checked against the log
     private boolean ended;
     private boolean reading; // whether a cold read, or the pause before one, is in progress
@@ -239,11 +239,15 @@ public final class PartitionReader {
         return Math.min(credit, window);
     }
 
-    /** Sends the first delivery, with only the offsets, if there are no records to read yet. */
+    /** Sends the first delivery, with only the offsets, if there are no records to read yet. Later it reports their changes. */
     private void announce() {
-        if (!announced) {
-            announced = true;
-            listener.onDelivery(delivery(Unpooled.EMPTY_BUFFER, List.of(), 0));
+        long start = source.tiers().logStartOffset();
+        long offsets = source.highWatermark() + source.lastStableOffset() + start;
+        if (announcedOffsets == -1) {
+            deliver(Unpooled.EMPTY_BUFFER, List.of(), 0);
+        } else if (offsets != announcedOffsets) {
+            announcedOffsets = offsets;
+            listener.onOffsets(source.highWatermark(), source.lastStableOffset(), start);
         }
     }
 
@@ -315,13 +319,8 @@ public final class PartitionReader {
     }
 
     private void deliver(ByteBuf batches, List<AbortedRange> aborted, long readNanos) {
-        announced = true;
         deliveredBytes += batches.readableBytes();
-        listener.onDelivery(delivery(batches, aborted, readNanos));
-    }
-
-    private Delivery delivery(ByteBuf batches, List<AbortedRange> aborted, long readNanos) {
-        return new Delivery(
+        Delivery delivery = new Delivery(
                 batches,
                 position,
                 source.highWatermark(),
@@ -330,6 +329,8 @@ public final class PartitionReader {
                 readNanos,
                 source.lastStableOffset(),
                 aborted);
+        announcedOffsets = delivery.highWatermark() + delivery.lastStableOffset() + delivery.logStartOffset();
+        listener.onDelivery(delivery);
     }
 
     /** The pause comes before the listener's permit, so the reader holds no memory and no turn of its connection meanwhile. */

@@ -30,6 +30,9 @@ public interface ReadListener {
     /** Delivers batches. The listener owns the delivery's buffer and must release it even if it no longer needs it. */
     void onDelivery(Delivery delivery);
 
+    /** Reports offsets that have changed without a delivery, because the reader is paused or has nothing to read. */
+    default void onOffsets(long highWatermark, long lastStableOffset, long logStartOffset) {}
+
     /**
      * Called when the reader has ended because the log was truncated: the records before its offset are no longer the
      * ones that the consumer read (P32).

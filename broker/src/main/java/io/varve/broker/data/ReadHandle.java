@@ -31,6 +31,9 @@ public final class ReadHandle implements AutoCloseable {
          */
         void onDelivery(Delivery delivery);
 
+        /** Receives offsets that have changed without a delivery. If they show new records, the reader may be waiting for a demand. */
+        default void onOffsets(long highWatermark, long lastStableOffset, long logStartOffset) {}
+
         /** Reports the error that ended the read. The listener must still close the handle. */
         void onEnd(Error error);
     }
@@ -139,6 +142,11 @@ public final class ReadHandle implements AutoCloseable {
                 path = route.path(partition.status().state() == Role.FOLLOWING);
             }
             listener.onDelivery(delivery);
+        }
+
+        @Override
+        public void onOffsets(long highWatermark, long lastStableOffset, long logStartOffset) {
+            listener.onOffsets(highWatermark, lastStableOffset, logStartOffset);
         }
 
         @Override
