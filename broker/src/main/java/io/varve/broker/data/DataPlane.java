@@ -28,6 +28,7 @@ public final class DataPlane {
     private final DataResources resources;
     private final DataLimits limits;
     private final RackTraffic rackTraffic = new RackTraffic();
+    private final FetchSessionMemory fetchSessions = new FetchSessionMemory();
     private final PartitionQueries queries;
     private final RecordAppends appends;
 
@@ -87,6 +88,10 @@ public final class DataPlane {
 
     public RackTraffic rackTraffic() {
         return rackTraffic;
+    }
+
+    public FetchSessionMemory fetchSessions() {
+        return fetchSessions;
     }
 
     public LeaderRouter router() {

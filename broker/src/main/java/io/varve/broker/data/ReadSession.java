@@ -139,6 +139,15 @@ public final class ReadSession implements AutoCloseable {
         }
     }
 
+    public FetchSessionMemory fetchSessions() {
+        return plane.fetchSessions();
+    }
+
+    /** How long the node holds memory for a client that has stopped reading. */
+    public Duration stallTimeout() {
+        return plane.limits().stallTimeout();
+    }
+
     /** How long the client must wait because of its quota. */
     public int throttleMillis() {
         return topics.caller().consumed(0);

@@ -12,6 +12,7 @@ import io.varve.broker.data.ProducerIds;
 import io.varve.broker.transaction.WriteAdmissions;
 import io.varve.node.config.MemoryConfig;
 import io.varve.node.metrics.BudgetMetrics;
+import io.varve.node.metrics.FetchSessionMetrics;
 import io.varve.node.metrics.NodeMetrics;
 import io.varve.node.metrics.ProducerMetrics;
 import io.varve.node.metrics.RackMetrics;
@@ -51,6 +52,8 @@ final class DataPlanes {
         base.serve(ForwardGrpcService.ofConditionalAppends(plane));
         metrics.collect(new ProducerMetrics(threads.producerMemory()));
         metrics.collect(new RackMetrics(plane.rackTraffic()));
+        plane.fetchSessions().chargeTo(node.memory());
+        metrics.collect(new FetchSessionMetrics(plane.fetchSessions()));
         return plane;
     }
 }

@@ -7,11 +7,13 @@ import io.varve.metadata.image.MetadataImage;
 import java.util.function.Supplier;
 import org.apache.kafka.common.message.FetchRequestData;
 
-/** Serves consumers. Their readers are kept with their connection. */
+/** Serves consumers. Their readers and their session are kept with their connection. */
 public final class Fetch implements Handler<FetchRequestData> {
+    private final Supplier<MetadataImage> image;
     private final LeaderHints hints;
 
     public Fetch(Supplier<MetadataImage> image, String listener) {
+        this.image = image;
         this.hints = new LeaderHints(image, listener);
     }
 
@@ -19,6 +21,6 @@ public final class Fetch implements Handler<FetchRequestData> {
     public void handle(Call call, FetchRequestData request) {
         call.connection()
                 .state(FetchSession.class, () -> new FetchSession(call.connection(), hints))
-                .fetch(call, request);
+                .fetch(call, request, image.get());
     }
 }

@@ -37,6 +37,7 @@ final class FetchPosition implements ReadHandle.Listener {
     private final ReadHandle handle;
     private long nextOffset; // of what is sent next
     private int readyBytes;
+    private int creditBytes; // how much may be ready
     private boolean hasAnswered; // A reader always delivers something promptly.
     private boolean isRequested;
     private boolean isClosed;
@@ -45,10 +46,9 @@ final class FetchPosition implements ReadHandle.Listener {
     private long highWatermark = -1;
     private long lastStableOffset = -1;
     private long logStartOffset = -1;
-    private long requestedNanos;
 
     /**
-     * @param onNews runs on the event loop when there is more to send, or an error
+     * @param onNews runs on the event loop when there is more to send, an error or new offsets
      * @throws BrokerException if the partition cannot be read here
      */
     FetchPosition(
@@ -64,6 +64,7 @@ final class FetchPosition implements ReadHandle.Listener {
         this.onNews = onNews;
         this.leaderEpoch = wanted.currentLeaderEpoch();
         this.isolation = isolation;
+        this.creditBytes = creditBytes;
         this.nextOffset = wanted.fetchOffset();
         // Some clients send the current epoch whatever they have read. Kafka accepts that, and no record of this epoch
         // was truncated (P32).
@@ -111,16 +112,27 @@ final class FetchPosition implements ReadHandle.Listener {
     }
 
     @Override
+    public void onOffsets(long newHighWatermark, long newLastStableOffset, long newLogStartOffset) {
+        connection.network().enqueue(() -> {
+            highWatermark = newHighWatermark;
+            lastStableOffset = newLastStableOffset;
+            logStartOffset = newLogStartOffset;
+            onNews.run();
+        });
+    }
+
+    @Override
     public void onEnd(Error why) {
         connection.network().enqueue(() -> {
             hasAnswered = true;
             error = why;
+            handle.demand(false); // A request may have demanded the reader after its end.
             onNews.run();
         });
     }
 
     boolean hasAnswered() {
-        return hasAnswered || isClosed;
+        return hasAnswered;
     }
 
     int readyBytes() {
@@ -141,9 +153,10 @@ final class FetchPosition implements ReadHandle.Listener {
         return Math.max(lastStableOffset, handle.lastStableOffset());
     }
 
-    /** The end of what this consumer may read. */
-    private long endOffset() {
-        return isolation == ReadIsolation.COMMITTED ? lastStableOffset() : highWatermark();
+    /** Whether this consumer may read records that it has not been sent. */
+    boolean isBehind() {
+        return !ready.isEmpty()
+                || nextOffset < (isolation == ReadIsolation.COMMITTED ? lastStableOffset() : highWatermark());
     }
 
     long logStartOffset() {
@@ -153,9 +166,15 @@ final class FetchPosition implements ReadHandle.Listener {
     /**
      * Moves the batches that fit into the response, and lets the reader continue. Returns their size.
      *
+     * <p>If the response has none of the records that exist, the reader stays demanded until it delivers. It would otherwise lose its turn at
+     * every timeout, and never get one with fetches that do not wait.
+     *
      * @param atLeastOne whether the first delivery is taken whatever its size
+     * @param nextCreditBytes how much the reader should read ahead from now on; at least 1
      */
-    int take(PartitionData response, int maxBytes, boolean atLeastOne) {
+    int take(PartitionData response, int maxBytes, boolean atLeastOne, int nextCreditBytes) {
+        isRequested = false;
+        handle.demand(error == null && ready.isEmpty() && isBehind());
         List<ByteBuf> batches = new ArrayList<>();
         List<AbortedRange> aborted = isolation == ReadIsolation.COMMITTED ? new ArrayList<>() : null;
         int bytes = 0;
@@ -179,7 +198,11 @@ final class FetchPosition implements ReadHandle.Listener {
             return 0;
         }
         readyBytes -= bytes;
-        handle.addCredit(bytes);
+        creditBytes -= bytes;
+        if (creditBytes < nextCreditBytes) {
+            handle.addCredit((long) nextCreditBytes - creditBytes);
+            creditBytes = nextCreditBytes;
+        }
         response.setRecords(new StoredRecords(batches, bytes));
         return bytes;
     }
@@ -195,18 +218,12 @@ final class FetchPosition implements ReadHandle.Listener {
                 .toList();
     }
 
-    /**
-     * A request names this partition, or is about to be answered. If the response will have none of the records that exist, the reader stays
-     * demanded until it delivers. It would otherwise lose its turn at every timeout, and never get one with fetches that do not wait.
-     */
-    void requested(boolean isOpen, long nowNanos) {
-        requestedNanos = nowNanos;
-        isRequested = isOpen;
-        handle.demand(error == null && (isOpen || (ready.isEmpty() && endOffset() > nextOffset)));
-    }
-
-    long requestedNanos() {
-        return requestedNanos;
+    /** A request waits for this partition until {@link #take}. */
+    void requested() {
+        if (!isRequested) {
+            isRequested = true;
+            handle.demand(error == null);
+        }
     }
 
     /** Drops what was read ahead. Idempotent. */

@@ -1,114 +1,155 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.kafka.records;
 
-import io.varve.broker.data.ReadHandle;
+import io.varve.broker.data.FetchSessionMemory;
 import io.varve.broker.data.ReadSession;
-import io.varve.broker.data.TopicAccess;
-import io.varve.broker.error.BrokerException;
 import io.varve.kafka.wire.Call;
-import io.varve.kafka.wire.Codes;
-import io.varve.kafka.wire.Ids;
 import io.varve.kafka.wire.KafkaConnection;
-import io.varve.proto.v1.Error;
+import io.varve.metadata.image.MetadataImage;
+import io.varve.metadata.access.ClientPrincipal;
 import io.varve.replication.ReadIsolation;
-import java.util.ArrayList;
-import java.util.HashMap;
-import java.util.List;
-import java.util.Map;
-import java.util.Objects;
-import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import org.apache.kafka.common.message.FetchRequestData;
-import org.apache.kafka.common.message.FetchRequestData.FetchPartition;
-import org.apache.kafka.common.message.FetchRequestData.FetchTopic;
 import org.apache.kafka.common.message.FetchResponseData;
-import org.apache.kafka.common.message.FetchResponseData.EpochEndOffset;
-import org.apache.kafka.common.message.FetchResponseData.FetchableTopicResponse;
-import org.apache.kafka.common.message.FetchResponseData.PartitionData;
 import org.apache.kafka.common.protocol.Errors;
-import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.requests.FetchMetadata;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Everything that one connection reads. One request is open at a time, and it waits for records, for its timeout or for an error. Kafka's
- * incremental fetch sessions are not offered, so a client names every partition in every request.
+ * The fetches of one connection. One request is open at a time, and it waits for records, for its timeout or for an error.
+ *
+ * <p>A connection has at most one session (KIP-227), in which the {@link FetchSet} keeps its members between requests. The session ends with
+ * the connection, with a full fetch, when another principal uses it, or when it is evicted. A client then starts again with a full fetch.
  *
  * <p><i>Confined to the connection's event loop.</i>
  */
 final class FetchSession implements KafkaConnection.State {
-    /** The read-ahead of all partitions of a connection together. */
-    private static final int WINDOW_BYTES = 8 << 20;
-
-    private static final int WINDOW_MIN = 64 << 10;
-
-    /** Clients leave out the partitions for which they have enough, and return to them. */
+    /** How long read-ahead is kept for a client that does not ask for it. */
     private static final long UNUSED_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     private static final long SWEEP_MILLIS = 1_000;
-    private static final short FIRST_VERSION_WITH_DIVERGING_EPOCH = 12;
-
-    private record Key(UUID topic, int partition) {}
-
-    /** One partition of a request, with either its position or an error. */
-    private record Item(
-            UUID topic,
-            FetchPartition wanted,
-            @Nullable FetchPosition position,
-            @Nullable Error refusal) {}
+    private static final short FIRST_VERSION_WITH_TOPIC_IDS = 13;
+    private static final int NO_SESSION = FetchMetadata.INVALID_SESSION_ID;
 
     private final KafkaConnection connection;
     private final ReadSession reads;
+    private final FetchSessionMemory memory;
     private final LeaderHints hints;
-    private final Map<Key, FetchPosition> positions = new HashMap<>();
+    private final FetchSet partitions;
     private @Nullable Call open;
-    private FetchRequestData request = new FetchRequestData();
-    private ReadIsolation isolation = ReadIsolation.UNCOMMITTED;
-    private List<List<Item>> items = List.of(); // in the order of the request's topics
     private Future<?> timeout = CompletableFuture.completedFuture(null);
-    private long requestNanos;
+    private long respondedNanos;
     private boolean isTimeUp;
     private boolean isSweepSet;
+
+    private int id = NO_SESSION;
+    private int nextEpoch;
+    private @Nullable ClientPrincipal owner;
+    private boolean usesTopicIds;
+    private long chargedBytes;
 
     FetchSession(KafkaConnection connection, LeaderHints hints) {
         this.connection = connection;
         this.reads = connection.reads();
+        this.memory = reads.fetchSessions();
         this.hints = hints;
+        this.partitions = new FetchSet(connection, this::respondIfReady);
     }
 
-    void fetch(Call call, FetchRequestData wanted) {
-        if (wanted.sessionEpoch() > 0) { // Epochs 0 and -1 mean a full fetch, whatever the session id.
-            call.answer(new FetchResponseData().setErrorCode(Errors.FETCH_SESSION_ID_NOT_FOUND.code()));
-            return;
-        }
-        isolation = IsolationLevels.of(wanted.isolationLevel());
+    void fetch(Call call, FetchRequestData request, MetadataImage image) {
+        ReadIsolation isolation = IsolationLevels.of(request.isolationLevel());
         reads.identify(call.caller());
-        open = call;
-        request = wanted;
-        requestNanos = System.nanoTime();
-        isTimeUp = wanted.maxWaitMs() <= 0 || wanted.minBytes() <= 0;
-        int count = wanted.topics().stream()
-                .mapToInt(topic -> topic.partitions().size())
-                .sum();
-        int window = Math.max(WINDOW_MIN, WINDOW_BYTES / Math.max(1, count));
-        items = new ArrayList<>(wanted.topics().size());
-        for (FetchTopic named : wanted.topics()) {
-            TopicAccess topic = reads.topic(Objects.requireNonNullElse(named.topic(), ""), Ids.ours(named.topicId()));
-            items.add(named.partitions().stream()
-                    .map(partition -> item(topic, partition, window))
-                    .toList());
+        int epoch = request.sessionEpoch();
+        boolean isIncremental = epoch != FetchMetadata.INITIAL_EPOCH && epoch != FetchMetadata.FINAL_EPOCH;
+        if (isIncremental) {
+            Errors error = continueSession(call, request);
+            if (error != Errors.NONE) {
+                call.answer(new FetchResponseData().setErrorCode(error.code()));
+                return;
+            }
+        } else {
+            replaceSession(call, request);
         }
+        partitions.begin(request, isolation, isIncremental, image);
+        open = call;
+        isTimeUp = request.maxWaitMs() <= 0 || request.minBytes() <= 0;
         scheduleSweep();
         respondIfReady();
         if (open == call && !isTimeUp) {
-            timeout = connection.network().schedule(this::timeUp, wanted.maxWaitMs());
+            timeout = connection.network().schedule(this::timeUp, request.maxWaitMs());
         }
+    }
+
+    /** A full fetch is served whatever its session id, and without a session if there is no memory for one. */
+    private void replaceSession(Call call, FetchRequestData request) {
+        endSession(false);
+        partitions.add(request.topics());
+        long bytes = partitions.memberBytes();
+        if (request.sessionEpoch() == FetchMetadata.INITIAL_EPOCH && bytes > 0 && memory.open(bytes)) {
+            id = ThreadLocalRandom.current().nextInt(1, Integer.MAX_VALUE);
+            nextEpoch = 1;
+            owner = call.caller().who();
+            usesTopicIds = call.version() >= FIRST_VERSION_WITH_TOPIC_IDS;
+            chargedBytes = bytes;
+        }
+    }
+
+    private Errors continueSession(Call call, FetchRequestData request) {
+        if (!call.caller().who().equals(owner)) {
+            endSession(false);
+        }
+        if (id == NO_SESSION || id != request.sessionId()) {
+            return Errors.FETCH_SESSION_ID_NOT_FOUND;
+        }
+        if (request.sessionEpoch() != nextEpoch) {
+            return Errors.INVALID_FETCH_SESSION_EPOCH;
+        }
+        if (usesTopicIds != (call.version() >= FIRST_VERSION_WITH_TOPIC_IDS)) {
+            return Errors.FETCH_SESSION_TOPIC_ID_ERROR;
+        }
+        nextEpoch = FetchMetadata.nextEpoch(nextEpoch);
+        partitions.add(request.topics());
+        partitions.forget(request.forgottenTopicsData());
+        long bytes = partitions.memberBytes();
+        if (bytes == 0) {
+            endSession(false);
+        } else if (memory.resize(bytes - chargedBytes)) {
+            chargedBytes = bytes;
+        } else {
+            endSession(true);
+            return Errors.FETCH_SESSION_ID_NOT_FOUND;
+        }
+        return Errors.NONE;
+    }
+
+    private void endSession(boolean isEvicted) {
+        if (id != NO_SESSION) {
+            id = NO_SESSION;
+            memory.close(chargedBytes, isEvicted);
+        }
+        partitions.forgetAll();
     }
 
     private void timeUp() {
         isTimeUp = true;
         respondIfReady();
+    }
+
+    private void respondIfReady() {
+        Call call = open;
+        if (call == null || !partitions.isReady(isTimeUp)) {
+            return;
+        }
+        endRequest();
+        FetchResponseData response = partitions.respond(call.version(), hints);
+        respondedNanos = System.nanoTime();
+        if (id == NO_SESSION) {
+            partitions.forgetAll();
+        }
+        call.answer(response.setSessionId(id).setThrottleTimeMs(reads.throttleMillis()));
     }
 
     /** Cancels the timer too: a busy client would otherwise pile up timers for its whole maximum wait. */
@@ -117,29 +158,8 @@ final class FetchSession implements KafkaConnection.State {
         timeout.cancel(false);
     }
 
-    private Item item(TopicAccess topic, FetchPartition wanted, int window) {
-        Key key = new Key(topic.id(), wanted.partition());
-        FetchPosition position = positions.get(key);
-        if (position == null || !position.isAt(wanted, isolation)) {
-            if (position != null) {
-                positions.remove(key);
-                position.close();
-            }
-            int credit = Math.max(1, Math.min(Math.min(wanted.partitionMaxBytes(), request.maxBytes()), window));
-            try {
-                position = new FetchPosition(
-                        connection, topic, wanted, isolation, request.rackId(), credit, window, this::respondIfReady);
-            } catch (BrokerException refusal) {
-                return new Item(topic.id(), wanted, null, refusal.error());
-            }
-            positions.put(key, position);
-        }
-        position.requested(true, requestNanos);
-        return new Item(topic.id(), wanted, position, null);
-    }
-
     private void scheduleSweep() {
-        if (!isSweepSet && !positions.isEmpty()) {
+        if (!isSweepSet && !partitions.isEmpty()) {
             isSweepSet = true;
             connection.schedule(this::sweep, SWEEP_MILLIS);
         }
@@ -147,120 +167,25 @@ final class FetchSession implements KafkaConnection.State {
 
     private void sweep() {
         isSweepSet = false;
-        dropUnused(reads.isFull() ? TimeUnit.MILLISECONDS.toNanos(SWEEP_MILLIS) : UNUSED_NANOS);
+        long keepNanos = reads.isFull() ? TimeUnit.MILLISECONDS.toNanos(SWEEP_MILLIS) : UNUSED_NANOS;
+        if (open == null && id != NO_SESSION) {
+            long idleNanos = System.nanoTime() - respondedNanos;
+            if (idleNanos >= reads.stallTimeout().toNanos() || !memory.resize(0)) {
+                endSession(true);
+                keepNanos = 0;
+            } else if (idleNanos >= keepNanos) {
+                partitions.dropReadAhead();
+            }
+        }
+        partitions.dropFormer(keepNanos);
         respondIfReady();
         scheduleSweep();
-    }
-
-    /** Closes the readers that the open request does not name, and that no request has used for this long. */
-    private void dropUnused(long nanos) {
-        long now = System.nanoTime();
-        positions.values().removeIf(position -> {
-            boolean isNamed = open != null && position.requestedNanos() == requestNanos;
-            boolean isUnused = !isNamed && now - position.requestedNanos() >= nanos;
-            if (isUnused) {
-                position.close();
-            }
-            return isUnused;
-        });
-    }
-
-    private void respondIfReady() {
-        Call call = open;
-        if (call == null) {
-            return;
-        }
-        long bytes = 0;
-        boolean allAnswered = true;
-        boolean hasFailed = items.isEmpty();
-        for (List<Item> topic : items) {
-            for (Item item : topic) {
-                if (item.position == null) {
-                    hasFailed = true;
-                } else {
-                    bytes += Math.min(item.position.readyBytes(), Math.max(1, item.wanted.partitionMaxBytes()));
-                    allAnswered &= item.position.hasAnswered();
-                    hasFailed |= item.position.error() != null;
-                }
-            }
-        }
-        if ((bytes > 0 && (bytes >= request.minBytes() || reads.isFull()))
-                || ((hasFailed || isTimeUp) && allAnswered)) {
-            endRequest();
-            call.answer(response(call.version()));
-        } else if (bytes == 0 && allAnswered && reads.isFull()) {
-            dropUnused(0); // The read-ahead of other partitions must not keep these from being read.
-        }
-    }
-
-    private FetchResponseData response(short version) {
-        FetchResponseData response = new FetchResponseData();
-        long now = System.nanoTime();
-        int left = request.maxBytes();
-        boolean isEmpty = true;
-        for (int i = 0; i < items.size(); i++) {
-            FetchTopic named = request.topics().get(i);
-            FetchableTopicResponse topic =
-                    new FetchableTopicResponse().setTopic(named.topic()).setTopicId(named.topicId());
-            response.responses().add(topic);
-            for (Item item : items.get(i)) {
-                PartitionData data = offsets(item, version);
-                topic.partitions().add(data);
-                if (data.errorCode() == Errors.NOT_LEADER_OR_FOLLOWER.code()
-                        || data.errorCode() == Errors.FENCED_LEADER_EPOCH.code()) {
-                    hints.add(response, data, item.topic, version);
-                }
-                if (item.position == null) {
-                    continue;
-                }
-                item.position.requested(false, now);
-                int bytes = item.position.take(data, Math.min(left, item.wanted.partitionMaxBytes()), isEmpty);
-                left -= bytes;
-                isEmpty &= bytes == 0;
-            }
-        }
-        items = List.of();
-        return response.setThrottleTimeMs(reads.throttleMillis());
-    }
-
-    private static PartitionData offsets(Item item, short version) {
-        PartitionData data = new PartitionData()
-                .setPartitionIndex(item.wanted.partition())
-                .setRecords(MemoryRecords.EMPTY)
-                .setAbortedTransactions(null)
-                .setHighWatermark(-1);
-        if (item.position == null) {
-            return refuse(data, Objects.requireNonNull(item.refusal));
-        }
-        Error error = item.position.error();
-        if (error != null) {
-            item.position.errorSent();
-        }
-        if (error == null || error.containsMetadata(ReadHandle.PREFERRED_REPLICA)) {
-            long lastStableOffset = item.position.lastStableOffset(); // The two are published separately.
-            data.setHighWatermark(Math.max(lastStableOffset, item.position.highWatermark()))
-                    .setLastStableOffset(lastStableOffset)
-                    .setLogStartOffset(item.position.logStartOffset());
-            return error == null ? data : refuse(data, error);
-        }
-        if (version >= FIRST_VERSION_WITH_DIVERGING_EPOCH && error.containsMetadata(ReadHandle.END_OFFSET)) {
-            return data.setDivergingEpoch(new EpochEndOffset()
-                    .setEpoch(item.wanted.lastFetchedEpoch())
-                    .setEndOffset(Long.parseLong(error.getMetadataOrThrow(ReadHandle.END_OFFSET))));
-        }
-        return refuse(data, error);
-    }
-
-    /** In Kafka's protocol a redirect is not an error (KIP-392). The versions that lack its field cannot name a rack either. */
-    private static PartitionData refuse(PartitionData data, Error error) {
-        return error.containsMetadata(ReadHandle.PREFERRED_REPLICA)
-                ? data.setPreferredReadReplica(Integer.parseInt(error.getMetadataOrThrow(ReadHandle.PREFERRED_REPLICA)))
-                : data.setErrorCode(Codes.read(error).code());
     }
 
     @Override
     public void close() {
         endRequest();
-        dropUnused(0);
+        endSession(false);
+        partitions.dropFormer(0);
     }
 }

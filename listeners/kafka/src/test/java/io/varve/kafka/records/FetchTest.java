@@ -174,7 +174,7 @@ class FetchTest extends DataListenerFixture {
     }
 
     @Test
-    void shouldRefuseAnIncrementalFetch() throws IOException {
+    void shouldRefuseAnIncrementalFetchWithoutASession() throws IOException {
         start();
 
         assertThat(client.ask(VERSION, new FetchRequestData().setSessionEpoch(5))
