@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.mirror;
 
+import io.varve.broker.admin.BatchLimit;
 import io.varve.broker.security.Caller;
 import io.varve.group.GroupSettings;
 import io.varve.loop.Loop;
@@ -38,6 +39,7 @@ final class LinkRuntime {
     private final StateMemory memory;
     private final StateMemory.Account account;
     private final Loop loop;
+    private final int maxBatchBytes;
     private final AtomicBoolean hasNewImage = new AtomicBoolean();
     private final AtomicBoolean isStopping = new AtomicBoolean();
     private volatile @Nullable MirrorCore task; // volatile: created on the loop, read by requests
@@ -61,7 +63,7 @@ final class LinkRuntime {
         this.account = memory.open(StateShare.PARTITIONS, "mirror link " + link.name());
         this.loop = LoopThread.polling(
                 "mirror-" + link.name(), new SourcePoller(source), failure -> onFailure.accept(this));
-        int maxBatchBytes = node.broker().node().maxBatchBytes();
+        this.maxBatchBytes = batchLimit(node);
         var port = new BrokerTaskPort(node, link.name());
         loop.post(() -> {
             fetcher = new Fetcher(link.name(), FetchSettings.forBatchesUpTo(maxBatchBytes), loop, source, host);
@@ -71,13 +73,19 @@ final class LinkRuntime {
         imageChanged();
     }
 
+    private static int batchLimit(TaskContext node) {
+        return BatchLimit.smallest(node.broker().image().get(), node.broker().node())
+                .bytes();
+    }
+
     String name() {
         return openedFor.name();
     }
 
-    /** Whether this is the runtime of that link, with its present addresses. */
+    /** Whether this is the runtime of that link, with its present addresses and the cluster's present batch limit. */
     boolean serves(MirrorLink link) {
         return link.createdIndex() == openedFor.createdIndex()
+                && maxBatchBytes == batchLimit(node)
                 && link.spec().bootstrap().equals(openedFor.spec().bootstrap());
     }
 

@@ -2,30 +2,100 @@
 package io.varve.broker.admin;
 
 import io.varve.broker.error.Refusals;
+import io.varve.metadata.command.CommandBody.AlterEntityConfigs;
+import io.varve.metadata.image.BrokerImage;
+import io.varve.metadata.image.ClusterConfigs;
+import io.varve.metadata.image.EntityType;
+import io.varve.metadata.image.FeatureRange;
+import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.topic.TopicConfigCatalog;
 import io.varve.proto.v1.Error;
 import io.varve.proto.v1.ErrorReason;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 
-/** Keeps a topic from allowing batches that are larger than the nodes accept. */
-final class BatchLimit {
+/**
+ * The {@code max.batch.bytes} of one node. Nodes publish theirs in the metadata, so that a topic cannot allow batches that one of its future leaders
+ * would refuse. <i>Immutable.</i>
+ */
+public record BatchLimit(int nodeId, int bytes) {
+    /** The lowest default, and the only one below {@link FeatureRange#LARGE_BATCHES}. A node that has published no limit has this one. */
+    public static final int BASE_BYTES = 8 << 20;
 
-    private BatchLimit() {}
+    /** It is stored among a node's overrides of cluster configs, whose readers ignore it because it is not in their catalog. */
+    private static final String KEY = "published.max.batch.bytes";
 
-    static Optional<Error> problem(int maxBatchBytes, String topic, Map<String, String> configs) {
+    /** Returns the limit for topics: that of the smallest node, even if it is down, or this node's own below the feature level. */
+    public static BatchLimit smallest(MetadataImage image, NodeProfile self) {
+        if (image.featureLevel() < FeatureRange.LARGE_BATCHES) {
+            return new BatchLimit(self.id(), self.baseBatchBytes());
+        }
+        BatchLimit smallest = new BatchLimit(self.id(), self.maxBatchBytes());
+        for (BrokerImage node : image.brokers().values()) {
+            // A node that is starting for the first time may not have published its limit yet.
+            boolean counts = node.id() != self.id() && node.liveness().lastUnfencedEpoch() > 0;
+            int published = publishedBytes(image, node.id());
+            if (counts && published < smallest.bytes) {
+                smallest = new BatchLimit(node.id(), published);
+            }
+        }
+        return smallest;
+    }
+
+    private static int publishedBytes(MetadataImage image, int node) {
+        String value = image.entityConfigs()
+                .of(EntityType.CLUSTER, ClusterConfigs.entityName(node))
+                .get(KEY);
+        return value == null ? BASE_BYTES : Integer.parseInt(value);
+    }
+
+    /**
+     * Returns the command that publishes this limit, unless the image has it. Older releases store and ignore it, so it need not wait for {@link
+     * FeatureRange#LARGE_BATCHES}, and all limits are known as soon as that level is raised.
+     */
+    public Optional<AlterEntityConfigs> publication(MetadataImage image) {
+        if (image.featureLevel() < FeatureRange.ENTITY_CONFIGS || publishedBytes(image, nodeId) == bytes) {
+            return Optional.empty();
+        }
+        var change = new TreeMap<>(Map.of(KEY, Optional.of(Integer.toString(bytes))));
+        return Optional.of(
+                new AlterEntityConfigs(EntityType.CLUSTER, ClusterConfigs.entityName(nodeId), false, change));
+    }
+
+    /** Says how a node comes to accept batches of this size. It inverts the node's memory plan and the launcher's division of the memory. */
+    public static String remedy(long batchBytes) {
+        long batchMib = (batchBytes + (1 << 20) - 1) >> 20;
+        return batchBytes <= BASE_BYTES
+                ? "raise max.batch.bytes"
+                : "raise VARVE_MEMORY to %dm, which the default of max.batch.bytes follows, or set max.batch.bytes"
+                        .formatted(64 * batchMib + 256);
+    }
+
+    static Optional<Error> problem(MetadataImage image, NodeProfile self, String topic, Map<String, String> configs) {
         String wanted = configs.get(TopicConfigCatalog.MAX_MESSAGE_BYTES);
+        BatchLimit limit = smallest(image, self);
         if (wanted == null
                 || TopicConfigCatalog.problem(TopicConfigCatalog.MAX_MESSAGE_BYTES, wanted)
                         .isPresent()
-                || Long.parseLong(wanted) <= maxBatchBytes) {
+                || Long.parseLong(wanted) <= limit.bytes) {
             return Optional.empty(); // The controller reports a value that is not a number.
         }
         return Optional.of(Refusals.of(
                 ErrorReason.ERROR_REASON_INVALID_CONFIG,
-                "topic %s: %s = %s exceeds this node's limit of %d bytes per batch"
-                        .formatted(topic, TopicConfigCatalog.MAX_MESSAGE_BYTES, wanted, maxBatchBytes),
-                "raise max.batch.bytes on all nodes first",
-                Map.of("topic", topic, "limit", Integer.toString(maxBatchBytes))));
+                "topic " + topic + ": " + limit.exceededBy(TopicConfigCatalog.MAX_MESSAGE_BYTES, wanted),
+                hint(image, Long.parseLong(wanted)),
+                Map.of("topic", topic, "limit", Integer.toString(limit.bytes))));
+    }
+
+    String exceededBy(String config, String value) {
+        return "%s = %s exceeds node %d's limit of %d bytes per batch".formatted(config, value, nodeId, bytes);
+    }
+
+    static String hint(MetadataImage image, long wantedBytes) {
+        return image.featureLevel() < FeatureRange.LARGE_BATCHES
+                ? "raise max.batch.bytes on all nodes first, or run varve cluster upgrade, after which its default"
+                        + " follows their memory"
+                : "on each node with a lower limit, " + remedy(wantedBytes);
     }
 }

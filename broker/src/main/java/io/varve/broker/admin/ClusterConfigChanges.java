@@ -129,12 +129,10 @@ record ClusterConfigChanges(AdminContext context, AuditLog audit) {
             return Optional.of(
                     "%s = %s exceeds the number of nodes, %d: add nodes first".formatted(name, value, nodes));
         }
-        int limit = context.node().maxBatchBytes();
+        BatchLimit limit = BatchLimit.smallest(image, context.node());
         if (name.equals(ClusterConfigCatalog.TOPIC_DEFAULT + TopicConfigCatalog.MAX_MESSAGE_BYTES)
-                && Long.parseLong(value) > limit) {
-            return Optional.of(
-                    "%s = %s exceeds this node's limit of %d bytes per batch: raise max.batch.bytes on all nodes first"
-                            .formatted(name, value, limit));
+                && Long.parseLong(value) > limit.bytes()) {
+            return Optional.of(limit.exceededBy(name, value) + ": " + BatchLimit.hint(image, Long.parseLong(value)));
         }
         return Optional.empty();
     }

@@ -7,7 +7,8 @@ import java.util.UUID;
 /**
  * The identity of a node, and the settings that admin operations depend on. <i>Immutable.</i>
  *
- * @param maxBatchBytes the largest batch that the node accepts from the network
+ * @param maxBatchBytes the largest batch that the node accepts from clients, from feature level 13
+ * @param baseBatchBytes the same below that level, and for internal topics
  * @param topicDefaults the configs of topics that are created without them
  * @param configuredVoters the number of voters in the node's settings, which is the least number of nodes that the cluster is meant to have
  */
@@ -16,6 +17,7 @@ public record NodeProfile(
         int id,
         String version,
         int maxBatchBytes,
+        int baseBatchBytes,
         Map<String, String> topicDefaults,
         boolean autoCreateTopics,
         int configuredVoters) {}

@@ -132,7 +132,7 @@ public final class TopicAdmin {
     private Optional<Error> problem(MetadataImage image, NewTopicSpec spec) {
         return FeatureLevels.refusal(image, spec.name(), spec.configs())
                 .map(AdminErrors::of)
-                .or(() -> BatchLimit.problem(context.node().maxBatchBytes(), spec.name(), spec.configs()));
+                .or(() -> BatchLimit.problem(image, context.node(), spec.name(), spec.configs()));
     }
 
     private static CreateTopicResult created(TopicResult result, boolean validateOnly) {

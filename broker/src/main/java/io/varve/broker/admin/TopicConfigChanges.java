@@ -48,7 +48,7 @@ final class TopicConfigChanges {
         if (denial.isPresent()) {
             return CompletableFuture.completedFuture(failed(change, denial.get()));
         }
-        Optional<Error> limit = BatchLimit.problem(context.node().maxBatchBytes(), name, set);
+        Optional<Error> limit = BatchLimit.problem(image, context.node(), name, set);
         return context.controllerFor(caller)
                 .alterConfigs(name, changes, validateOnly || limit.isPresent())
                 .thenCompose(done -> context.whenApplied())

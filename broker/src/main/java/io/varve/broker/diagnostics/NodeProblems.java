@@ -27,6 +27,9 @@ public final class NodeProblems {
     /** The active controller reports why a restore makes no progress (O18). */
     public static final String RESTORE_STALLED = "RESTORE_STALLED";
 
+    /** A node reports that one of its topics allows larger batches than it accepts from producers. */
+    public static final String BATCH_LIMIT_LOW = "BATCH_LIMIT_LOW";
+
     private static final String EXPIRING = "CERTIFICATE_EXPIRING";
     private static final String EXHAUSTED = "_BUDGET_EXHAUSTED";
     private static final String UNPROTECTED = "UNPROTECTED";
@@ -43,6 +46,7 @@ public final class NodeProblems {
             case "CERTIFICATE_PROBLEM", EXPIRING -> "`varve cert status`";
             case HANGING_TRANSACTION ->
                 "`varve why TOPIC:PARTITION` finds the cause, and prints the command that ends it";
+            case BATCH_LIMIT_LOW -> "until then, `varve broker drain " + nodeId + "` lets other nodes lead";
             case HEALING -> "`varve reassign status` shows the reassignments in progress";
             case CHECKPOINT_STALE ->
                 "repair the offline partitions, coordinators or store errors that `varve cluster health` lists";
@@ -100,6 +104,7 @@ public final class NodeProblems {
         return problem.getReason().equals(UNPROTECTED)
                 || problem.getReason().equals(EXPIRING)
                 || problem.getReason().equals(HEALING)
+                || problem.getReason().equals(BATCH_LIMIT_LOW)
                 || problem.getReason().equals(CHECKPOINT_STALE)
                 || problem.getReason().equals(RESTORE_STALLED)
                 || SchemaWarning.of(problem.getReason())

@@ -43,7 +43,7 @@ public final class MqttSetup {
     private CompletableFuture<Void> raise = CompletableFuture.completedFuture(null); // guarded by this
 
     public MqttSetup(AdminContext context, MqttSettings settings) {
-        this.packetBatchBytes = Math.min(context.node().maxBatchBytes(), batchBytes(settings.devices()));
+        this.packetBatchBytes = Math.min(context.node().baseBatchBytes(), batchBytes(settings.devices()));
         this.image = context.image();
         this.controller = context.controller();
         this.stateTopic = new InternalTopicCreator(
@@ -52,7 +52,7 @@ public final class MqttSetup {
                 image,
                 controller,
                 context.node().configuredVoters(),
-                context.node().maxBatchBytes());
+                context.node().baseBatchBytes());
     }
 
     /**

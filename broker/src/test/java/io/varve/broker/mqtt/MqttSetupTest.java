@@ -159,7 +159,7 @@ class MqttSetupTest {
     }
 
     private MqttSetup setup(int maxBatchBytes) {
-        var node = new NodeProfile(new UUID(7, 7), 1, "test", maxBatchBytes, Map.of(), false, 3);
+        var node = new NodeProfile(new UUID(7, 7), 1, "test", maxBatchBytes, maxBatchBytes, Map.of(), false, 3);
         return new MqttSetup(
                 new AdminContext(
                         node, image, controller, new TestNodeState(1, Set.of(1), 1), new TestPeers(), Runnable::run),

@@ -59,7 +59,7 @@ public final class FeatureContext {
         this.health = health;
         this.writer = new PartitionWriter(
                 disk,
-                base.config().memory().maxBatchBytes(),
+                base.config().memory().baseBatchBytes(),
                 BufferPool.DEFAULT,
                 System::nanoTime,
                 base.threads().pace()::committed);
@@ -136,7 +136,7 @@ public final class FeatureContext {
                 this::image,
                 base.controller().controller(),
                 config().quorum().voters().size(),
-                config().memory().maxBatchBytes());
+                config().memory().baseBatchBytes());
     }
 
     /** Logs an unexpected exception of a coordinator. */

@@ -29,6 +29,7 @@ final class Features {
         this.schemas = new SchemasFeature(node);
         this.all = Stream.<Feature>concat(
                         Stream.of(
+                                new BatchLimitFeature(node),
                                 groups,
                                 transactions,
                                 queues,

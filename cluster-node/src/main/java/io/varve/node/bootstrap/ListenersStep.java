@@ -90,7 +90,7 @@ final class ListenersStep implements NodeStep {
                                         listener.policy(),
                                         socket,
                                         threads.network(),
-                                        config.memory().maxBatchBytes(),
+                                        config.memory().baseBatchBytes(), // Produce requests may be larger.
                                         services.broker(),
                                         observer);
                             case MQTT, MQTT_WS ->

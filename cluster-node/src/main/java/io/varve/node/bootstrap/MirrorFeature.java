@@ -3,6 +3,7 @@ package io.varve.node.bootstrap;
 
 import io.grpc.ServiceDescriptor;
 import io.varve.broker.Broker;
+import io.varve.broker.admin.BatchLimit;
 import io.varve.broker.data.MemoryBudget;
 import io.varve.grpc.call.ServiceBinder;
 import io.varve.metadata.Controller;
@@ -85,7 +86,7 @@ final class MirrorFeature implements Feature {
                 sources,
                 node.router().peers(),
                 node::image,
-                node.config().memory().maxBatchBytes(),
+                () -> BatchLimit.smallest(node.image(), broker.node()).bytes(),
                 node.config().storage().directory().toFile()::getUsableSpace);
         var verify =
                 new LinkVerifier(broker, sources, node::replica, link -> new BrokerTaskPort(started.context(), link));

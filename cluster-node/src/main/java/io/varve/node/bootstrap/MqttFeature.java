@@ -60,7 +60,7 @@ final class MqttFeature implements Feature.WithTopic {
         mqtt = new NodeMqtt(
                 cores,
                 self,
-                node.config().memory().maxBatchBytes() - MqttView.BATCH_OVERHEAD_BYTES,
+                node.config().memory().baseBatchBytes() - MqttView.BATCH_OVERHEAD_BYTES,
                 node::image,
                 FeatureContext::log);
         node.metrics().collect(new MqttGauges(cores::status, node.config().mqtt()));

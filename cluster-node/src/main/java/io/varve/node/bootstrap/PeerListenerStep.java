@@ -3,6 +3,7 @@ package io.varve.node.bootstrap;
 
 import io.varve.metadata.ratis.RaftTls;
 import io.varve.node.config.HostPort;
+import io.varve.node.config.MemoryPlan;
 import io.varve.node.config.NodeConfig;
 import io.varve.node.config.VoterAddress;
 import io.varve.node.peer.PeerChannels;
@@ -55,14 +56,14 @@ final class PeerListenerStep implements NodeStep {
             listener = PeerListener.start(
                     Addresses.resolve(SETTING, bind),
                     threads.network(),
-                    PushSettings.maxMessageBytes(config.memory().maxBatchBytes()),
+                    PushSettings.maxMessageBytes(MemoryPlan.BATCH_BYTES_MAX),
                     tls());
         } catch (IOException e) {
             throw Addresses.failure(SETTING, bind, e);
         }
         StartingServices.of(config.identity().id()).forEach(listener::add);
         ChannelSettings settings = ChannelSettings.forMessagesUpTo(
-                (int) Math.max(config.memory().maxBatchBytes(), DELTA_BYTES), "varve-node/" + Release.VERSION);
+                Math.max(MemoryPlan.BATCH_BYTES_MAX, DELTA_BYTES), "varve-node/" + Release.VERSION);
         ClientTrust trust = tls().forChannels().orElse(null);
         channels = new PeerChannels(
                 new ChannelFactory(threads.network(), settings, trust),

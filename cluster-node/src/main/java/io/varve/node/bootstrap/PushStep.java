@@ -2,6 +2,7 @@
 package io.varve.node.bootstrap;
 
 import io.varve.metadata.image.MetadataImage;
+import io.varve.node.config.MemoryPlan;
 import io.varve.node.health.TimedPeers;
 import io.varve.node.partition.HostedPartition;
 import io.varve.node.partition.NodePartitions;
@@ -43,7 +44,7 @@ final class PushStep implements NodeStep {
         NodeIdentity self = new NodeIdentity(
                 base.data().directory().identity().clusterId(), nodeId, UUID.randomUUID(), ProtocolRange.CURRENT);
         PushSettings settings =
-                PushSettings.forBatchesUpTo(base.config().memory().maxBatchBytes(), "varve-node/" + Release.VERSION);
+                PushSettings.forBatchesUpTo(MemoryPlan.BATCH_BYTES_MAX, "varve-node/" + Release.VERSION);
         GrpcPeers transport = new GrpcPeers(
                 base.threads().network(),
                 base.peers().channels()::address,

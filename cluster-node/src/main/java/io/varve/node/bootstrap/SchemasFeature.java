@@ -69,7 +69,7 @@ final class SchemasFeature implements Feature {
                         node::image,
                         controller,
                         node.config().quorum().voters().size(),
-                        node.config().memory().maxBatchBytes()),
+                        node.config().memory().baseBatchBytes()),
                 new RegistryMemory(node.memory(), limitBytes),
                 node.base.access().control().audit(),
                 node.calls());

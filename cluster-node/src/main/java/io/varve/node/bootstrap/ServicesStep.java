@@ -142,6 +142,7 @@ final class ServicesStep implements NodeStep {
                 config.identity().id(),
                 Release.text(),
                 config.memory().maxBatchBytes(),
+                config.memory().baseBatchBytes(),
                 config.cluster().topicDefaults(),
                 config.cluster().autoCreateTopics(),
                 config.quorum().voters().size());

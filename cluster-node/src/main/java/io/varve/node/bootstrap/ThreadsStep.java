@@ -33,8 +33,8 @@ final class ThreadsStep implements NodeStep {
     /** One for what other voters ask, one for what this one tells. */
     private static final int VOTER_NOTES = 2;
 
-    /** A recompression holds up to 16 MiB of records about three times, and must leave half of the heap to others. */
-    private static final long HEAP_PER_CODEC_THREAD = 96L << 20;
+    /** A recompression holds 16 MiB of records, or the largest batch, about three times, and must leave half of the heap to others. */
+    private static final long BATCHES_PER_CODEC_THREAD = 6;
     /** The read cache may borrow a quarter of the read budget. A node without a tail cache caches nothing. */
     private static final int READ_BUDGET_PER_CACHE = 4;
 
@@ -96,17 +96,21 @@ final class ThreadsStep implements NodeStep {
         timer.every("pacing background work", BackgroundPace.INTERVAL, pace::adjust);
     }
 
+    private long heapPerCodecThread() {
+        return BATCHES_PER_CODEC_THREAD * Math.max(16 << 20, config.memory().maxBatchBytes());
+    }
+
     /** One per core, as far as the heap allows. */
-    private static int codecThreads() {
+    private int codecThreads() {
         Runtime runtime = Runtime.getRuntime();
-        return (int) Math.max(1, Math.min(runtime.availableProcessors(), runtime.maxMemory() / HEAP_PER_CODEC_THREAD));
+        return (int) Math.max(1, Math.min(runtime.availableProcessors(), runtime.maxMemory() / heapPerCodecThread()));
     }
 
     /** Recompresses the batches of topics that set a compression type. While the heap is nearly full, it runs one task at a time. */
     Executor codecs() {
         Executor parallel = watch.watchPool(Objects.requireNonNull(codecs));
         Executor serial = MoreExecutors.newSequentialExecutor(parallel);
-        long wantedBytes = HEAP_PER_CODEC_THREAD / 2;
+        long wantedBytes = heapPerCodecThread() / 2;
         return task -> (stateMemory.workBytes(wantedBytes) < wantedBytes ? serial : parallel).execute(task);
     }
 

@@ -101,15 +101,7 @@ public final class ConfigReader {
                 values.take(SettingKeys.COLD_READ_THREADS),
                 values.take(SettingKeys.PARTITION_LOOPS),
                 values.take(SettingKeys.NETWORK_THREADS));
-        long maxBatchBytes = values.take(MemoryKeys.MAX_BATCH);
-        long produceBytes = Math.max(MemoryPlan.CURRENT.produceBytes(), maxBatchBytes);
-        var memory = new MemoryConfig(
-                values.take(MemoryKeys.CHUNK_BUDGET.orElse(produceBytes)),
-                values.take(MemoryKeys.READ_BUDGET),
-                values.take(MemoryKeys.TAIL_CACHE),
-                Math.toIntExact(maxBatchBytes),
-                values.take(MemoryKeys.QUEUE_PENDING),
-                values.take(MemoryKeys.STATE_MEMORY));
+        MemoryConfig memory = MemoryKeys.take(values);
         if (memory.maxBatchBytes() > memory.chunkBudgetBytes()) {
             values.problem(("max.batch.bytes (%d) must not be above chunk.budget.bytes (%d), because one batch must fit"
                             + " into that budget")
@@ -232,7 +224,7 @@ public final class ConfigReader {
                 values.take(SettingKeys.AUTO_CREATE_TOPICS),
                 groups(values),
                 transactions(values),
-                MqttKeys.take(values, memory.maxBatchBytes()));
+                MqttKeys.take(values, memory.baseBatchBytes()));
     }
 
     private static TransactionSettings transactions(SettingValues values) {

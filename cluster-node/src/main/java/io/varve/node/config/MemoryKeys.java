@@ -4,6 +4,7 @@ package io.varve.node.config;
 import static io.varve.node.config.SettingKey.bytes;
 import static io.varve.node.config.SettingKey.millis;
 
+import io.varve.broker.admin.BatchLimit;
 import java.util.List;
 
 /** The settings that bound a node's memory. Most defaults come from {@link MemoryPlan}. */
@@ -48,13 +49,14 @@ final class MemoryKeys {
                             + " little miss the cache.")
             .withDefaultNote("3/16 of the direct memory, and at most a quarter of the heap");
     static final SettingKey<Long> MAX_BATCH = bytes(
-            "max.batch.bytes",
-            8 * MIB,
-            64 << 10,
-            64 * MIB,
-            "The size of the largest record batch that the node accepts, and the upper limit for a"
-                    + " topic's max.message.bytes. Raise it on every node before you raise max.message.bytes above"
-                    + " it.");
+                    "max.batch.bytes",
+                    MemoryPlan.CURRENT.batchBytes(MemoryPlan.CURRENT.produceBytes()),
+                    64 << 10,
+                    MemoryPlan.BATCH_BYTES_MAX,
+                    "The size of the largest record batch that the node accepts from clients. A topic's"
+                            + " max.message.bytes cannot exceed the lowest value among the nodes. Unless you set it,"
+                            + " the limit is 8MiB below feature level 13, and for MQTT and internal topics.")
+            .withDefaultNote("1/32 of the direct memory, from 8MiB to 64MiB");
     static final SettingKey<Long> QUEUE_PENDING = bytes(
                     "queue.pending.bytes",
                     Math.min(64 * GIB, Runtime.getRuntime().maxMemory() / 8),
@@ -76,4 +78,20 @@ final class MemoryKeys {
             List.of(STATE_MEMORY, CHUNK_BUDGET, READ_BUDGET, TAIL_CACHE, MAX_BATCH, QUEUE_PENDING, PRODUCER_MIN_IDLE);
 
     private MemoryKeys() {}
+
+    static MemoryConfig take(SettingValues values) {
+        MemoryPlan plan = MemoryPlan.CURRENT;
+        boolean isBatchSet = values.takeRaw(MAX_BATCH.name()) != null;
+        long baseBatchBytes = isBatchSet ? values.take(MAX_BATCH) : BatchLimit.BASE_BYTES;
+        long produceBytes = values.take(CHUNK_BUDGET.orElse(Math.max(plan.produceBytes(), baseBatchBytes)));
+        long maxBatchBytes = isBatchSet ? baseBatchBytes : values.take(MAX_BATCH.orElse(plan.batchBytes(produceBytes)));
+        return new MemoryConfig(
+                produceBytes,
+                values.take(READ_BUDGET),
+                values.take(TAIL_CACHE),
+                Math.toIntExact(maxBatchBytes),
+                Math.toIntExact(baseBatchBytes),
+                values.take(QUEUE_PENDING),
+                values.take(STATE_MEMORY));
+    }
 }

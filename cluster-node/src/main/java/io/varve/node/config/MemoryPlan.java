@@ -2,6 +2,7 @@
 package io.varve.node.config;
 
 import io.netty.util.internal.PlatformDependent;
+import io.varve.broker.admin.BatchLimit;
 
 /**
  * Divides the JVM's two limits into the default sizes of a node's budgets (ADR 15). The direct memory that it leaves is for unread frames, Raft,
@@ -11,12 +12,26 @@ import io.netty.util.internal.PlatformDependent;
 public record MemoryPlan(long heapBytes, long directBytes) {
     private static final long MIB = 1 << 20;
 
+    /** The highest {@code max.batch.bytes}. Every node accepts this much from its peers, because a larger node may have stored such a batch. */
+    public static final int BATCH_BYTES_MAX = 64 << 20;
+
     /** The plan of this process. */
     public static final MemoryPlan CURRENT =
             new MemoryPlan(Runtime.getRuntime().maxMemory(), PlatformDependent.maxDirectMemory());
 
     long produceBytes() {
         return directBytes / 32 * 5;
+    }
+
+    /**
+     * The default of {@code max.batch.bytes}, in whole MiB; {@link BatchLimit#remedy} inverts it. A batch is held twice while it arrives, on several
+     * streams at once, and compaction and recompression copy it to the heap.
+     *
+     * @param produceBudgetBytes which an operator may have lowered
+     */
+    long batchBytes(long produceBudgetBytes) {
+        long bytes = Math.min(Math.min(directBytes / 32, heapBytes / 24), produceBudgetBytes / 2);
+        return Math.max(BatchLimit.BASE_BYTES, Math.min(bytes / MIB * MIB, BATCH_BYTES_MAX));
     }
 
     long readBytes() {

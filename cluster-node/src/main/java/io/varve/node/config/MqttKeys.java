@@ -98,7 +98,7 @@ final class MqttKeys {
                     1024,
                     64 * MIB,
                     "The size of the largest packet that an MQTT client may send. A larger packet closes the"
-                            + " connection. It can be raised up to max.batch.bytes, "
+                            + " connection. Above 8MiB it needs an explicit max.batch.bytes. Raise it "
                             + "together with the heap. Below feature level 9, the limit is at most 1000000.")
             .withDefaultNote(DEVICES.packetBytes() + ", or max.batch.bytes if that is less");
     private static final SettingKey<Integer> IN_FLIGHT = whole(
@@ -151,7 +151,7 @@ final class MqttKeys {
     static MqttSettings take(SettingValues values, int maxBatchBytes) {
         long packetBytes = values.take(PACKET.orElse(Math.min(PACKET.fallback(), maxBatchBytes)));
         if (packetBytes > maxBatchBytes) {
-            values.problem("%s (%d) must not be above max.batch.bytes (%d), because a message must fit into one batch"
+            values.problem("%s (%d) must not be above max.batch.bytes (%d), because a message must fit into one batch; set both"
                     .formatted(PACKET.name(), packetBytes, maxBatchBytes));
         }
         var devices = new DeviceLimits(

@@ -274,7 +274,7 @@ class ClusterNodeTest {
                             NewTopic.newBuilder()
                                     .setName("m")
                                     .setPartitions(1)
-                                    .putConfigs("max.message.bytes", "9000000")))
+                                    .putConfigs("max.message.bytes", "60000000")))
                     .isEqualTo(ErrorReason.ERROR_REASON_INVALID_CONFIG);
         }
     }

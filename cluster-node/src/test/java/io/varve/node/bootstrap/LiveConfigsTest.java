@@ -15,6 +15,7 @@ import io.varve.proto.v1.DescribeNodeConfigsRequest;
 import io.varve.proto.v1.DescribeTopicConfigsRequest;
 import io.varve.proto.v1.ErrorReason;
 import io.varve.proto.v1.GetMetadataRequest;
+import io.varve.proto.v1.GetServerInfoRequest;
 import io.varve.proto.v1.ListConfigKeysRequest;
 import io.varve.proto.v1.NewRecord;
 import io.varve.proto.v1.ReadRequest;
@@ -98,6 +99,22 @@ class LiveConfigsTest {
                                     .getMaxMessageBytes()
                             == 1024 * 1024);
         }
+    }
+
+    /** The memory of the tests' JVM gives each node a limit of 16 MiB. */
+    @Test
+    void shouldReplicateABatchAboveEightMebibytesWithDefaultSettings() {
+        for (TestNode node : NODES) {
+            await().atMost(LIMIT)
+                    .until(() -> node.metadata()
+                                    .getServerInfo(GetServerInfoRequest.getDefaultInstance())
+                                    .getLimits()
+                                    .getMaxBatchBytes()
+                            == 16 << 20);
+        }
+        create("large", Map.of("max.message.bytes", "12000000"));
+        await().atMost(LIMIT)
+                .untilAsserted(() -> assertThat(append("large", 0, 11_000_000)).isEqualTo("ok"));
     }
 
     @Test
@@ -241,7 +258,7 @@ class LiveConfigsTest {
                         "retention.msec", "\"retention.ms\"", "segment.bytes = 5", "1024 to", "min.insync.replicas = 4")
                 .contains(
                         "\"cleanup.policy\"",
-                        "max.message.bytes = 67108864 exceeds this node's limit of 8388608 bytes per batch")
+                        "max.message.bytes = 67108864 exceeds node ", "limit of 16777216 bytes per batch")
                 .doesNotContain("durability");
         assertThat(configs("kept").values()).noneMatch(c -> c.getSource() == ConfigSource.CONFIG_SOURCE_TOPIC);
 

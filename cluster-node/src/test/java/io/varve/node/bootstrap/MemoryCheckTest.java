@@ -11,9 +11,9 @@ class MemoryCheckTest {
     @Test
     void shouldWarnOfBudgetsThatLeaveNoRoomForReplicationAndWriteBehind() {
         var plan = new MemoryPlan(256 * MIB, 256 * MIB);
-        MemoryConfig defaults = new MemoryConfig(40 * MIB, 40 * MIB, 48 * MIB, 8 << 20, 32 * MIB, 176 * MIB);
+        MemoryConfig defaults = new MemoryConfig(40 * MIB, 40 * MIB, 48 * MIB, 8 << 20, 8 << 20, 32 * MIB, 176 * MIB);
         assertThat(MemoryCheck.complaint(defaults, plan)).isEmpty();
-        MemoryConfig raised = new MemoryConfig(64 * MIB, 64 * MIB, 64 * MIB, 8 << 20, 32 * MIB, 176 * MIB);
+        MemoryConfig raised = new MemoryConfig(64 * MIB, 64 * MIB, 64 * MIB, 8 << 20, 8 << 20, 32 * MIB, 176 * MIB);
         assertThat(MemoryCheck.complaint(raised, plan).orElseThrow()).contains("192 MiB", "96 MiB more", "256 MiB");
     }
 

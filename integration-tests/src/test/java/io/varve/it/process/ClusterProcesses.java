@@ -149,6 +149,12 @@ public final class ClusterProcesses implements AutoCloseable {
         running.put(id, NodeProcess.launchInstalled(files(id), launcher));
     }
 
+    /** Starts a process with this much memory instead of 768 MiB, and returns at once. */
+    public void launchWithMemory(int id, int memoryMib) throws IOException {
+        checkNotRunning(id);
+        running.put(id, NodeProcess.launchWithMemory(files(id), memoryMib));
+    }
+
     private void checkNotRunning(int id) {
         if (running.containsKey(id)) {
             throw new IllegalStateException("node " + id + " runs already");

@@ -117,6 +117,12 @@ public final class NodeProcess implements AutoCloseable {
         return launch(files, MAIN, FULL_SIZE);
     }
 
+    /** As {@link #launch(NodeFiles)}, with the limits that the launcher derives from this {@code VARVE_MEMORY}. */
+    static NodeProcess launchWithMemory(NodeFiles files, int memoryMib) throws IOException {
+        String half = (memoryMib - 256) / 2 + "m";
+        return launch(files, MAIN, List.of("-Xms64m", "-Xmx" + half, "-XX:MaxDirectMemorySize=" + half));
+    }
+
     /** A file named hosts in the node's work directory replaces the system's name service for that node. */
     private static NodeProcess launch(NodeFiles files, String mainClass, List<String> jvmOptions) throws IOException {
         List<String> options = new ArrayList<>(jvmOptions);

@@ -30,6 +30,7 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.function.IntSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -51,7 +52,7 @@ public final class LinkCheck {
     private final KafkaSources sources;
     private final PeerCalls peers;
     private final Supplier<MetadataImage> image;
-    private final int maxBatchBytes;
+    private final IntSupplier maxBatchBytes;
     private final LongSupplier freeBytes;
     private final ThreadFactory threads = new DefaultThreadFactory("mirror-check", true);
     private final Semaphore checks = new Semaphore(CHECKS_MAX);
@@ -62,7 +63,7 @@ public final class LinkCheck {
             KafkaSources sources,
             PeerCalls peers,
             Supplier<MetadataImage> image,
-            int maxBatchBytes,
+            IntSupplier maxBatchBytes,
             LongSupplier freeBytes) {
         this.sources = sources;
         this.peers = peers;
@@ -95,7 +96,7 @@ public final class LinkCheck {
                     .addAllBootstrap(spec.bootstrap())
                     .setSourceClusterId(metadata.value().clusterId())
                     .build();
-            return new SourceSurvey(source, metadata.value(), local, name, spec, maxBatchBytes)
+            return new SourceSurvey(source, metadata.value(), local, name, spec, maxBatchBytes.getAsInt())
                     .run(probeFromAllNodes(local, probe));
         });
     }

@@ -10,7 +10,7 @@ package io.varve.mirror.link;
  * @param storeMillis how often the caught-up and checkpoint times are stored (X13, X16)
  * @param refreshMillis how often unchanged committed offsets are rewritten (X17)
  * @param quietMillis the time between the two checkpoints of a planned promotion (X20)
- * @param maxBatchBytes the node's limit, at which {@code max.message.bytes} is capped
+ * @param maxBatchBytes the smallest node's limit, at which {@code max.message.bytes} is capped
  */
 public record TaskSettings(
         long syncMillis,

@@ -5,6 +5,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.varve.broker.Broker;
+import io.varve.broker.admin.BatchLimit;
 import io.varve.broker.data.PartitionLookup;
 import io.varve.broker.error.BrokerException;
 import io.varve.broker.error.Futures;
@@ -72,7 +73,7 @@ public final class LinkVerifier implements AutoCloseable {
         String link = request.getName();
         var topics = LinkDescriptions.mirrors(broker.image().get(), link, request.getTopicsList());
         if (request.getCursor().isEmpty()) {
-            int maxBatchBytes = broker.node().maxBatchBytes();
+            int maxBatchBytes = BatchLimit.smallest(broker.image().get(), broker.node()).bytes();
             return inSession(
                             link,
                             session -> new StateComparison(session, ports.apply(link), topics, maxBatchBytes).run())

@@ -113,7 +113,7 @@ public final class DeadLetterWriter {
         List<DeadRecord> candidates = List.copyOf(records.subList(0, Math.min(records.size(), RECORDS_MAX)));
         return onCallThread(() -> {
             var target = DeadLetterTarget.named(
-                    image.get(), source, topic, plane.limits().maxBatchBytes());
+                    image.get(), source, topic, plane.writer().maxBatchBytes(Long.MAX_VALUE));
             DeadLetter.Source letters = letters(source, target);
             target.requireRoom(letters.headersBytes(candidates.get(0)));
             Prefix prefix = new Prefix(letters, target, planTime);
@@ -134,7 +134,7 @@ public final class DeadLetterWriter {
                 throw new IllegalArgumentException("the dead records do not have the offsets of their batch");
             }
             var target = DeadLetterTarget.ofBatch(
-                    image.get(), source.queue(), batch, plane.limits().maxBatchBytes());
+                    image.get(), source.queue(), batch, plane.writer().maxBatchBytes(Long.MAX_VALUE));
             DeadLetter.Source letters = letters(source, target);
             Encoder encoder = new Encoder(letters, target, all);
             return read(letters, all, encoder).thenCompose(done -> append(target, batch, encoder.build(batch)));
