@@ -44,20 +44,24 @@ class FaultyBatchesTest extends LogFixture {
 
         assertThat(log.damage()).isEmpty();
         assertThat(batches()).isEqualTo(before);
-        assertThat(log.offsetForTimestamp(FaultyBatch.TIMESTAMP, 5)).map(TimestampOffset::offset).contains(1L);
+        assertThat(log.offsetForTimestamp(FaultyBatch.TIMESTAMP, 5))
+                .map(TimestampOffset::offset)
+                .contains(1L);
     }
 
     private List<ByteBuffer> store(ByteBuffer... batches) throws LogException {
         create(LogSettings.DEFAULT.withCompaction(new CompactionSettings(true, 0, 0, Long.MAX_VALUE, 1000)));
         for (ByteBuffer batch : batches) {
-            assertThat(log.stage(Batches.at(log.stagedEndOffset(), 1, Batches.chunk(batch)))).isTrue();
+            assertThat(log.stage(Batches.at(log.stagedEndOffset(), 1, Batches.chunk(batch))))
+                    .isTrue();
         }
         return batches();
     }
 
     private CompactionReport compact() throws Exception {
         log.roll().join();
-        CompactionReport report = Keyed.compact(log, 10_000, log.writtenEndOffset(), 1 << 20).orElseThrow();
+        CompactionReport report =
+                Keyed.compact(log, 10_000, log.writtenEndOffset(), 1 << 20).orElseThrow();
         assertThat(report.compactedTo()).isEqualTo(log.writtenEndOffset());
         return report;
     }

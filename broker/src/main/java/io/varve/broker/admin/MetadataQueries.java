@@ -53,7 +53,8 @@ public final class MetadataQueries {
                 .setClusterId(Uuids.toText(node.clusterId()))
                 .setNodeId(node.id())
                 .setLimits(Limits.newBuilder()
-                        .setMaxBatchBytes(BatchLimit.smallest(context.image().get(), node).bytes())
+                        .setMaxBatchBytes(
+                                BatchLimit.smallest(context.image().get(), node).bytes())
                         .setMaxInFlightBatches(MAX_IN_FLIGHT_BATCHES)
                         .setMaxTopicNameLength(TopicNames.MAX_LENGTH)
                         .setMaxPartitions(TopicLimits.MAX_PARTITIONS))

@@ -404,7 +404,8 @@ public final class PartitionWriter {
         }
 
         /** Takes over the original chunk. */
-        private Chunk convert(Partition partition, Chunk original, ByteBuffer validated, BatchCodec codec, Write write) {
+        private Chunk convert(
+                Partition partition, Chunk original, ByteBuffer validated, BatchCodec codec, Write write) {
             try {
                 ByteBuffer batch = Recompression.to(codec, validated, maxBatchBytes(partition.maxBatchBytes()));
                 if (batch.remaining() > write.sizeBytes) {

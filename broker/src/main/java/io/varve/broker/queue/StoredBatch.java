@@ -97,7 +97,8 @@ final class StoredBatch implements QueueBatch {
 
     /** Checking a small, uncompressed batch on the loop costs less than handing it to the scan pool. */
     private static boolean isCheapToCheck(ByteBuffer header) {
-        return BatchHeader.codec(header, 0) == BatchCodec.NONE && BatchHeader.sizeInBytes(header, 0) <= CHECK_ON_LOOP_BYTES_MAX;
+        return BatchHeader.codec(header, 0) == BatchCodec.NONE
+                && BatchHeader.sizeInBytes(header, 0) <= CHECK_ON_LOOP_BYTES_MAX;
     }
 
     boolean needsScan() {

@@ -49,7 +49,15 @@ class FaultyBatchesTest extends QueueFixture {
     void shouldSendWorkersNoFaultyBatchAndWriteADeadLetterForEachOffset(String order, String delays) throws Exception {
         node.addTopic("dlq.mailers", 1, Map.of(TopicConfigCatalog.DEAD_LETTERS_ENABLE, "true"));
         node.configure(TopicConfigCatalog.DELAYED_DELIVERY, delays);
-        configure(QUEUE, Map.of(GroupConfigCatalog.ORDER, order, GroupConfigCatalog.DEAD_LETTER_TOPIC, "dlq.mailers", GroupConfigCatalog.DEAD_LETTER_COPY_RECORD, "true"));
+        configure(
+                QUEUE,
+                Map.of(
+                        GroupConfigCatalog.ORDER,
+                        order,
+                        GroupConfigCatalog.DEAD_LETTER_TOPIC,
+                        "dlq.mailers",
+                        GroupConfigCatalog.DEAD_LETTER_COPY_RECORD,
+                        "true"));
 
         assertThat(worker().drain(valid.size())).isEqualTo(valid);
 
@@ -67,7 +75,8 @@ class FaultyBatchesTest extends QueueFixture {
             ReadResponse before = read(TestDataPlane.NAME, offset);
             offset += 1 + FaultyBatch.OFFSETS;
 
-            assertThat(before.getRecordsList()).hasSize(1 + fault.readableValues().size());
+            assertThat(before.getRecordsList())
+                    .hasSize(1 + fault.readableValues().size());
             Throwable failure = catchThrowable(() -> read(TestDataPlane.NAME, before.getNextOffset()));
             assertThat(BrokerException.errorOf(failure).getMetadataMap())
                     .containsEntry(ReadSession.BATCH_END_OFFSET, Long.toString(offset));
@@ -81,7 +90,11 @@ class FaultyBatchesTest extends QueueFixture {
 
     private ReadResponse read(String topic, long offset) {
         try (ReadSession session = node.plane.reads(Caller.cluster(), (why, othersWait) -> {})) {
-            return session.read(ReadRequest.newBuilder().setTopic(topic).setOffset(offset).build()).join();
+            return session.read(ReadRequest.newBuilder()
+                            .setTopic(topic)
+                            .setOffset(offset)
+                            .build())
+                    .join();
         }
     }
 }

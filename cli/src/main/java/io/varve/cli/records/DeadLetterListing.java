@@ -50,7 +50,13 @@ public final class DeadLetterListing {
                 false,
                 new LogBounds.View(Isolation.READ_UNCOMMITTED, false));
         ReadPlan plan = withoutSkipped(connection.ask(console, () -> ReadPlan.make(client, all, Map.of())));
-        new Reading(console, plan, printer(), request.limit(), () -> connection.waitFor("the dead letters", console), null)
+        new Reading(
+                        console,
+                        plan,
+                        printer(),
+                        request.limit(),
+                        () -> connection.waitFor("the dead letters", console),
+                        null)
                 .run(client);
         return listed;
     }

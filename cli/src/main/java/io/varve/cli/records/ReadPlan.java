@@ -45,7 +45,8 @@ record ReadPlan(Map<TopicPartition, Range> ranges, List<String> notices, boolean
                 .toList();
         if (partitions.size() < resumed.size() || resumed.values().stream().anyMatch(offset -> offset < 0)) {
             throw CommandFailure.usage(
-                    "--resume has a negative offset, or names a partition that is not in " + String.join(", ", request.topics()),
+                    "--resume has a negative offset, or names a partition that is not in "
+                            + String.join(", ", request.topics()),
                     "write each position as TOPIC:PARTITION=OFFSET");
         }
         Set<String> notices = new LinkedHashSet<>();

@@ -55,7 +55,13 @@ final class Reading {
      * @param silences begins one whenever nothing comes
      * @param resume null to skip a malformed batch with a note, instead of failing
      */
-    Reading(Console console, ReadPlan plan, RecordPrinter printer, long limit, Supplier<WaitIndicator> silences, @Nullable ResumeHint resume) {
+    Reading(
+            Console console,
+            ReadPlan plan,
+            RecordPrinter printer,
+            long limit,
+            Supplier<WaitIndicator> silences,
+            @Nullable ResumeHint resume) {
         this.console = console;
         this.plan = plan;
         this.printer = printer;

@@ -20,7 +20,8 @@ import picocli.CommandLine.Model.OptionSpec;
  *
  * @param limit the value of {@code --num}, or null
  */
-record ResumeHint(CommandSpec command, List<String> topics, @Nullable Long limit) {
+record ResumeHint(
+        CommandSpec command, List<String> topics, @Nullable Long limit) {
     /** The options that a new {@code --resume} replaces. */
     private static final Set<String> START_OPTIONS = Set.of("--from", "--tail", "--partitions", "--resume");
 
@@ -66,7 +67,8 @@ record ResumeHint(CommandSpec command, List<String> topics, @Nullable Long limit
                 continue;
             }
             if (option.arity().max() > 0) {
-                option.originalStringValues().forEach(value -> text.append(" " + option.longestName() + " " + shell(value)));
+                option.originalStringValues()
+                        .forEach(value -> text.append(" " + option.longestName() + " " + shell(value)));
             } else if (Boolean.TRUE.equals(option.getValue())) {
                 text.append(' ').append(option.longestName());
             }

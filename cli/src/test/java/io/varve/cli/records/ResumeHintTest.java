@@ -61,7 +61,8 @@ class ResumeHintTest {
     void shouldKeepAnAddressBeforeTheCommandAndCompleteTheJsonArray() {
         String varve = "varve --bootstrap " + node.address();
 
-        assertThat(run(varve + " consume t -p 0 -o json")).startsWith(varve + " consume t --output json --resume t:0=3");
+        assertThat(run(varve + " consume t -p 0 -o json"))
+                .startsWith(varve + " consume t --output json --resume t:0=3");
         assertThat(out.toString(UTF_8).strip()).endsWith("]");
     }
 
@@ -78,11 +79,13 @@ class ResumeHintTest {
         for (String command : line.split(" && ", -1)) {
             assertThat(command).contains(node.address());
             ByteArrayOutputStream err = new ByteArrayOutputStream();
-            String[] words = command.substring("varve ".length()).replace("'", "").split(" ");
+            String[] words =
+                    command.substring("varve ".length()).replace("'", "").split(" ");
             if (VarveCommand.run(Consoles.writingTo(command.contains(" consume ") ? out : err, err), words) != 0) {
                 String error = err.toString(UTF_8);
                 assertThat(error).contains("CORRUPT_MESSAGE", "run: ");
-                return error.substring(error.indexOf("run: ") + "run: ".length()).strip();
+                return error.substring(error.indexOf("run: ") + "run: ".length())
+                        .strip();
             }
         }
         return "";

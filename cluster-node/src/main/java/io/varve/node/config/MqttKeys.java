@@ -151,8 +151,9 @@ final class MqttKeys {
     static MqttSettings take(SettingValues values, int maxBatchBytes) {
         long packetBytes = values.take(PACKET.orElse(Math.min(PACKET.fallback(), maxBatchBytes)));
         if (packetBytes > maxBatchBytes) {
-            values.problem("%s (%d) must not be above max.batch.bytes (%d), because a message must fit into one batch; set both"
-                    .formatted(PACKET.name(), packetBytes, maxBatchBytes));
+            values.problem(
+                    "%s (%d) must not be above max.batch.bytes (%d), because a message must fit into one batch; set both"
+                            .formatted(PACKET.name(), packetBytes, maxBatchBytes));
         }
         var devices = new DeviceLimits(
                 values.take(CONNECTIONS),

@@ -164,8 +164,9 @@ public final class RecordDump {
         } catch (InvalidBatchException e) {
             damagedBatches++;
             if (unreadableBatches.size() < NAMED_BATCHES_MAX) {
-                unreadableBatches.add("log " + origin.log() + ": the batch at offsets " + BatchHeader.baseOffset(batch, 0)
-                        + " to " + BatchHeader.lastOffset(batch, 0) + " cannot be read: " + e.getMessage());
+                unreadableBatches.add(
+                        "log " + origin.log() + ": the batch at offsets " + BatchHeader.baseOffset(batch, 0) + " to "
+                                + BatchHeader.lastOffset(batch, 0) + " cannot be read: " + e.getMessage());
             }
         }
         json.flush();

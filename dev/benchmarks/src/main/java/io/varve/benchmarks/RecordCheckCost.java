@@ -66,7 +66,8 @@ public final class RecordCheckCost {
                 .map(batch -> ByteBuffer.allocateDirect(batch.limit()).put(batch))
                 .toList();
         double plainBytes = plain.stream().mapToLong(ByteBuffer::limit).sum();
-        double ratio = plainBytes / batches.stream().mapToLong(ByteBuffer::limit).sum();
+        double ratio =
+                plainBytes / batches.stream().mapToLong(ByteBuffer::limit).sum();
         long allocatedBefore = THREADS.getCurrentThreadAllocatedBytes();
         long startNanos = THREADS.getCurrentThreadCpuTime();
         long nanos = 0;

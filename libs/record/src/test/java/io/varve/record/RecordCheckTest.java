@@ -30,8 +30,9 @@ class RecordCheckTest {
     private static final int SEEDS = Integer.getInteger("record.fuzz.seeds", 1_000);
 
     /** What Kafka's broker accepts although not every consumer can read it; docs/kafka.md lists these. */
-    private static final String STRICTER = ".*(has the offset delta|needs -\\d+ bytes for (its key|its value|a header's value)"
-            + "|more than 32 bits|snappy: only . bytes remain).*";
+    private static final String STRICTER =
+            ".*(has the offset delta|needs -\\d+ bytes for (its key|its value|a header's value)"
+                    + "|more than 32 bits|snappy: only . bytes remain).*";
 
     private final BufferSupplier kafkaBuffers = BufferSupplier.create();
 

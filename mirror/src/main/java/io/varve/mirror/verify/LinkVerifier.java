@@ -73,7 +73,8 @@ public final class LinkVerifier implements AutoCloseable {
         String link = request.getName();
         var topics = LinkDescriptions.mirrors(broker.image().get(), link, request.getTopicsList());
         if (request.getCursor().isEmpty()) {
-            int maxBatchBytes = BatchLimit.smallest(broker.image().get(), broker.node()).bytes();
+            int maxBatchBytes =
+                    BatchLimit.smallest(broker.image().get(), broker.node()).bytes();
             return inSession(
                             link,
                             session -> new StateComparison(session, ports.apply(link), topics, maxBatchBytes).run())

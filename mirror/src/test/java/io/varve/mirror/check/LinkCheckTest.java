@@ -87,7 +87,11 @@ class LinkCheckTest {
             nodes.put(
                     node,
                     new LinkCheck(
-                            new KafkaSources(files, false, 1, 1), new Peers(node), image, () -> 1 << 20, () -> 10 * GIB));
+                            new KafkaSources(files, false, 1, 1),
+                            new Peers(node),
+                            image,
+                            () -> 1 << 20,
+                            () -> 10 * GIB));
         }
     }
 

@@ -355,7 +355,8 @@ class RemoteReaderTest {
         block.release();
 
         assertThat(restored.batches()).containsExactly(faulty);
-        assertThat(reader.offsetForTimestamp(PREFIX, FaultyBatch.TIMESTAMP, 0, FaultyBatch.OFFSETS).join())
+        assertThat(reader.offsetForTimestamp(PREFIX, FaultyBatch.TIMESTAMP, 0, FaultyBatch.OFFSETS)
+                        .join())
                 .hasValueSatisfying(found -> assertThat(found.offset()).isZero());
     }
 

@@ -166,7 +166,8 @@ class RedriveTest {
     @Test
     void shouldSkipAndCountTheOffsetsOfFaultyBatches() {
         for (FaultyBatch fault : FaultyBatch.values()) {
-            TestBatch.store(fixture.node, fixture.node.partition(DEAD), fault.bytes().array());
+            TestBatch.store(
+                    fixture.node, fixture.node.partition(DEAD), fault.bytes().array());
         }
 
         RedriveResponse step = redrive(request());

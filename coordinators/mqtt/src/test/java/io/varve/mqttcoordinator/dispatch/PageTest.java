@@ -66,7 +66,9 @@ class PageTest {
         Page page = parse(0);
 
         assertThat(page.items).map(item -> item.offset).containsExactly(0L, 4L);
-        assertThat(page.unreadable).map(batch -> batch.firstOffset() + " to " + batch.lastOffset()).containsExactly("1 to 3");
+        assertThat(page.unreadable)
+                .map(batch -> batch.firstOffset() + " to " + batch.lastOffset())
+                .containsExactly("1 to 3");
     }
 
     @Test
