@@ -21,6 +21,7 @@ final class AllocatedBytes {
 
     private AllocatedBytes() {}
 
+    @SuppressWarnings("BanJNDI") // The address is that of a local JVM which the benchmark has started.
     public static void main(String[] args) {
         Program.run(() -> Program.serve(new AllocatedBytes()::sum));
     }
