@@ -4,9 +4,9 @@ package io.varve.kafka.records;
 import io.varve.broker.data.ReadSession;
 import io.varve.broker.data.TopicAccess;
 import io.varve.kafka.wire.Ids;
-import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Objects;
+import java.util.TreeMap;
 import java.util.UUID;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 final class FetchedTopic {
     final String name;
     final Uuid id;
-    final Map<Integer, FetchedPartition> partitions = new LinkedHashMap<>(2);
+    final Map<Integer, FetchedPartition> partitions = new TreeMap<>(); // A hash table would never shrink.
     private @Nullable TopicAccess access;
     private long resolvedRequest;
     private String nameInSession = "";
