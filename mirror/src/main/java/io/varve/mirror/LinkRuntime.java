@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.mirror;
 
+import io.varve.broker.Broker;
 import io.varve.broker.admin.BatchLimit;
 import io.varve.broker.security.Caller;
 import io.varve.group.GroupSettings;
@@ -39,7 +40,7 @@ final class LinkRuntime {
     private final StateMemory memory;
     private final StateMemory.Account account;
     private final Loop loop;
-    private final int maxBatchBytes;
+    private final Limits limits;
     private final AtomicBoolean hasNewImage = new AtomicBoolean();
     private final AtomicBoolean isStopping = new AtomicBoolean();
     private volatile @Nullable MirrorCore task; // volatile: created on the loop, read by requests
@@ -63,19 +64,25 @@ final class LinkRuntime {
         this.account = memory.open(StateShare.PARTITIONS, "mirror link " + link.name());
         this.loop = LoopThread.polling(
                 "mirror-" + link.name(), new SourcePoller(source), failure -> onFailure.accept(this));
-        this.maxBatchBytes = batchLimit(node);
+        this.limits = Limits.of(node.broker());
         var port = new BrokerTaskPort(node, link.name());
         loop.post(() -> {
-            fetcher = new Fetcher(link.name(), FetchSettings.forBatchesUpTo(maxBatchBytes), loop, source, host);
-            task = new MirrorCore(link.name(), host.nodeId(), TaskSettings.of(maxBatchBytes), loop, source, port);
+            fetcher = new Fetcher(link.name(), FetchSettings.forBatchesUpTo(limits.ownBytes()), loop, source, host);
+            task = new MirrorCore(
+                    link.name(), host.nodeId(), TaskSettings.of(limits.smallestBytes()), loop, source, port);
             tick();
         });
         imageChanged();
     }
 
-    private static int batchLimit(TaskContext node) {
-        return BatchLimit.smallest(node.broker().image().get(), node.broker().node())
-                .bytes();
+    /** Only topic configs follow the smallest node, so that a small node does not stop the copying on larger ones. */
+    private record Limits(int ownBytes, int smallestBytes) {
+        static Limits of(Broker broker) {
+            var image = broker.image().get();
+            return new Limits(
+                    BatchLimit.own(image, broker.node()).bytes(),
+                    BatchLimit.smallest(image, broker.node()).bytes());
+        }
     }
 
     String name() {
@@ -85,7 +92,7 @@ final class LinkRuntime {
     /** Whether this is the runtime of that link, with its present addresses and the cluster's present batch limit. */
     boolean serves(MirrorLink link) {
         return link.createdIndex() == openedFor.createdIndex()
-                && maxBatchBytes == batchLimit(node)
+                && limits.equals(Limits.of(node.broker()))
                 && link.spec().bootstrap().equals(openedFor.spec().bootstrap());
     }
 

@@ -26,12 +26,18 @@ public record BatchLimit(int nodeId, int bytes) {
     /** It is stored among a node's overrides of cluster configs, whose readers ignore it because it is not in their catalog. */
     private static final String KEY = "published.max.batch.bytes";
 
+    /** Returns the limit for the partitions that this node leads. */
+    public static BatchLimit own(MetadataImage image, NodeProfile self) {
+        boolean isRaised = image.featureLevel() >= FeatureRange.LARGE_BATCHES;
+        return new BatchLimit(self.id(), isRaised ? self.maxBatchBytes() : self.baseBatchBytes());
+    }
+
     /** Returns the limit for topics: that of the smallest node, even if it is down, or this node's own below the feature level. */
     public static BatchLimit smallest(MetadataImage image, NodeProfile self) {
+        BatchLimit smallest = own(image, self);
         if (image.featureLevel() < FeatureRange.LARGE_BATCHES) {
-            return new BatchLimit(self.id(), self.baseBatchBytes());
+            return smallest;
         }
-        BatchLimit smallest = new BatchLimit(self.id(), self.maxBatchBytes());
         for (BrokerImage node : image.brokers().values()) {
             // A node that is starting for the first time may not have published its limit yet.
             boolean counts = node.id() != self.id() && node.liveness().lastUnfencedEpoch() > 0;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.mirror.link;
 
+import io.varve.metadata.image.TopicImage;
 import io.varve.metadata.topic.KafkaConfigs;
 import io.varve.metadata.topic.MirrorConfigs;
 import io.varve.metadata.topic.TopicConfigCatalog;
@@ -14,6 +15,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What a link makes of the configs of one source topic (X15). <i>Immutable.</i>
@@ -58,6 +60,12 @@ public record CopiedConfigs(SortedMap<String, String> values, SortedMap<String, 
             }
         });
         return copied;
+    }
+
+    /** Returns the cap for a topic's {@code max.message.bytes}. It keeps what the topic allows already, because such batches may be stored. */
+    public static int batchCap(@Nullable TopicImage existing, int maxBatchBytes) {
+        String allowed = existing == null ? null : existing.configs().get(TopicConfigCatalog.MAX_MESSAGE_BYTES);
+        return allowed == null ? maxBatchBytes : Math.max(maxBatchBytes, Integer.parseInt(allowed));
     }
 
     private void add(TopicConfigKey key, String value, int maxBatchBytes) {

@@ -248,14 +248,14 @@ final class TopicSync {
     private Optional<SourceTopic> change(Topic there, SourceConfigs configs) {
         String name = there.name();
         MetadataImage image = task.port().image();
+        TopicImage here = image.topic(name).orElse(null);
         var copied = CopiedConfigs.of(
                 configs,
                 link.spec().configs(),
                 image.featureLevel(),
-                task.settings().maxBatchBytes());
+                CopiedConfigs.batchCap(here, task.settings().maxBatchBytes()));
         skipped.addAll(copied.findings(name));
         copied.refusedRetention().ifPresent(why -> refusedRetention.put(name, why));
-        TopicImage here = image.topic(name).orElse(null);
         UUID sourceId = there.id() == null ? TopicMode.NO_ID : there.id();
         int partitions = there.partitions().size();
         if (here != null && here.mode().isMirrorOf(link.name())) {

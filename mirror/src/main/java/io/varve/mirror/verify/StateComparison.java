@@ -89,8 +89,8 @@ final class StateComparison {
 
     private void compareConfigs(TopicImage topic, SourceConfigs source) {
         var spec = session.link.spec();
-        CopiedConfigs copied =
-                CopiedConfigs.of(source, spec.configs(), local.image().featureLevel(), maxBatchBytes);
+        CopiedConfigs copied = CopiedConfigs.of(
+                source, spec.configs(), local.image().featureLevel(), CopiedConfigs.batchCap(topic, maxBatchBytes));
         for (String why : copied.refused().values()) {
             String message = "topic " + topic.name() + " lacks a config of the source: " + why;
             session.warnings.add("CONFIG_REFUSED", "topic=" + topic.name(), message, "");

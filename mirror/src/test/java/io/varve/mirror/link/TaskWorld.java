@@ -65,7 +65,7 @@ final class TaskWorld implements Loop, TaskPort {
     final List<MirrorCommand> commands = new ArrayList<>();
     final List<OffsetCopy> commits = new ArrayList<>();
     Consumer<MirrorCommand> beforeCommand = command -> {};
-    final MirrorCore core;
+    MirrorCore core;
 
     private final PriorityQueue<Event> events =
             new PriorityQueue<>(Comparator.comparingLong(Event::millis).thenComparingLong(Event::order));

@@ -95,6 +95,19 @@ class TopicSyncTest {
     }
 
     @Test
+    void shouldKeepAMirrorsBatchLimitWhenASmallerNodeJoins() {
+        world.source.create("in", 5);
+        world.source.configs.put("in", Map.of("max.message.bytes", "4000000"));
+        world.run(1);
+
+        world.core = new MirrorCore(LINK, 1, TaskSettings.of(2 << 20), world, world.source, world);
+        world.run(11);
+
+        assertThat(world.core.describe().getSynced()).isTrue();
+        assertThat(world.topic("in").configs()).isEqualTo(Map.of("max.message.bytes", "4000000"));
+    }
+
+    @Test
     void shouldCopyInheritedConfigsButNotReportTheDefaultsOfUnknownOnes() {
         var source = new SourceConfigs(
                 Map.of(

@@ -6,7 +6,7 @@ package io.varve.mirror.fetch.core;
  *
  * @param fetchBytes the limit for one response
  * @param partitionBytes the limit for one partition in a response
- * @param maxBatchBytes the smallest node's {@code max.batch.bytes}
+ * @param maxBatchBytes the node's {@code max.batch.bytes}
  * @param maxWaitMillis how long the source holds a fetch that finds no records
  * @param tickMillis the interval of {@link FetchCore#tick}, which is also the first delay after a failure
  * @param maxRetryMillis the longest delay after repeated failures
