@@ -21,7 +21,6 @@ final class AllocatedBytes {
 
     private AllocatedBytes() {}
 
-    @SuppressWarnings("BanJNDI") // The address is that of a local JVM which the benchmark has started.
     public static void main(String[] args) {
         Program.run(() -> Program.serve(new AllocatedBytes()::sum));
     }
@@ -35,6 +34,7 @@ final class AllocatedBytes {
         return bytes;
     }
 
+    @SuppressWarnings("BanJNDI") // The address is that of a local JVM which the benchmark has started.
     private MBeanServerConnection connection(String pid) throws Exception {
         MBeanServerConnection connection = connections.get(pid);
         if (connection == null) {
