@@ -69,13 +69,17 @@ public record BatchLimit(int nodeId, int bytes) {
                 new AlterEntityConfigs(EntityType.CLUSTER, ClusterConfigs.entityName(nodeId), false, change));
     }
 
-    /** Says how a node comes to accept batches of this size. It inverts the node's memory plan and the launcher's division of the memory. */
+    /** Says how a node comes to accept batches of this size. */
     public static String remedy(long batchBytes) {
-        long batchMib = (batchBytes + (1 << 20) - 1) >> 20;
         return batchBytes <= BASE_BYTES
                 ? "raise max.batch.bytes"
                 : "raise VARVE_MEMORY to %dm, which the default of max.batch.bytes follows, or set max.batch.bytes"
-                        .formatted(64 * batchMib + 256);
+                        .formatted(memoryMib(batchBytes));
+    }
+
+    /** Returns the VARVE_MEMORY for batches of this size. It inverts the node's memory plan and the launcher's division of the memory. */
+    public static long memoryMib(long batchBytes) {
+        return 64 * ((batchBytes + (1 << 20) - 1) >> 20) + 256;
     }
 
     static Optional<Error> problem(MetadataImage image, NodeProfile self, String topic, Map<String, String> configs) {

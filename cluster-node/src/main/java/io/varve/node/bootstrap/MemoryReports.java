@@ -11,6 +11,7 @@ import io.varve.node.metrics.NodeMetrics;
 import io.varve.replication.port.NodePush;
 import io.varve.storage.Chunk;
 import io.varve.transport.BufferPool;
+import io.varve.transport.DirectMemory;
 import java.lang.management.BufferPoolMXBean;
 import java.lang.management.ManagementFactory;
 import java.util.List;
@@ -23,6 +24,7 @@ final class MemoryReports {
     /** Returns what stops the periodic check. */
     static Runnable start(MemoryWatch watch, CoreSteps base, List<MemoryBudget> budgets, NodeMetrics metrics) {
         long limitBytes = MemoryPlan.CURRENT.directBytes();
+        watch.addDirectHolder(() -> MemoryPlan.CURRENT.shortfall(DirectMemory.largestPayloadBytes()));
         watch.addDirectHolder(() -> "%s of %s are in use, of which the buffer pool has reserved %s"
                 .formatted(size(directUsedBytes()), size(limitBytes), size(BufferPool.DEFAULT.reservedBytes())));
         watch.addDirectHolder(() -> "batches hold %s, including the tail cache (tail.cache.bytes is %s)"

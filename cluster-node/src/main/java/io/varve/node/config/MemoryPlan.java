@@ -24,7 +24,7 @@ public record MemoryPlan(long heapBytes, long directBytes) {
     }
 
     /**
-     * The default of {@code max.batch.bytes}, in whole MiB; {@link BatchLimit#remedy} inverts it. A batch is held twice while it arrives, on several
+     * The default of {@code max.batch.bytes}, in whole MiB; {@link BatchLimit#memoryMib} inverts it. A batch is held twice while it arrives, on several
      * streams at once, and compaction and recompression copy it to the heap.
      *
      * @param produceBudgetBytes which an operator may have lowered
@@ -32,6 +32,14 @@ public record MemoryPlan(long heapBytes, long directBytes) {
     long batchBytes(long produceBudgetBytes) {
         long bytes = Math.min(Math.min(directBytes / 32, heapBytes / 24), produceBudgetBytes / 2);
         return Math.max(BatchLimit.BASE_BYTES, Math.min(bytes / MIB * MIB, BATCH_BYTES_MAX));
+    }
+
+    /** Says what the node needs for the largest batch that it has received, or returns an empty string if it has that much. */
+    public String shortfall(long receivedBatchBytes) {
+        return receivedBatchBytes <= batchBytes(produceBytes())
+                ? ""
+                : "it has received batches of up to %d bytes, which need a VARVE_MEMORY of %dm"
+                        .formatted(receivedBatchBytes, BatchLimit.memoryMib(receivedBatchBytes));
     }
 
     long readBytes() {

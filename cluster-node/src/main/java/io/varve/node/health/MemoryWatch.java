@@ -111,7 +111,7 @@ public final class MemoryWatch {
         this.direct = new Shortage(now);
     }
 
-    /** Adds a clause to the description of a failed allocation, such as "the read budget holds 3.0 MiB of 32.0 MiB". */
+    /** Adds a clause to the description of a failed allocation, such as "the read budget holds 3.0 MiB of 32.0 MiB". It may be empty. */
     public void addDirectHolder(Supplier<String> clause) {
         directHolders.add(clause);
     }
@@ -168,7 +168,8 @@ public final class MemoryWatch {
                 direct,
                 "node %d has run out of direct memory (failed allocations: %d)".formatted(nodeId, failedAllocations())
                         + directHolders.stream()
-                                .map(holder -> "; " + holder.get())
+                                .map(Supplier::get)
+                                .map(clause -> clause.isEmpty() ? "" : "; " + clause)
                                 .collect(Collectors.joining()),
                 "restart the node with a larger VARVE_MEMORY or -XX:MaxDirectMemorySize, or lower the budgets that you"
                         + " have raised");

@@ -11,6 +11,7 @@ import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import io.varve.memory.StateMemory;
+import io.varve.node.config.MemoryPlan;
 import io.varve.node.metrics.MemoryMetrics;
 import io.varve.node.metrics.NodeMetrics;
 import io.varve.transport.DirectMemory.Failures;
@@ -129,6 +130,9 @@ class MemoryWatchTest {
     @Test
     void failedAllocationsAreLoggedAtABoundedRateAndAreAProblemForAWhile() {
         watch.addDirectHolder(() -> "the read budget holds 1.0 MiB");
+        var plan = new MemoryPlan(256 * MIB, 256 * MIB);
+        watch.addDirectHolder(() -> plan.shortfall(20_000_000));
+        watch.addDirectHolder(() -> plan.shortfall(8 * MIB));
         assertThat(watch.problems()).isEmpty();
 
         for (long i = 0; i < 2 * MemoryWatch.LOG_INTERVAL.toSeconds(); i++) {
@@ -142,7 +146,7 @@ class MemoryWatchTest {
         });
         assertThat(watch.problems()).singleElement().satisfies(problem -> {
             assertThat(problem.getReason()).isEqualTo("DIRECT_MEMORY_EXHAUSTED");
-            assertThat(problem.getMessage()).contains("failed allocations: 60");
+            assertThat(problem.getMessage()).contains("failed allocations: 60").endsWith("VARVE_MEMORY of 1536m");
         });
         pass(MemoryWatch.REMEMBERED);
         assertThat(watch.problems()).isEmpty();

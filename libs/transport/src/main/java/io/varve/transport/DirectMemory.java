@@ -4,6 +4,7 @@ package io.varve.transport;
 import java.util.Collections;
 import java.util.Set;
 import java.util.WeakHashMap;
+import java.util.concurrent.atomic.LongAccumulator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,6 +21,8 @@ public final class DirectMemory {
 
     private static volatile Failures failures = new Failures(0, null); // volatile: read without the lock
 
+    private static final LongAccumulator LARGEST_PAYLOAD = new LongAccumulator(Math::max, 0);
+
     /** @param latest null while the count is zero */
     public record Failures(long count, @Nullable Throwable latest) {}
 
@@ -27,6 +30,15 @@ public final class DirectMemory {
 
     public static Failures failures() {
         return failures;
+    }
+
+    /** Returns the size of the largest batch or run of batches that has arrived over gRPC, even if no memory was free for it. */
+    public static long largestPayloadBytes() {
+        return LARGEST_PAYLOAD.get();
+    }
+
+    static void notePayload(int bytes) {
+        LARGEST_PAYLOAD.accumulate(bytes);
     }
 
     /** Returns whether a failed allocation of direct memory is among {@code thrown} and its causes, and counts it unless it was counted before. */

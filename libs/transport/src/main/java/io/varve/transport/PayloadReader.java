@@ -68,6 +68,7 @@ final class PayloadReader {
     }
 
     private ByteBuf allocate(int length) {
+        DirectMemory.notePayload(length);
         try {
             return allocator.buffer(length, length);
         } catch (OutOfMemoryError e) {

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.grpc.Status;
 import io.netty.buffer.PooledByteBufAllocator;
+import java.io.InputStream;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 import org.junit.jupiter.api.Test;
@@ -41,6 +42,15 @@ class DirectMemoryTest {
         DirectMemory.countIfFailure(null);
 
         assertThat(counted()).isZero();
+    }
+
+    @Test
+    void theSizeOfAPayloadIsKnownEvenIfItCouldNotBeAllocated() {
+        var reader = new PayloadReader(new PooledByteBufAllocator(true), 1 << 30);
+
+        assertThatThrownBy(() -> reader.read(InputStream.nullInputStream(), 1 << 30))
+                .hasMessageContaining("not enough memory");
+        assertThat(DirectMemory.largestPayloadBytes()).isEqualTo(1 << 30);
     }
 
     @Test
