@@ -282,7 +282,7 @@ public final class Appender implements AutoCloseable {
             throw refused(
                     ErrorReason.ERROR_REASON_INVALID_RECORD,
                     partition,
-                    "the records cannot be read: " + e.getMessage());
+                    "the records cannot be read: " + e.detail());
         }
         return coordinatorCheck;
     }

@@ -415,7 +415,7 @@ public final class PartitionWriter {
                 return chunkOf(batch);
             } catch (InvalidBatchException e) {
                 String problem =
-                        "the batch cannot be stored with compression " + codec.lowerCaseName() + ": " + e.getMessage();
+                        "the batch cannot be stored with compression " + codec.lowerCaseName() + ": " + e.detail();
                 return keepOrRefuse(
                         original, new BrokerException(PartitionErrors.of(e.kind(), problem, partition.name())));
             } catch (CodecMissingException e) {

@@ -228,7 +228,7 @@ final class RecordRead implements ReadHandle.Listener {
     private BrokerException corrupt(long baseOffset, long endOffset, InvalidBatchException cause) {
         return new BrokerException(Refusals.of(
                 ErrorReason.ERROR_REASON_CORRUPT_MESSAGE,
-                "partition " + partition + ": the batch at offset " + baseOffset + " is corrupt: " + cause.getMessage(),
+                "partition " + partition + ": the batch at offset " + baseOffset + " is corrupt: " + cause.detail(),
                 "to skip it, read from offset " + endOffset,
                 Map.of("offset", Long.toString(baseOffset), ReadSession.BATCH_END_OFFSET, Long.toString(endOffset))));
     }

@@ -78,7 +78,7 @@ enum RecordValidation {
             boolean isTooLarge = e.kind() == BatchCheck.Kind.TOO_LARGE;
             throw new BrokerException(Refusals.of(
                     isTooLarge ? ErrorReason.ERROR_REASON_MESSAGE_TOO_LARGE : ErrorReason.ERROR_REASON_INVALID_RECORD,
-                    "partition " + partition + ": the batch fails record.validation: " + e.getMessage(),
+                    "partition " + partition + ": the batch fails record.validation: " + e.detail(),
                     isTooLarge ? "send smaller batches" : "correct the producer, or upgrade its client library"));
         }
     }

@@ -183,7 +183,8 @@ class AppenderTest {
 
             assertThat(MalformedBatches.all().values())
                     .map(batch -> error(append(node, appender, batch)).getMessage())
-                    .allMatch(message -> message.contains("orders-0: the batch fails record.validation"));
+                    .allMatch(message -> message.contains("orders-0: the batch fails record.validation"))
+                    .noneMatch(message -> message.contains("BAD_"));
         }
     }
 

@@ -19,6 +19,11 @@ public final class InvalidBatchException extends RuntimeException {
         this.kind = kind;
     }
 
+    /** Returns the message without the kind, which means nothing to a client. */
+    public String detail() {
+        return String.valueOf(getMessage()).substring((kind + ": ").length());
+    }
+
     /** What is wrong; never {@link BatchCheck.Kind#VALID}. */
     public BatchCheck.Kind kind() {
         return kind;

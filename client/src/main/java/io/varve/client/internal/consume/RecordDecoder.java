@@ -169,8 +169,7 @@ public final class RecordDecoder<K, V> {
         return new ErrorDetails(
                 ErrorCode.DATA_LOSS,
                 "CORRUPT_MESSAGE",
-                "partition " + cursor.partition + ": the batch at offset " + baseOffset + " is damaged: "
-                        + e.getMessage(),
+                "partition " + cursor.partition + ": the batch at offset " + baseOffset + " is damaged: " + e.detail(),
                 hint,
                 false,
                 Outcome.NOT_APPLIED,
