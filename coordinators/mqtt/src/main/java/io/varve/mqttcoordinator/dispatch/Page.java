@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.mqttcoordinator.dispatch;
 
+import io.varve.mqttcoordinator.link.MqttMemory;
 import io.varve.mqttcoordinator.route.MqttRecords;
 import io.varve.mqttcoordinator.route.Route;
 import io.varve.proto.coordinator.v1.LogPosition;
@@ -20,8 +21,6 @@ import org.jspecify.annotations.Nullable;
 
 /** The parsed records of a range of offsets. A message is built only when something matches it. It is parsed off the loop, and then confined to it. */
 public final class Page {
-    private static final int DECOMPRESSED_BYTES_MAX = 16 << 20;
-
     /** M11: a page ends early when it takes this much memory, which well-compressed batches can reach. */
     private static final int BYTES_MAX = 4 << 20;
 
@@ -83,15 +82,19 @@ public final class Page {
     boolean hasRetained;
     long lastTimestampMs;
 
-    private Page(long startOffset, long endOffset) {
+    private final int expandedBytesMax;
+
+    private Page(long startOffset, long endOffset, int expandedBytesMax) {
+        this.expandedBytesMax = expandedBytesMax;
         this.startOffset = startOffset;
         this.endOffset = endOffset;
     }
 
     /** Returns a parser that keeps the records which these routes deliver, up to a size. */
-    static DataLogs.Parser messages(int partition, long offset, List<Route> outward, int recordBytesMax) {
+    static DataLogs.Parser messages(
+            int partition, long offset, List<Route> outward, int recordBytesMax, int expandedBytesMax) {
         return (batches, endOffset) -> {
-            Page page = new Page(offset, endOffset);
+            Page page = new Page(offset, endOffset, expandedBytesMax);
             page.parse(
                     batches,
                     record -> page.add(record, MqttRecords.nameOf(record, partition, outward), recordBytesMax));
@@ -116,7 +119,7 @@ public final class Page {
     /** Returns a parser that keeps only the values of {@link MqttRecords#ID}. */
     static DataLogs.Parser ids(long offset) {
         return (batches, endOffset) -> {
-            Page page = new Page(offset, endOffset);
+            Page page = new Page(offset, endOffset, MqttMemory.EXPANDED_BYTES_MIN);
             page.parse(
                     batches,
                     record -> Optional.ofNullable(MqttRecords.idOf(record)).ifPresent(page.ids::add));
@@ -140,7 +143,7 @@ public final class Page {
                         BatchHeader.baseOffset(batches, at),
                         BatchHeader.lastOffset(batches, at),
                         BatchHeader.recordCount(batches, at),
-                        String.valueOf(e.getMessage())));
+                        e.detail()));
                 bytes += 2 * OBJECT_BYTES;
             }
         }
@@ -148,7 +151,7 @@ public final class Page {
 
     /** Returns false if the page is full. */
     private boolean parseBatch(ByteBuffer batches, int at, Consumer<KeyCursor> each) {
-        KeyCursor record = KeyCursor.of(batches, at, DECOMPRESSED_BYTES_MAX).checked();
+        KeyCursor record = KeyCursor.of(batches, at, expandedBytesMax).checked();
         bytes += OBJECT_BYTES
                 + (BatchHeader.codec(batches, at) == BatchCodec.NONE
                         ? 0

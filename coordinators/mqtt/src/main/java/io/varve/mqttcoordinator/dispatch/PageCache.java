@@ -62,7 +62,11 @@ final class PageCache {
                 offset,
                 true,
                 Page.messages(
-                        partition.partition(), offset, outward, cores.view().recordBytes()),
+                        partition.partition(),
+                        offset,
+                        outward,
+                        cores.view().recordBytes(),
+                        cores.memory().expandedBatchBytes()),
                 page -> cores.loop().post(() -> {
                     if (loads.get(key) == waiters) {
                         loads.remove(key);

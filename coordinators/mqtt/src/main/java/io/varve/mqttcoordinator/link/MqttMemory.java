@@ -13,6 +13,10 @@ public final class MqttMemory {
     /** The answer to one fetch must fit into a cache. */
     public static final long CACHE_BYTES_MIN = 4 << 20;
 
+    /** Every node reads a batch that expands to this size. */
+    public static final int EXPANDED_BYTES_MIN = 16 << 20;
+
+    private static final int EXPANDED_BYTES_MAX = 64 << 20;
     private static final long APPEND_BYTES_MIN = 8 << 20;
 
     private final StateMemory pool;
@@ -51,6 +55,11 @@ public final class MqttMemory {
     /** Returns the size that each cache may have now. */
     public long cacheBytes() {
         return Math.min(limits.cacheBytes(), Math.max(CACHE_BYTES_MIN, freeBytes / 4));
+    }
+
+    /** Returns what one batch may expand to. It ignores the free memory, so that all subscribers receive the same records. */
+    public int expandedBatchBytes() {
+        return (int) Math.max(EXPANDED_BYTES_MIN, Math.min(EXPANDED_BYTES_MAX, pool.limitBytes() / 16));
     }
 
     /** Returns how much may wait for an append now. */

@@ -4,6 +4,9 @@ package io.varve.mqttcoordinator.dispatch;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.varve.memory.StateMemory;
+import io.varve.mqttcoordinator.link.MqttLimits;
+import io.varve.mqttcoordinator.link.MqttMemory;
 import io.varve.mqttcoordinator.link.MqttView;
 import io.varve.mqttcoordinator.route.Route;
 import io.varve.proto.coordinator.v1.LogPosition;
@@ -72,6 +75,14 @@ class PageTest {
     }
 
     @Test
+    void shouldExpandALargeBatchIfTheNodeHasTheMemory() {
+        append(20, "a", 1_000_000, List.of());
+
+        assertThat(parse(0, 736).items).hasSize(20);
+        assertThat(parse(0, 176).unreadable).hasSize(1);
+    }
+
+    @Test
     void shouldCountRecordsThatNoClientCouldTake() {
         append(1, "a/+", 1, List.of());
         append(1, "a", 1_100_000, List.of());
@@ -90,7 +101,7 @@ class PageTest {
     }
 
     private void append(int records, String key, int valueBytes, List<RecordHeader> headers) {
-        BatchBuilder batch = new BatchBuilder(BatchCodec.GZIP, 8 << 20);
+        BatchBuilder batch = new BatchBuilder(BatchCodec.GZIP, 32 << 20);
         for (int i = 0; i < records; i++) {
             batch.tryAppend(7, key.getBytes(UTF_8), new byte[valueBytes], headers);
         }
@@ -99,7 +110,12 @@ class PageTest {
     }
 
     private Page parse(long offset) {
-        return Page.messages(0, offset, ROUTES, MqttView.EMPTY.recordBytes())
+        return parse(offset, 176);
+    }
+
+    private Page parse(long offset, long stateMib) {
+        var memory = new MqttMemory(new StateMemory(stateMib << 20), MqttLimits.DEFAULT);
+        return Page.messages(0, offset, ROUTES, MqttView.EMPTY.recordBytes(), memory.expandedBatchBytes())
                 .parse(log.duplicate().flip(), endOffset);
     }
 }
