@@ -158,7 +158,8 @@ final class LeaderComparison {
                 offset -> fetch(pair.source(), offset),
                 TopicConfigCatalog.isCompacted(pair.topic()),
                 from,
-                end);
+                end,
+                maxBatchBytes);
         int misses = 0;
         while (!comparison.isFinished() && misses < MISSES_MAX) {
             wasThrottled = false;

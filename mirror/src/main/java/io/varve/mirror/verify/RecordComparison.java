@@ -17,12 +17,13 @@ import org.jspecify.annotations.Nullable;
  * <i>Confined to one thread.</i>
  */
 final class RecordComparison {
-    private static final int DECOMPRESSED_BYTES_MAX = 32 << 20;
+    private static final int EXPANDED_BYTES_MIN = 32 << 20;
 
     private final CommittedBatches mirror;
     private final CommittedBatches source;
     private final boolean isCompacted;
     private final long endOffset;
+    private final int expandedBytesMax;
 
     private long offset;
     private long equalRecords;
@@ -35,7 +36,9 @@ final class RecordComparison {
             CommittedBatches.Log source,
             boolean isCompacted,
             long offset,
-            long endOffset) {
+            long endOffset,
+            int maxBatchBytes) {
+        this.expandedBytesMax = Math.max(EXPANDED_BYTES_MIN, maxBatchBytes);
         this.mirror = new CommittedBatches(mirror);
         this.source = new CommittedBatches(source);
         this.isCompacted = isCompacted;
@@ -134,8 +137,8 @@ final class RecordComparison {
         }
     }
 
-    private static Iterator<LogRecord> records(Batch batch) {
-        return batch.isVisible() ? BatchReader.of(batch.bytes(), DECOMPRESSED_BYTES_MAX) : Collections.emptyIterator();
+    private Iterator<LogRecord> records(Batch batch) {
+        return batch.isVisible() ? BatchReader.of(batch.bytes(), expandedBytesMax) : Collections.emptyIterator();
     }
 
     private @Nullable LogRecord next(Iterator<LogRecord> records, long until) {

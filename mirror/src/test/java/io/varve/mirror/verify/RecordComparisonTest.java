@@ -16,7 +16,7 @@ class RecordComparisonTest {
     }
 
     private static RecordComparison compare(Read mirror, Read source, boolean isCompacted, long from, long end) {
-        var comparison = new RecordComparison(offset -> mirror, offset -> source, isCompacted, from, end);
+        var comparison = new RecordComparison(offset -> mirror, offset -> source, isCompacted, from, end, 34 << 20);
         while (!comparison.isFinished()) {
             assertThat(comparison.step()).isTrue();
         }
@@ -86,9 +86,18 @@ class RecordComparisonTest {
     }
 
     @Test
+    void shouldCompareRecordsThatExpandUpToTheNodesBatchLimit() {
+        var result =
+                compare(read(new TestLog().writeMebibytes(33)), read(new TestLog().writeMebibytes(1)), false, 0, 1);
+
+        assertThat(result.difference()).isNull();
+        assertThat(result.equalRecords()).isOne();
+    }
+
+    @Test
     void shouldStayAtAnOffsetThatASideDoesNotServe() {
         var comparison =
-                new RecordComparison(offset -> read(new TestLog().write("a")), offset -> Read.NOTHING, false, 0, 1);
+                new RecordComparison(offset -> read(new TestLog().write("a")), offset -> Read.NOTHING, false, 0, 1, 1);
 
         assertThat(comparison.step()).isFalse();
         assertThat(comparison.isFinished()).isFalse();

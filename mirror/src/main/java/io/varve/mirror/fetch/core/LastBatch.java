@@ -16,7 +16,7 @@ import java.util.OptionalLong;
  */
 final class LastBatch {
     private static final int RECORDS_MAX = 64;
-    private static final int DECOMPRESSED_BYTES_MAX = 32 << 20;
+    private static final int EXPANDED_BYTES_MIN = 32 << 20;
 
     final long baseOffset;
     final long endOffset;
@@ -24,9 +24,11 @@ final class LastBatch {
 
     private final long[] offsets;
     private final int[] digests;
+    private final int expandedBytesMax;
     private int count;
 
-    LastBatch(ByteBuffer batch) {
+    LastBatch(ByteBuffer batch, int maxBatchBytes) {
+        expandedBytesMax = Math.max(EXPANDED_BYTES_MIN, maxBatchBytes);
         baseOffset = BatchHeader.baseOffset(batch, batch.position());
         endOffset = BatchHeader.nextOffset(batch, batch.position());
         newestMillis = BatchHeader.maxTimestamp(batch, batch.position());
@@ -35,7 +37,7 @@ final class LastBatch {
         digests = new int[offsets.length];
         try {
             RecordDigest digest = new RecordDigest();
-            BatchReader reader = BatchReader.withControl(batch, DECOMPRESSED_BYTES_MAX);
+            BatchReader reader = BatchReader.withControl(batch, expandedBytesMax);
             for (int left = records; reader.hasNext(); left--) {
                 LogRecord record = reader.next();
                 if (left <= offsets.length) {
@@ -63,7 +65,7 @@ final class LastBatch {
                 break;
             }
             try {
-                BatchReader reader = BatchReader.withControl(batch, DECOMPRESSED_BYTES_MAX);
+                BatchReader reader = BatchReader.withControl(batch, expandedBytesMax);
                 while (next < count && reader.hasNext()) {
                     LogRecord record = reader.next();
                     while (next < count && offsets[next] < record.offset()) {

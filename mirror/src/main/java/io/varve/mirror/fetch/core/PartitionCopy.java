@@ -119,7 +119,8 @@ final class PartitionCopy {
     }
 
     private void onLastBatch(LeaderState state, Optional<ByteBuffer> batch) {
-        lastBatch = batch.map(LastBatch::new).orElse(null);
+        lastBatch = batch.map(bytes -> new LastBatch(bytes, core.settings.maxBatchBytes()))
+                .orElse(null);
         lastBatchReadAt = state.logEndOffset();
         begin(state);
     }

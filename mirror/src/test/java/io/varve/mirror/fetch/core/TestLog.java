@@ -27,6 +27,16 @@ public final class TestLog {
         return add(batch(values));
     }
 
+    /** Writes a compressed batch of records that have 1 MiB each. */
+    public TestLog writeMebibytes(int count) {
+        BatchBuilder builder = new BatchBuilder(BatchCodec.LZ4, (count + 1) << 20);
+        byte[] value = new byte[1 << 20];
+        for (int i = 0; i < count; i++) {
+            builder.tryAppend(7, new byte[] {1}, value, List.of());
+        }
+        return add(builder.build());
+    }
+
     public TestLog writeInTransaction(long producerId, String... values) {
         ByteBuffer batch = batch(values);
         BatchHeader.setProducer(batch, 0, producerId, (short) 0, 0, true);
