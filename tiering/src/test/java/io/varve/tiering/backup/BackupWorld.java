@@ -83,6 +83,9 @@ final class BackupWorld implements BackupPort, Loop {
     /** What the loader has appended to the only compacted partition. */
     final List<ByteBuffer> log = new ArrayList<>();
 
+    /** The size of the values in the first batch of each uploaded object. */
+    int valueBytes = 10;
+
     long logStart;
     long chargedBytes;
     boolean areCoordinatorsDown;
@@ -185,7 +188,7 @@ final class BackupWorld implements BackupPort, Loop {
             for (int i = 0; i < objects; i++) {
                 DataObjectWriter writer = new DataObjectWriter(manifest.getEndOffset(), 1);
                 for (int batch = 0; batch < 2; batch++) {
-                    ByteBuffer bytes = ByteBuffer.wrap(TestBatch.idempotent(3, (short) 0, 0, 5, 10));
+                    ByteBuffer bytes = ByteBuffer.wrap(TestBatch.idempotent(3, (short) 0, 0, 5, batch == 0 ? valueBytes : 10));
                     BatchHeader.assign(bytes, 0, writer.endOffset(), 7);
                     writer.add(Unpooled.wrappedBuffer(bytes), List.of());
                 }

@@ -357,6 +357,21 @@ class RestoreTest {
     }
 
     @Test
+    void shouldCopyAndLoadABatchOfTwentyMegabytes() {
+        old.valueBytes = 4_000_000;
+        old.upload(old.create("orders", 1, "cleanup.policy", "compact"), 0, 1);
+        old.pass(INTERVAL);
+        BackupWorld next = old.successor();
+
+        next.restore(all());
+
+        assertThat(next.topic("orders").mode().isWritable()).isTrue();
+        assertThat(next.logEnd()).isEqualTo(10);
+        assertThat(next.log.get(0).limit()).isGreaterThan(20_000_000);
+        assertThat(next.chargedBytes).isZero();
+    }
+
+    @Test
     void shouldNotLoadACorruptObjectOfACompactedTopic() {
         RemotePrefix orders = orders("cleanup.policy", "compact");
         BackupWorld next = old.successor();

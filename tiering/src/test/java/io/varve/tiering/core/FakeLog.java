@@ -200,7 +200,8 @@ final class FakeLog implements LocalLog {
         if (offset < start) {
             return CompletableFuture.failedFuture(new LogException(LogException.Kind.OUT_OF_RANGE, "deleted"));
         }
-        ByteBuffer bytes = ByteBuffer.allocate(maxBytes + 1024);
+        int firstBytes = offset < batches.size() ? batches.get((int) offset).limit() : 0;
+        ByteBuffer bytes = ByteBuffer.allocate(Math.max(maxBytes, firstBytes));
         for (int next = (int) offset;
                 next < stableOffset()
                         && (next == offset

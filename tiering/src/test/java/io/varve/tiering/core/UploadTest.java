@@ -3,9 +3,11 @@ package io.varve.tiering.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.varve.broker.fixture.TestBatch;
 import io.varve.proto.tiering.v1.SpanningTransaction;
 import io.varve.replication.RemoteLog;
 import io.varve.replication.TierSettings;
+import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -180,6 +182,15 @@ class UploadTest extends TieringFixture {
         log.remove(4);
         pass(2 * INTERVAL_MILLIS);
         assertThat(remoteBatches()).isNotEqualTo(log.batches);
+    }
+
+    @Test
+    void shouldUploadAndReadABatchThatExceedsTheUploadMemoryAndTheCache() {
+        log.append(1, 1).add(ByteBuffer.wrap(TestBatch.of(1, 20_000_000)));
+
+        uploaded(log.append(1, 1));
+
+        assertThat(remoteBatches()).isEqualTo(log.batches);
     }
 
     @Test
