@@ -5,6 +5,7 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.varve.broker.data.PartitionLookup;
 import io.varve.broker.data.PartitionWriter;
+import io.varve.broker.data.SkippedOffsets;
 import io.varve.broker.data.TopicBytes;
 import io.varve.broker.data.VisibleBatches;
 import io.varve.broker.error.BrokerException;
@@ -49,7 +50,7 @@ public final class PartitionLogs implements DataLogs {
     /** M11: the most reads whose batches are in memory and not parsed yet. */
     public static final int UNPARSED_READS_MAX = 8;
 
-    /** The dispatcher decompresses no batch to more than this, so a larger message stays uncompressed. */
+    /** A small node's dispatcher decompresses no batch to more than this, so a larger message stays uncompressed. */
     private static final int CONVERTED_BYTES_MAX = 16 << 20;
 
     private static final Logger LOG = LoggerFactory.getLogger(PartitionLogs.class);
@@ -59,6 +60,7 @@ public final class PartitionLogs implements DataLogs {
     private final PartitionLookup.Replicas replicas;
     private final Supplier<MetadataImage> image;
     private final PartitionWriter writer;
+    private final SkippedOffsets skipped = new SkippedOffsets(LOG::warn);
     private final Executor codecs;
     private final Executor parsers;
     private final Set<Read> permitted = new HashSet<>(); // guarded by itself
@@ -102,13 +104,8 @@ public final class PartitionLogs implements DataLogs {
 
     @Override
     public void skipped(DataPartition id, long firstOffset, long lastOffset, String why) {
-        LOG.warn(
-                "MQTT subscribers of {}-{} skipped offsets {} to {}, because their batch cannot be read: {}",
-                image.get().topic(id.topicId()).map(TopicImage::name).orElseGet(id.topicId()::toString),
-                id.partition(),
-                firstOffset,
-                lastOffset,
-                why);
+        String topic = image.get().topic(id.topicId()).map(TopicImage::name).orElseGet(id.topicId()::toString);
+        skipped.add("MQTT subscribers of " + topic + "-" + id.partition(), firstOffset, lastOffset, why);
     }
 
     @Override

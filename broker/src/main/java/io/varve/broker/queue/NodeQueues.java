@@ -3,6 +3,7 @@ package io.varve.broker.queue;
 
 import io.varve.broker.data.DataPlane;
 import io.varve.broker.data.PartitionLookup;
+import io.varve.broker.data.SkippedOffsets;
 import io.varve.broker.error.BrokerException;
 import io.varve.broker.queue.admin.OpenCores;
 import io.varve.broker.queue.dead.DeadLetterWriter;
@@ -77,6 +78,7 @@ public final class NodeQueues implements AutoCloseable {
     final AtomicLong slicersBytes = new AtomicLong();
     private final Function<QueuePartition, QueueObserver> observers;
     private final AtomicBoolean isRecheckPosted = new AtomicBoolean();
+    private final SkippedOffsets skipped = new SkippedOffsets(LOG::warn);
     private MetadataImage checked; // confined to the loop
     private volatile boolean isIsolated; // volatile: set by the node's session, read by the loop and by listeners
 
@@ -180,6 +182,7 @@ public final class NodeQueues implements AutoCloseable {
                     ErrorReason.ERROR_REASON_NOT_LEADER_OR_FOLLOWER,
                     "node " + data.router().peers().self() + " is shutting down"));
             scans.shutdown();
+            skipped.flush();
         });
     }
 
@@ -218,11 +221,8 @@ public final class NodeQueues implements AutoCloseable {
                 @Override
                 public void outcome(long firstOffset, long lastOffset, QueueObserver.Outcome outcome) {
                     if (outcome == QueueObserver.Outcome.UNREADABLE) { // Q10: there may be no dead letter to name them.
-                        LOG.warn(
-                                "{}: skipped offsets {} to {}, because their batch cannot be read",
-                                core.leadership().name(),
-                                firstOffset,
-                                lastOffset);
+                        skipped.add(
+                                core.leadership().name(), firstOffset, lastOffset, "they are malformed or too large");
                     }
                     counts.outcome(firstOffset, lastOffset, outcome);
                 }
