@@ -17,6 +17,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -113,6 +114,23 @@ class RefusedRecordTest extends NodeFixture {
                 ProducerRecord.<String, String>of("t", "v").timestamp(1_000).deliverAt(Instant.ofEpochMilli(2_000));
         try (Producer<String, String> p = producer().build()) {
             assertThat(p.sendSync(copy).offset()).isZero();
+        }
+    }
+
+    @Test
+    @Tag("slow")
+    void shouldNameTheLimitOfALeaderThatAcceptsLessThanItsTopic() {
+        node.cluster.maxMessageBytes = 4 << 20;
+        node.createTopic("t", 1);
+        try (Producer<String, String> p = producer()
+                .compression(Codec.NONE)
+                .deliveryTimeout(Duration.ofSeconds(1))
+                .build()) {
+            // On a slow machine, the timeout can precede the first response.
+            await().atMost(Duration.ofSeconds(40))
+                    .untilAsserted(
+                            () -> assertThatThrownBy(() -> p.sendSync(ProducerRecord.of("t", "x".repeat(2 << 20))))
+                                    .hasMessageContaining("max.batch.bytes of node 1"));
         }
     }
 

@@ -33,6 +33,9 @@ public final class FakeCluster implements AutoCloseable {
     private long index = 1;
     private int fenced;
 
+    /** What all topics allow, which may be more than the nodes accept. */
+    public volatile int maxMessageBytes = FakeNode.MAX_BATCH_BYTES;
+
     /** The one queue, whatever name a worker gives. */
     public final FakeQueue queue = new FakeQueue(p -> log(p).leader, p -> log(p).endOffset());
 
@@ -187,14 +190,14 @@ public final class FakeCluster implements AutoCloseable {
         return metadata.build();
     }
 
-    private static TopicMetadata metadata(FakeTopic topic) {
+    private TopicMetadata metadata(FakeTopic topic) {
         TopicMetadata.Builder b = TopicMetadata.newBuilder()
                 .setName(topic.name)
                 .setTopicId(Uuids.toBytes(topic.id))
                 .setCompacted(topic.compacted)
                 .setDelayedDelivery(topic.allowsDelays)
                 .setRetentionMs(Duration.ofDays(7).toMillis())
-                .setMaxMessageBytes(FakeNode.MAX_BATCH_BYTES);
+                .setMaxMessageBytes(maxMessageBytes);
         for (int i = 0; i < topic.logs.size(); i++) {
             FakeLog log = topic.log(i);
             b.addPartitions(PartitionMetadata.newBuilder()

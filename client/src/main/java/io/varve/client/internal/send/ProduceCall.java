@@ -136,6 +136,21 @@ final class ProduceCall extends ClientCall.Listener<ProduceResponse> {
     @Override
     public void onClose(Status status, Metadata trailers) {
         String what = "Produce at " + address;
-        events.ended(this, Errors.ended(status, trailers, what, io.varve.client.Outcome.INDETERMINATE));
+        ErrorDetails error = Errors.ended(status, trailers, what, io.varve.client.Outcome.INDETERMINATE);
+        // gRPC refuses such a message before the node sees it, so only the text tells it from a quota.
+        events.ended(this, error.message().contains("exceeds maximum size") ? tooLarge(error) : error);
+    }
+
+    /** Keeps the reason, because the stream's other batches get this error too, and must not be discarded as too large. */
+    private ErrorDetails tooLarge(ErrorDetails error) {
+        return new ErrorDetails(
+                error.code(),
+                error.reason(),
+                "a batch of this producer exceeds the max.batch.bytes of node " + node + ": " + error.message(),
+                "raise that node's VARVE_MEMORY or max.batch.bytes, or lower the topic's max.message.bytes",
+                error.retriable(),
+                error.outcome(),
+                error.metadata(),
+                error.cause());
     }
 }
