@@ -20,7 +20,7 @@ public final class Fetch implements Handler<FetchRequestData> {
     @Override
     public void handle(Call call, FetchRequestData request) {
         call.connection()
-                .state(FetchSession.class, () -> new FetchSession(call.connection(), hints))
-                .fetch(call, request, image.get());
+                .state(FetchSession.class, () -> new FetchSession(call.connection(), image, hints))
+                .fetch(call, request);
     }
 }

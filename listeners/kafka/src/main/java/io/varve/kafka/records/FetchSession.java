@@ -12,6 +12,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.protocol.Errors;
@@ -51,15 +52,15 @@ final class FetchSession implements KafkaConnection.State {
     private boolean usesTopicIds;
     private long chargedBytes;
 
-    FetchSession(KafkaConnection connection, LeaderHints hints) {
+    FetchSession(KafkaConnection connection, Supplier<MetadataImage> image, LeaderHints hints) {
         this.connection = connection;
         this.reads = connection.reads();
         this.memory = reads.fetchSessions();
         this.hints = hints;
-        this.partitions = new FetchSet(connection, this::respondIfReady);
+        this.partitions = new FetchSet(connection, image, this::respondIfReady);
     }
 
-    void fetch(Call call, FetchRequestData request, MetadataImage image) {
+    void fetch(Call call, FetchRequestData request) {
         ReadIsolation isolation = IsolationLevels.of(request.isolationLevel());
         reads.identify(call.caller());
         int epoch = request.sessionEpoch();
@@ -73,7 +74,7 @@ final class FetchSession implements KafkaConnection.State {
         } else {
             replaceSession(call, request);
         }
-        partitions.begin(request, isolation, isIncremental, image);
+        partitions.begin(request, isolation, isIncremental);
         open = call;
         isTimeUp = request.maxWaitMs() <= 0 || request.minBytes() <= 0;
         scheduleSweep();

@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.Supplier;
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.FetchRequestData.FetchPartition;
 import org.apache.kafka.common.message.FetchRequestData.FetchTopic;
@@ -40,6 +41,7 @@ final class FetchSet {
 
     private final KafkaConnection connection;
     private final ReadSession reads;
+    private final Supplier<MetadataImage> image;
     private final Runnable onNews;
     private final Map<Object, FetchedTopic> topics = new LinkedHashMap<>();
     private final Set<FetchedPartition> former = new LinkedHashSet<>(); // in the order in which they left
@@ -56,9 +58,10 @@ final class FetchSet {
     private boolean hasFailed;
 
     /** @param onNews runs when the open request may have become ready */
-    FetchSet(KafkaConnection connection, Runnable onNews) {
+    FetchSet(KafkaConnection connection, Supplier<MetadataImage> image, Runnable onNews) {
         this.connection = connection;
         this.reads = connection.reads();
+        this.image = image;
         this.onNews = onNews;
     }
 
@@ -157,12 +160,12 @@ final class FetchSet {
     }
 
     /** Opens a request for the current members. */
-    void begin(FetchRequestData next, ReadIsolation level, boolean isIncremental, MetadataImage image) {
+    void begin(FetchRequestData next, ReadIsolation level, boolean isIncremental) {
         request = next;
         requestNumber++;
         // A quiet topic can be deleted or denied only by a change of the metadata.
-        if (resolvedFor == null || !resolvedFor.refersTo(image) || level != isolation) {
-            resolvedFor = new WeakReference<>(image);
+        if (hasNewMetadata() || level != isolation) {
+            resolvedFor = new WeakReference<>(image.get());
             if (isIncremental) {
                 topics.values().forEach(topic -> resolve(topic, true, level != isolation));
             }
@@ -178,6 +181,10 @@ final class FetchSet {
             seek(partition, next);
             demand(partition);
         }
+    }
+
+    private boolean hasNewMetadata() {
+        return resolvedFor == null || !resolvedFor.refersTo(image.get());
     }
 
     private void resolve(FetchedTopic topic, boolean isIncremental, boolean isStale) {
@@ -258,6 +265,9 @@ final class FetchSet {
     FetchResponseData respond(short version, LeaderHints hints) {
         FetchRequestData open = Objects.requireNonNull(request);
         request = null;
+        if (hasNewMetadata()) { // An ACL may have been revoked while the request waited.
+            pending.forEach(partition -> partition.refuseIfDenied(reads));
+        }
         FetchResponseData response = new FetchResponseData();
         Set<FetchedPartition> next = new LinkedHashSet<>();
         List<FetchedPartition> served = new ArrayList<>();

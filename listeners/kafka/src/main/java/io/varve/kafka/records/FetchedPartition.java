@@ -2,7 +2,9 @@
 package io.varve.kafka.records;
 
 import io.varve.broker.data.ReadHandle;
+import io.varve.broker.data.ReadSession;
 import io.varve.kafka.wire.Codes;
+import io.varve.kafka.wire.Ids;
 import io.varve.proto.v1.Error;
 import java.util.Objects;
 import org.apache.kafka.common.message.FetchRequestData.FetchPartition;
@@ -69,6 +71,14 @@ final class FetchedPartition {
         if (position != null) {
             position.close();
             position = null;
+        }
+    }
+
+    void refuseIfDenied(ReadSession reads) {
+        Error denial = reads.topic(topic.name, Ids.ours(topic.id)).denial();
+        if (denial != null) {
+            closePosition();
+            refusal = denial;
         }
     }
 

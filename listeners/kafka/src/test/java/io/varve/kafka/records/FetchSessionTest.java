@@ -29,6 +29,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import org.apache.kafka.common.message.FetchRequestData;
@@ -39,6 +40,7 @@ import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.message.FetchResponseData.PartitionData;
 import org.apache.kafka.common.message.SaslAuthenticateRequestData;
 import org.apache.kafka.common.message.SaslHandshakeRequestData;
+import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.junit.jupiter.api.Tag;
@@ -173,6 +175,18 @@ class FetchSessionTest extends DataListenerFixture {
         List<PartitionData> denied = ask(waiting());
         assertThat(errors(denied)).hasSize(2).containsOnly(Errors.TOPIC_AUTHORIZATION_FAILED);
         assertThat(offsets(denied)).isEmpty();
+    }
+
+    @Test
+    void shouldDenyRecordsThatArriveAfterThePermissionOfAWaitingFetchIsGone() throws IOException {
+        FetchRequestData request = startWaiting();
+
+        node.security.enforce();
+        node.fill(0, 1, 10);
+
+        List<PartitionData> denied = receive(request);
+        assertThat(offsets(denied)).isEmpty();
+        assertThat(errors(denied)).containsOnly(Errors.TOPIC_AUTHORIZATION_FAILED);
     }
 
     @Test
@@ -328,13 +342,28 @@ class FetchSessionTest extends DataListenerFixture {
     }
 
     private List<PartitionData> ask(FetchRequestData request) throws IOException {
-        var response = (FetchResponseData) client.ask(version, request).data();
+        client.send(version, version, request);
+        return receive(request);
+    }
+
+    private List<PartitionData> receive(FetchRequestData request) throws IOException {
+        var response = (FetchResponseData) client.answer(ApiKeys.FETCH, version).data();
         assertThat(Errors.forCode(response.errorCode())).isEqualTo(Errors.NONE);
         id = response.sessionId();
         epoch = id == 0 ? 0 : request.sessionEpoch() + 1;
         return response.responses().stream()
                 .flatMap(topic -> topic.partitions().stream())
                 .toList();
+    }
+
+    /** Starts the node, and returns a request for two empty partitions once it waits there. */
+    private FetchRequestData startWaiting() throws IOException {
+        start();
+        FetchRequestData request = waiting(at(0, 0), at(1, 0));
+        client.send(version, version, request);
+        await().pollInterval(Duration.ofMillis(5)).until(() -> usage().sessions() == 1);
+        node.eventLoops.workers().forEach(loop -> CompletableFuture.runAsync(() -> {}, loop).join());
+        return request;
     }
 
     private Errors error(FetchRequestData request) throws IOException {
