@@ -4,8 +4,8 @@ package io.varve.kafka.records;
 import io.netty.buffer.ByteBuf;
 import io.varve.broker.data.ConsumerRack;
 import io.varve.broker.data.ReadHandle;
+import io.varve.broker.data.ReadSession;
 import io.varve.broker.data.TopicAccess;
-import io.varve.kafka.wire.KafkaConnection;
 import io.varve.kafka.wire.StoredRecords;
 import io.varve.proto.v1.Error;
 import io.varve.replication.Delivery;
@@ -27,9 +27,12 @@ import org.jspecify.annotations.Nullable;
  * <i>Confined to the connection's event loop</i>, except for the methods of the listener.
  */
 final class FetchPosition implements ReadHandle.Listener {
+    /** The read-ahead that the busy partitions of a connection share, and so the most that one can have. */
+    static final int WINDOW_BYTES = 8 << 20;
+
     private static final int DELIVERIES_MAX = 256; // in one response
 
-    private final KafkaConnection connection;
+    private final ReaderEvents events;
     private final Runnable onNews;
     private final int leaderEpoch;
     private final ReadIsolation isolation;
@@ -52,15 +55,15 @@ final class FetchPosition implements ReadHandle.Listener {
      * @throws BrokerException if the partition cannot be read here
      */
     FetchPosition(
-            KafkaConnection connection,
+            ReadSession reads,
+            ReaderEvents events,
             TopicAccess topic,
             FetchPartition wanted,
             ReadIsolation isolation,
             String rack,
             int creditBytes,
-            int windowBytes,
             Runnable onNews) {
-        this.connection = connection;
+        this.events = events;
         this.onNews = onNews;
         this.leaderEpoch = wanted.currentLeaderEpoch();
         this.isolation = isolation;
@@ -70,8 +73,8 @@ final class FetchPosition implements ReadHandle.Listener {
         // was truncated (P32).
         int lastReadEpoch = wanted.lastFetchedEpoch() == leaderEpoch ? 0 : wanted.lastFetchedEpoch();
         ReadRequest request = new ReadRequest(
-                nextOffset, Math.max(0, lastReadEpoch), Math.max(0, leaderEpoch), creditBytes, windowBytes, isolation);
-        this.handle = connection.reads().open(topic, wanted.partition(), request, new ConsumerRack(rack, true), this);
+                nextOffset, Math.max(0, lastReadEpoch), Math.max(0, leaderEpoch), creditBytes, WINDOW_BYTES, isolation);
+        this.handle = reads.open(topic, wanted.partition(), request, new ConsumerRack(rack, true), this);
     }
 
     /** Whether the request can be served from here. What was read ahead at another isolation level cannot be used. */
@@ -93,7 +96,7 @@ final class FetchPosition implements ReadHandle.Listener {
 
     @Override
     public void onDelivery(Delivery delivery) {
-        connection.network().enqueue(() -> {
+        events.post(() -> {
             hasAnswered = true;
             highWatermark = delivery.highWatermark();
             lastStableOffset = delivery.lastStableOffset();
@@ -113,7 +116,7 @@ final class FetchPosition implements ReadHandle.Listener {
 
     @Override
     public void onOffsets(long newHighWatermark, long newLastStableOffset, long newLogStartOffset) {
-        connection.network().enqueue(() -> {
+        events.post(() -> {
             highWatermark = newHighWatermark;
             lastStableOffset = newLastStableOffset;
             logStartOffset = newLogStartOffset;
@@ -123,7 +126,7 @@ final class FetchPosition implements ReadHandle.Listener {
 
     @Override
     public void onEnd(Error why) {
-        connection.network().enqueue(() -> {
+        events.post(() -> {
             hasAnswered = true;
             error = why;
             handle.demand(false); // A request may have demanded the reader after its end.

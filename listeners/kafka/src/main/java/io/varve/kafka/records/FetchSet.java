@@ -34,15 +34,11 @@ import org.jspecify.annotations.Nullable;
  * <p><i>Confined to the connection's event loop.</i>
  */
 final class FetchSet {
-    /** The read-ahead that the pending members share. */
-    private static final int WINDOW_BYTES = 8 << 20;
-
     private static final int WINDOW_MIN = 64 << 10;
 
-    private final KafkaConnection connection;
     private final ReadSession reads;
     private final Supplier<MetadataImage> image;
-    private final Runnable onNews;
+    private final ReaderEvents events;
     private final Map<Object, FetchedTopic> topics = new LinkedHashMap<>();
     private final Set<FetchedPartition> former = new LinkedHashSet<>(); // in the order in which they left
     private Set<FetchedPartition> pending = new LinkedHashSet<>(); // in the order in which they are served
@@ -59,10 +55,9 @@ final class FetchSet {
 
     /** @param onNews runs when the open request may have become ready */
     FetchSet(KafkaConnection connection, Supplier<MetadataImage> image, Runnable onNews) {
-        this.connection = connection;
         this.reads = connection.reads();
         this.image = image;
-        this.onNews = onNews;
+        this.events = new ReaderEvents(connection.network()::enqueue, onNews);
     }
 
     /** The estimated heap of the members; 0 if there are none. */
@@ -161,6 +156,7 @@ final class FetchSet {
 
     /** Opens a request for the current members. */
     void begin(FetchRequestData next, ReadIsolation level, boolean isIncremental) {
+        events.apply();
         request = next;
         requestNumber++;
         // A quiet topic can be deleted or denied only by a change of the metadata.
@@ -205,13 +201,13 @@ final class FetchSet {
         partition.closePosition();
         try {
             partition.position = new FetchPosition(
-                    connection,
+                    reads,
+                    events,
                     partition.topic.access(),
                     partition.wanted,
                     isolation,
                     open.rackId(),
                     creditBytes(partition, open),
-                    WINDOW_BYTES,
                     () -> changed(partition));
         } catch (BrokerException refusal) {
             partition.refusal = refusal.error();
@@ -219,7 +215,7 @@ final class FetchSet {
     }
 
     private int creditBytes(FetchedPartition partition, FetchRequestData open) {
-        int window = Math.max(WINDOW_MIN, WINDOW_BYTES / pending.size());
+        int window = Math.max(WINDOW_MIN, FetchPosition.WINDOW_BYTES / pending.size());
         return Math.max(1, Math.min(Math.min(partition.wanted.partitionMaxBytes(), open.maxBytes()), window));
     }
 
@@ -230,7 +226,6 @@ final class FetchSet {
                 demand(partition);
             }
         }
-        onNews.run();
     }
 
     /** Lets the open request wait for a pending member, and updates that member's part of the totals. */

@@ -30,6 +30,7 @@ import java.util.Random;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import org.apache.kafka.common.message.FetchRequestData;
@@ -65,6 +66,31 @@ class FetchSessionTest extends DataListenerFixture {
         assertThat(ask(waiting())).singleElement().returns(1, PartitionData::partitionIndex);
         assertThat(offsets(ask(waiting()))).as("at the same offset").containsExactly(0L);
         assertThat(ask(next(at(1, 1)))).isEmpty();
+    }
+
+    @Test
+    void shouldSendAllRecordsThatArrivedWhileTheEventLoopWasBusyInOneResponse() throws IOException {
+        FetchRequestData request = startWaiting();
+        CompletableFuture<Void> release = new CompletableFuture<>();
+        for (Executor loop : node.eventLoops.workers()) {
+            CompletableFuture<Void> blocked = new CompletableFuture<>();
+            loop.execute(() -> {
+                blocked.complete(null);
+                release.join();
+            });
+            blocked.join();
+        }
+
+        try {
+            node.fill(0, 1, 10);
+            node.fill(1, 1, 10);
+            await().pollInterval(Duration.ofMillis(5)).until(() -> node.timedReads.get() == 2);
+            node.partition(1).view().join(); // The partition's loop has finished the delivery.
+        } finally {
+            release.complete(null);
+        }
+
+        assertThat(offsets(receive(request))).containsExactly(0L, 0L);
     }
 
     @Test
