@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
+import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.message.ResponseHeaderData;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.ByteBufferAccessor;
@@ -14,21 +15,27 @@ import org.apache.kafka.common.protocol.MessageSizeAccumulator;
 import org.apache.kafka.common.protocol.ObjectSerializationCache;
 import org.apache.kafka.common.record.internal.BaseRecords;
 
-/** The buffer into which Kafka's generated classes write a response. Stored batches are sent by reference, between its parts. */
+/** The buffer into which Kafka's generated classes write a response. Stored batches are sent by reference, between its parts, unless the response is small. */
 final class FrameWritable extends ByteBufferAccessor {
     private static final int LENGTH_BYTES = 4;
 
     /** A larger response is charged to the read budget like records. */
     private static final int UNCHARGED_BYTES_MAX = 32 << 10;
 
+    /** Up to this size, copying the batches of a Fetch response costs less than a slice, a write and a promise for each. */
+    private static final int COPIED_BYTES_MAX = 16 << 10;
+
     private final ByteBuf bytes;
+    private final boolean isOneBuffer;
     private final List<ByteBuf> parts = new ArrayList<>(1);
     private final Map<ByteBuf, StoredRecords> deliveries = new IdentityHashMap<>(0); // among the parts
     private int cut; // up to where `bytes` is in `parts`
+    private long copiedMemoryBytes; // what the copied deliveries are charged to the read budget
 
-    private FrameWritable(ByteBuf bytes) {
+    private FrameWritable(ByteBuf bytes, boolean isOneBuffer) {
         super(bytes.nioBuffer(0, bytes.capacity()));
         this.bytes = bytes;
+        this.isOneBuffer = isOneBuffer;
     }
 
     /** Writes a whole response without flushing. Takes over the batches in it, and returns their size. */
@@ -38,8 +45,11 @@ final class FrameWritable extends ByteBufferAccessor {
         MessageSizeAccumulator size = new MessageSizeAccumulator();
         header.addSize(size, cache, headerVersion);
         answer.addSize(size, cache, version);
-        int capacity = LENGTH_BYTES + size.sizeExcludingZeroCopy();
-        FrameWritable out = new FrameWritable(to.network().allocator().directBuffer(capacity, capacity));
+        int batchBytes = size.totalSize() - size.sizeExcludingZeroCopy();
+        boolean isOneBuffer =
+                batchBytes == 0 || (answer instanceof FetchResponseData && size.totalSize() <= COPIED_BYTES_MAX);
+        int capacity = LENGTH_BYTES + (isOneBuffer ? size.totalSize() : size.sizeExcludingZeroCopy());
+        FrameWritable out = new FrameWritable(to.network().allocator().directBuffer(capacity, capacity), isOneBuffer);
         try {
             out.writeInt(size.totalSize());
             header.write(out, cache, headerVersion);
@@ -52,17 +62,17 @@ final class FrameWritable extends ByteBufferAccessor {
             out.bytes.release();
         }
         out.parts.forEach(part -> out.send(to, part));
-        return size.totalSize() - size.sizeExcludingZeroCopy();
+        return batchBytes;
     }
 
     private void send(KafkaConnection to, ByteBuf part) {
-        StoredRecords stored = deliveries.get(part);
+        StoredRecords stored = isOneBuffer ? null : deliveries.get(part);
         if (stored != null && stored.onProgress() != null) {
             to.network().write(part, stored.onProgress());
             return;
         }
-        int memoryBytes = part.capacity();
-        boolean isCharged = stored != null;
+        long memoryBytes = copiedMemoryBytes > 0 ? copiedMemoryBytes : part.capacity();
+        boolean isCharged = stored != null || copiedMemoryBytes > 0;
         if (!isCharged && memoryBytes <= UNCHARGED_BYTES_MAX) {
             to.network().write(part);
             return;
@@ -77,19 +87,28 @@ final class FrameWritable extends ByteBufferAccessor {
     private void cut() {
         bytes.writerIndex(buffer().position());
         if (bytes.writerIndex() > cut) {
-            parts.add(bytes.retainedSlice(cut, bytes.writerIndex() - cut));
+            parts.add(isOneBuffer ? bytes.retain() : bytes.retainedSlice(cut, bytes.writerIndex() - cut));
             cut = bytes.writerIndex();
         }
     }
 
     @Override
     public void writeRecords(BaseRecords records) {
-        if (records instanceof StoredRecords stored) {
+        if (!(records instanceof StoredRecords stored)) {
+            super.writeRecords(records);
+        } else if (isOneBuffer) {
+            stored.batches().forEach(this::copy);
+        } else {
             cut();
             parts.addAll(stored.batches());
             stored.batches().forEach(batch -> deliveries.put(batch, stored));
-        } else {
-            super.writeRecords(records);
         }
+    }
+
+    private void copy(ByteBuf batch) {
+        copiedMemoryBytes += batch.capacity();
+        bytes.writerIndex(buffer().position()).writeBytes(batch, batch.readerIndex(), batch.readableBytes());
+        buffer().position(bytes.writerIndex());
+        batch.release();
     }
 }

@@ -66,6 +66,20 @@ class FetchTest extends DataListenerFixture {
         assertThat(read).containsExactly(0L, 1L, 2L, 3L, 4L, 5L, 1L, 2L);
     }
 
+    @ParameterizedTest
+    @CsvSource({"1000, 0", "1000, 1000000", "10000, 0", "10000, 1000000"})
+    void shouldSendIntactBatchesAndReleaseThemInSmallAndLargeResponses(int valueBytes, int tailBytes)
+            throws IOException {
+        setup.tailBytes = tailBytes;
+        start();
+        node.fill(0, 3, valueBytes);
+
+        PartitionData data = ask(fetch(NAME, 0).setMinBytes(3 * valueBytes));
+
+        assertThat(((MemoryRecords) data.records()).batches()).hasSize(3).allMatch(batch -> batch.isValid());
+        await().pollInterval(Duration.ofMillis(5)).until(() -> node.readBudget().usedBytes() == 0);
+    }
+
     @Test
     void shouldSendTheFirstBatchWhateverItsSize() throws IOException {
         start();
