@@ -19,6 +19,7 @@ import io.varve.mqttcoordinator.dispatch.Page;
 import io.varve.mqttcoordinator.route.DataPartition;
 import io.varve.proto.v1.Error;
 import io.varve.record.BatchCodec;
+import io.varve.record.BatchHeader;
 import io.varve.replication.AckLevel;
 import io.varve.replication.Append;
 import io.varve.replication.AppendResult;
@@ -56,6 +57,9 @@ public final class PartitionLogs implements DataLogs {
     private static final Logger LOG = LoggerFactory.getLogger(PartitionLogs.class);
     private static final int READ_BYTES = 256 << 10;
     private static final long APPEND_TIMEOUT_MILLIS = 30_000;
+
+    /** Parsing this many uncompressed bytes costs less than waking a parser thread. */
+    private static final int INLINE_BYTES_MAX = 2048;
 
     private final PartitionLookup.Replicas replicas;
     private final Supplier<MetadataImage> image;
@@ -193,6 +197,18 @@ public final class PartitionLogs implements DataLogs {
         return read::fail;
     }
 
+    private static boolean isCheapToParse(ByteBuffer batches) {
+        if (batches.limit() > INLINE_BYTES_MAX) {
+            return false;
+        }
+        for (int at = 0; at < batches.limit(); at += BatchHeader.sizeInBytes(batches, at)) {
+            if (BatchHeader.codec(batches, at) != BatchCodec.NONE) {
+                return false;
+            }
+        }
+        return true;
+    }
+
     /** Takes the first batches that a reader delivers. */
     private final class Read extends TopicBytes.CountedReader {
         final CompletableFuture<PartitionReader> reader = new CompletableFuture<>();
@@ -231,7 +247,11 @@ public final class PartitionLogs implements DataLogs {
                 ByteBuf visible = VisibleBatches.of(delivery).batches();
                 ByteBuffer batches = ByteBuffer.wrap(ByteBufUtil.getBytes(visible));
                 visible.release();
-                parsers.execute(() -> parse(batches, delivery.nextOffset()));
+                if (isCheapToParse(batches)) {
+                    parse(batches, delivery.nextOffset());
+                } else {
+                    parsers.execute(() -> parse(batches, delivery.nextOffset()));
+                }
             }
             delivery.batches().release();
         }
@@ -240,6 +260,8 @@ public final class PartitionLogs implements DataLogs {
             Page page = null;
             try {
                 page = parser.parse(batches, endOffset);
+            } catch (RuntimeException e) { // On the partition's loop, an exception would stop the replica.
+                LOG.error("could not parse the records before offset {} for MQTT; the read is repeated", endOffset, e);
             } finally {
                 finish(page);
             }

@@ -32,6 +32,9 @@ import org.junit.jupiter.api.io.TempDir;
 class PartitionLogsTest {
     private static final DataPartition PARTITION = new DataPartition(TestDataPlane.TOPIC, 0);
 
+    /** A record of this size goes to a parser thread. */
+    private static final int LARGE_BYTES = 2048;
+
     private final Queue<Runnable> parsing = new ConcurrentLinkedQueue<>();
     private final List<Long> parsedEnds = new ArrayList<>();
     private final AtomicInteger endedReads = new AtomicInteger();
@@ -81,8 +84,23 @@ class PartitionLogsTest {
     }
 
     @Test
+    void shouldParseASmallReadWithoutAParserThreadAndSurviveItsFailure() {
+        append(EPOCH, 100);
+        DataLogs.Parser failing = (batches, end) -> {
+            throw new IllegalStateException("a faulty parser");
+        };
+
+        logs.read(PARTITION, EPOCH, 0, true, failing, page -> endedReads.incrementAndGet());
+        read();
+
+        soon().until(() -> endedReads.get() == 2);
+        assertThat(parsedEnds).containsExactly(1L);
+        assertThat(parsing).isEmpty();
+    }
+
+    @Test
     void shouldHoldBackReadsWhileEarlierOnesAreNotParsed() {
-        append(EPOCH, 10);
+        append(EPOCH, LARGE_BYTES);
         IntStream.range(0, 20).forEach(unused -> read());
         node.partition(0).end().join(); // The loop has seen all reads.
         await().until(() -> parsing.size() >= PartitionLogs.UNPARSED_READS_MAX);
@@ -97,7 +115,7 @@ class PartitionLogsTest {
     void shouldGiveNoTurnToReadsThatWaitForTheObjectStore() { // O10
         Partition partition = node.partition(0);
         TestRemoteLogs.Remote remote = offloadOneRecord();
-        append(EPOCH + 1, 10);
+        append(EPOCH + 1, LARGE_BYTES);
         int turns = PartitionLogs.UNPARSED_READS_MAX;
         IntStream.range(0, 2 * turns).forEach(unused -> read(EPOCH + 1, 0));
         partition.end().join();
@@ -150,7 +168,7 @@ class PartitionLogsTest {
     }
 
     private TestRemoteLogs.Remote offloadOneRecord() {
-        append(EPOCH, 10);
+        append(EPOCH, LARGE_BYTES);
         Partition partition = node.partition(0);
         partition.configure(new ReplicaSettings(1, Durability.FLUSHED, false, 1 << 20, 1 << 20)
                 .withTiering(TestRemoteLogs.SETTINGS));
@@ -170,7 +188,7 @@ class PartitionLogsTest {
     @Test
     void shouldEndAWaitingReadThatIsCancelled() {
         read().run();
-        append(EPOCH, 10);
+        append(EPOCH, LARGE_BYTES);
 
         assertThat(endedReads).hasValue(1);
         assertThat(parsing).isEmpty();
