@@ -30,8 +30,8 @@ import io.varve.replication.ReadIsolation;
 import io.varve.replication.ReadRequest;
 import io.varve.replication.RejectReason;
 import java.nio.ByteBuffer;
-import java.util.HashSet;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -58,6 +58,9 @@ public final class PartitionLogs implements DataLogs {
     private static final int READ_BYTES = 256 << 10;
     private static final long APPEND_TIMEOUT_MILLIS = 30_000;
 
+    /** M11: no read begins while this much is unparsed. Each reading thread can exceed it by one batch. */
+    private static final int UNPARSED_BYTES_MAX = UNPARSED_READS_MAX * READ_BYTES;
+
     /** Parsing this many uncompressed bytes costs less than waking a parser thread. */
     private static final int INLINE_BYTES_MAX = 2048;
 
@@ -67,7 +70,7 @@ public final class PartitionLogs implements DataLogs {
     private final SkippedOffsets skipped = new SkippedOffsets(LOG::warn);
     private final Executor codecs;
     private final Executor parsers;
-    private final Set<Read> permitted = new HashSet<>(); // guarded by itself
+    private final Set<Read> permitted = new LinkedHashSet<>(); // guarded by itself
     private final Set<Read> waiting = new LinkedHashSet<>(); // guarded by permitted
 
     /**
@@ -209,6 +212,15 @@ public final class PartitionLogs implements DataLogs {
         return true;
     }
 
+    /** The caller holds the lock of {@link #permitted}. */
+    private boolean hasRoom() {
+        long bytes = 0;
+        for (Read read : permitted) {
+            bytes += read.unparsedBytes;
+        }
+        return bytes < UNPARSED_BYTES_MAX;
+    }
+
     /** Takes the first batches that a reader delivers. */
     private final class Read extends TopicBytes.CountedReader {
         final CompletableFuture<PartitionReader> reader = new CompletableFuture<>();
@@ -216,6 +228,7 @@ public final class PartitionLogs implements DataLogs {
         private final Parser parser;
         private final Consumer<@Nullable Page> done;
         private final AtomicBoolean closed = new AtomicBoolean();
+        private int unparsedBytes; // guarded by permitted
 
         Read(Partition partition, boolean isForSubscribers, Parser parser, Consumer<@Nullable Page> done) {
             super(writer.topicBytes(), partition, isForSubscribers);
@@ -230,7 +243,14 @@ public final class PartitionLogs implements DataLogs {
                     return 0;
                 }
                 (permitted.size() < UNPARSED_READS_MAX || permitted.contains(this) ? permitted : waiting).add(this);
-                return permitted.contains(this) ? wantedBytes : 0;
+                return permitted.contains(this) && hasRoom() ? wantedBytes : 0;
+            }
+        }
+
+        @Override
+        public void onRead(int bytes) {
+            synchronized (permitted) {
+                unparsedBytes = bytes;
             }
         }
 
@@ -297,13 +317,22 @@ public final class PartitionLogs implements DataLogs {
 
         private void passPermit() {
             synchronized (permitted) {
-                if (permitted.remove(this) && !waiting.isEmpty()) {
+                boolean hadRoom = hasRoom();
+                boolean wasPermitted = permitted.remove(this);
+                if (!hadRoom && hasRoom()) {
+                    List.copyOf(permitted).forEach(Read::resume);
+                }
+                if (wasPermitted && !waiting.isEmpty()) {
                     Read next = waiting.iterator().next();
                     waiting.remove(next);
                     permitted.add(next);
-                    var unused = next.reader.thenAccept(PartitionReader::resume);
+                    next.resume();
                 }
             }
+        }
+
+        private void resume() {
+            var unused = reader.thenAccept(PartitionReader::resume);
         }
     }
 }

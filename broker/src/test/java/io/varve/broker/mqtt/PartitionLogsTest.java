@@ -112,6 +112,22 @@ class PartitionLogsTest {
     }
 
     @Test
+    void shouldHoldBackReadsOfLargeBatchesByTheirBytes() { // M11
+        append(EPOCH, 500 << 10);
+        for (int i = 0; i < 20; i++) {
+            read();
+            int admitted = Math.min(i + 1, 5);
+            soon().until(() -> parsing.size() >= admitted);
+        }
+        node.partition(0).end().join();
+        assertThat(parsing).hasSize(5);
+
+        parseUntil(20);
+
+        assertThat(parsedEnds).hasSize(20);
+    }
+
+    @Test
     void shouldGiveNoTurnToReadsThatWaitForTheObjectStore() { // O10
         Partition partition = node.partition(0);
         TestRemoteLogs.Remote remote = offloadOneRecord();
