@@ -58,7 +58,7 @@ public final class Relay implements DeviceGateway {
     }
 
     public void endTurn() {
-        channels.values().forEach(RelayChannel::endTurn);
+        channels.forEach((shard, channel) -> channel.endTurn());
     }
 
     private final class Handle implements DeviceConnection {

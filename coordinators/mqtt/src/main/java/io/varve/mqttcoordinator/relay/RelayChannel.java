@@ -120,8 +120,10 @@ final class RelayChannel {
         if (batch.getPacketsCount() > 0) {
             sendBatch();
         }
-        withEvents.forEach(RelayedConnection::flushEvents);
-        withEvents.clear();
+        if (!withEvents.isEmpty()) {
+            withEvents.forEach(RelayedConnection::flushEvents);
+            withEvents.clear();
+        }
     }
 
     private void sendBatch() {

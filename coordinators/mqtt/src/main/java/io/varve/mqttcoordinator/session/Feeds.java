@@ -30,6 +30,10 @@ final class Feeds {
         return feeds.get(partition);
     }
 
+    void endTurn() {
+        feeds.forEach((partition, feed) -> feed.send());
+    }
+
     void followRoutes() {
         MqttView view = shard.cores.view();
         Map<DataPartition, Feed> before = feeds;

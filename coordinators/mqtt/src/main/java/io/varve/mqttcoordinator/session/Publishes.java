@@ -9,6 +9,7 @@ import io.varve.mqttcoordinator.route.DataPartition;
 import io.varve.mqttcoordinator.route.Route;
 import io.varve.proto.v1.MqttMessage;
 import io.varve.record.Murmur2;
+import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -32,6 +33,7 @@ final class Publishes {
     private final Shard shard;
     private final Map<DataPartition, PublishLane> lanes = new TreeMap<>();
     private final Set<Attachment> withOutcomes = new LinkedHashSet<>();
+    private List<PublishLane> laneSnapshot = List.of(); // A lane can be added while another one sends.
     private long lastId;
 
     Publishes(Shard shard) {
@@ -178,8 +180,13 @@ final class Publishes {
     }
 
     void endTurn() {
-        List.copyOf(lanes.values()).forEach(PublishLane::send);
-        withOutcomes.forEach(Attachment::reportOutcomes);
-        withOutcomes.clear();
+        if (laneSnapshot.size() != lanes.size()) { // Lanes are never removed.
+            laneSnapshot = new ArrayList<>(lanes.values());
+        }
+        laneSnapshot.forEach(PublishLane::send);
+        if (!withOutcomes.isEmpty()) {
+            withOutcomes.forEach(Attachment::reportOutcomes);
+            withOutcomes.clear();
+        }
     }
 }

@@ -229,7 +229,7 @@ public final class Shard implements StateMachine {
     public void endTurn() {
         deliveries.endTurn();
         retained.endTurn();
-        feeds.all().forEach(Feed::send);
+        feeds.endTurn();
         publishes.endTurn();
         writer.endTurn();
         channels.values().forEach(ShardChannel::flush);
