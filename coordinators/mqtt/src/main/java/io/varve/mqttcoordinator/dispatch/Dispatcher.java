@@ -19,7 +19,6 @@ import io.varve.record.InvalidBatchException;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** Serves the shards of all nodes from the data partitions that this node leads. It keeps nothing that a shard cannot send again. <i>Confined to the loop.</i> */
@@ -71,7 +70,7 @@ public final class Dispatcher {
         }
         Read read = new Read(shard, request, responder);
         reads.add(read);
-        read.advance(null);
+        read.advance(null, logs.positions(read.partition, request.getLeaderEpoch()));
     }
 
     /** Ends all reads if the routes, the size limit or a leader have changed, since cached pages may no longer be what the log says. */
@@ -99,7 +98,7 @@ public final class Dispatcher {
     }
 
     /** One request, which examines pages until it has an answer. */
-    private final class Read implements Consumer<@Nullable Page> {
+    private final class Read implements PageCache.Waiter {
         private final int shard;
         private final ReadMessages request;
         private final Responder responder;
@@ -121,17 +120,15 @@ public final class Dispatcher {
         }
 
         @Override
-        public void accept(@Nullable Page page) {
+        public void onLoaded(@Nullable Page page, DataLogs.@Nullable Positions positions) {
             if (page == null) {
                 fail(LinkResponse.newBuilder().setWhy("the log could not be read"));
             } else {
-                advance(page);
+                advance(page, positions);
             }
         }
 
-        void advance(@Nullable Page loaded) {
-            int epoch = cores.view().leader(partition).epoch();
-            DataLogs.Positions positions = logs.positions(partition, epoch);
+        void advance(@Nullable Page loaded, DataLogs.@Nullable Positions positions) {
             boolean needsFilters = request.getKind() == Kind.KIND_FEED || request.getKind() == Kind.KIND_END;
             if (positions == null) {
                 fail(LinkResponse.newBuilder().setWhy("this node is not the leader"));
@@ -168,7 +165,7 @@ public final class Dispatcher {
                 } else if (isFull() || isAnswerable(positions)) {
                     finish();
                 } else {
-                    pages.load(partition, epoch, offset, this);
+                    pages.load(partition, request.getLeaderEpoch(), offset, this);
                 }
             }
         }

@@ -14,12 +14,17 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.function.Consumer;
+import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /** Loads pages on demand, so that all shards and scans at one position share one read and one parse. <i>Confined to the loop.</i> */
 final class PageCache {
     private static final int REPORTED_BATCHES_MAX = 4096;
+
+    interface Waiter {
+        /** The page is null if it cannot be read, and the positions are null if this node is no longer the leader. */
+        void onLoaded(@Nullable Page page, DataLogs.@Nullable Positions positions);
+    }
 
     private record Key(DataPartition partition, long offset) {}
 
@@ -27,10 +32,11 @@ final class PageCache {
     private final DataLogs logs;
     private final Map<DataPartition, TreeMap<Long, Page>> pages = new HashMap<>();
     private final Map<Key, Page> byAge = new LinkedHashMap<>();
-    private final Map<Key, Set<Consumer<@Nullable Page>>> loads = new HashMap<>();
+    private final Map<Key, Set<Waiter>> loads = new HashMap<>();
     private final Map<Key, Runnable> cancellations = new LinkedHashMap<>();
     private final Map<DataPartition, Long> countedEndOffsets = new HashMap<>();
     private final Set<Key> reportedBatches = new LinkedHashSet<>();
+    private final Map<UUID, List<Route>> outwardRoutes = new HashMap<>();
     private long bytes;
 
     PageCache(Cores cores, DataLogs logs) {
@@ -46,16 +52,16 @@ final class PageCache {
     }
 
     /** Passes the page that begins at an offset to the waiter, or null if it cannot be read. */
-    void load(DataPartition partition, int leaderEpoch, long offset, Consumer<@Nullable Page> waiter) {
+    void load(DataPartition partition, int leaderEpoch, long offset, Waiter waiter) {
         Key key = new Key(partition, offset);
-        Set<Consumer<@Nullable Page>> joined = loads.get(key);
+        Set<Waiter> joined = loads.get(key);
         if (joined != null) {
             joined.add(waiter);
             return;
         }
-        Set<Consumer<@Nullable Page>> waiters = new LinkedHashSet<>(List.of(waiter));
+        Set<Waiter> waiters = new LinkedHashSet<>(List.of(waiter));
         loads.put(key, waiters);
-        List<Route> outward = cores.view().routes().outwardOf(partition.topicId());
+        List<Route> outward = outwardRoutes.computeIfAbsent(partition.topicId(), cores.view().routes()::outwardOf);
         Runnable cancellation = logs.read(
                 partition,
                 leaderEpoch,
@@ -74,14 +80,15 @@ final class PageCache {
                         if (page != null) {
                             keep(key, page);
                         }
-                        waiters.forEach(one -> one.accept(page));
+                        DataLogs.Positions positions = logs.positions(partition, leaderEpoch);
+                        waiters.forEach(one -> one.onLoaded(page, positions));
                     }
                 }));
         cancellations.put(key, cancellation);
     }
 
-    void cancel(DataPartition partition, long offset, Consumer<@Nullable Page> waiter) {
-        Set<Consumer<@Nullable Page>> waiters = loads.get(new Key(partition, offset));
+    void cancel(DataPartition partition, long offset, Waiter waiter) {
+        Set<Waiter> waiters = loads.get(new Key(partition, offset));
         if (waiters != null) {
             waiters.remove(waiter);
         }
@@ -126,6 +133,7 @@ final class PageCache {
         pages.clear();
         byAge.clear();
         loads.clear();
+        outwardRoutes.clear();
         cancellations.values().forEach(Runnable::run);
         cancellations.clear();
         bytes = 0;
