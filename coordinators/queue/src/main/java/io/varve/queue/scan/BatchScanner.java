@@ -9,6 +9,7 @@ import io.varve.record.BatchTimes;
 import io.varve.record.CodecMissingException;
 import io.varve.record.InvalidBatchException;
 import io.varve.record.KeyCursor;
+import io.varve.record.RecordCheck;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 
@@ -65,12 +66,27 @@ public final class BatchScanner {
      */
     public static boolean isMalformed(ByteBuffer batch, int at) {
         try {
-            KeyCursor.of(batch, at, BatchTimes.DECOMPRESSED_BYTES_MAX).checked();
+            if (!passesProduceCheck(batch.slice(at, BatchHeader.sizeInBytes(batch, at)))) {
+                KeyCursor.of(batch, at, BatchTimes.DECOMPRESSED_BYTES_MAX).checked();
+            }
             return false;
         } catch (InvalidBatchException e) {
             return e.kind() != BatchCheck.Kind.TOO_LARGE;
         } catch (CodecMissingException e) {
             return false;
+        }
+    }
+
+    /** This check decompresses into a reused block. It is stricter than Varve's own reader, so a batch that fails it may still be readable. */
+    private static boolean passesProduceCheck(ByteBuffer batch) {
+        if (BatchHeader.codec(batch, 0) == null) {
+            return false;
+        }
+        try {
+            RecordCheck.check(batch, false, BatchTimes.DECOMPRESSED_BYTES_MAX, BatchTimes.DECOMPRESSED_BYTES_MAX);
+            return true;
+        } catch (InvalidBatchException e) {
+            return e.kind() == BatchCheck.Kind.TOO_LARGE; // A second attempt would reach the same limit.
         }
     }
 

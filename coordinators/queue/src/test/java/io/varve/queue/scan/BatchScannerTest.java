@@ -100,6 +100,22 @@ class BatchScannerTest {
         assertThat(allocated).isLessThan(21L * count);
     }
 
+    @ParameterizedTest
+    @EnumSource(BatchCodec.class)
+    void shouldCheckABatchWithoutACopyOfItsRecords(BatchCodec codec) {
+        BatchBuilder builder = new BatchBuilder(codec, Integer.MAX_VALUE);
+        builder.tryAppend(1, bytes("a"), ByteBuffer.allocate(1 << 20), List.of());
+        ByteBuffer batch = builder.build();
+        ByteBuffer read = ByteBuffer.allocateDirect(9 + batch.limit()).put(9, batch, 0, batch.limit());
+        ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
+        assertThat(BatchScanner.isMalformed(read, 9)).isFalse();
+
+        long before = threads.getCurrentThreadAllocatedBytes();
+        BatchScanner.isMalformed(read, 9);
+
+        assertThat(threads.getCurrentThreadAllocatedBytes() - before).isLessThan(1 << 19);
+    }
+
     @Test
     void shouldReadDueTimesAndTakeUnreadableOnesAsNow() {
         assertThat(due("1700000000000")).isEqualTo(1_700_000_000_000L);
