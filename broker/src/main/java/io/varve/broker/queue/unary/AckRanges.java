@@ -2,7 +2,6 @@
 package io.varve.broker.queue.unary;
 
 import io.varve.broker.error.BrokerException;
-import io.varve.broker.error.Futures;
 import io.varve.broker.queue.QueueSession;
 import io.varve.proto.Uuids;
 import io.varve.proto.v1.AckRange;
@@ -31,7 +30,12 @@ public final class AckRanges {
     private record Target(UUID topicId, int partition) {}
 
     /** The acknowledgements of one partition, and their positions in the request. */
-    private record Part(List<Ack> acks, List<Integer> indexes) {}
+    private record Part(List<Ack> acks, List<Integer> indexes) {
+        List<RefusedRange> addRefusals(List<RefusedRange> refused, Map<Integer, Error> errors) {
+            errors.forEach((index, error) -> refused.add(refusal(indexes.get(index), error)));
+            return refused;
+        }
+    }
 
     private AckRanges() {}
 
@@ -58,16 +62,17 @@ public final class AckRanges {
                 refused.add(refusal(i, invalid.error()));
             }
         }
-        List<CompletableFuture<List<RefusedRange>>> results = new ArrayList<>();
-        parts.forEach((target, part) ->
-                results.add(session.acknowledge(target.topicId(), target.partition(), part.acks(), false, isUrgent)
-                        .thenApply(errors -> errors.entrySet().stream()
-                                .map(error -> refusal(part.indexes().get(error.getKey()), error.getValue()))
-                                .toList())));
-        return Futures.all(results).thenApply(lists -> {
-            lists.forEach(refused::addAll);
-            refused.sort(Comparator.comparingInt(RefusedRange::getIndex));
-            return refused;
+        // Each stage follows the previous one, so only one thread at a time uses the list.
+        CompletableFuture<List<RefusedRange>> result = CompletableFuture.completedFuture(refused);
+        for (Map.Entry<Target, Part> entry : parts.entrySet()) {
+            Target target = entry.getKey();
+            Part part = entry.getValue();
+            var errors = session.acknowledge(target.topicId(), target.partition(), part.acks(), false, isUrgent);
+            result = result.thenCombine(errors, part::addRefusals);
+        }
+        return result.thenApply(all -> {
+            all.sort(Comparator.comparingInt(RefusedRange::getIndex));
+            return all;
         });
     }
 
