@@ -49,7 +49,7 @@ final class Credits {
     }
 
     void finished(Job job, long now) {
-        if (now - job.startedNanos < QUICK_NANOS) {
+        if (settings.prefetchRecords() > 0 && now - job.startedNanos < QUICK_NANOS) {
             roll(now);
             finishedNow++;
         }

@@ -78,6 +78,16 @@ class WorkerCoreTest {
     }
 
     @Test
+    void shouldNotWakeToAdjustAPrefetchThatIsTurnedOff() {
+        WorkerSimulation sim = new WorkerSimulation(1, 1, 1, 0);
+        sim.produce(0, 1);
+        sim.run(100 * MS);
+
+        assertThat(sim.unfinished()).isZero();
+        assertThat(sim.core.flush(sim.now)).isGreaterThan(sim.now + Credits.PERIOD_NANOS);
+    }
+
+    @Test
     void shouldReturnPrefetchedRecordsWithoutAFailureWhenTheHandlerBecomesSlow() {
         WorkerSimulation sim = new WorkerSimulation(1, 1, 1);
         sim.durations = job -> job.offset() == 1_000 ? 20 * SECOND : MS / 100;
