@@ -83,6 +83,21 @@ class QueueConsumerTest extends GroupFixture {
     }
 
     @Test
+    void shouldTurnToAnotherLeaderWhileOneReceiveWaitsForALeaderWithoutRecords() {
+        send(0, "only");
+        IntStream.range(0, 5).forEach(i -> send(1, "v" + i));
+
+        try (QueueConsumer<String, String> consumer =
+                worker().prefetchRecords(0).build()) {
+            for (int i = 0; i < 6; i++) {
+                consumer.receive(1, LONG).get(0).ack().join();
+            }
+        }
+
+        assertThat(count(entry -> !entry.isDone || entry.failures > 0)).isZero();
+    }
+
+    @Test
     void shouldAskForAnImmediateWriteOnlyWhileTheApplicationWaitsForConfirmations() {
         send(0, "job");
 

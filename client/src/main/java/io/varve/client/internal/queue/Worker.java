@@ -118,12 +118,21 @@ final class Worker implements Cluster.News {
     }
 
     private void flush(long now) {
+        setTimer(runCore(now), now);
+    }
+
+    private void setTimer(long wake, long now) {
+        if (wake < timerNanos) {
+            timerNanos = wake;
+            context.timer().after(wake - now, () -> tick(wake));
+        }
+    }
+
+    /** Returns when the core must run again at the latest. */
+    private long runCore(long now) {
+        long wake = WorkerCore.NEVER;
         try {
-            long wake = core.flush(now);
-            if (wake < timerNanos) {
-                timerNanos = wake;
-                context.timer().after(wake - now, () -> tick(wake));
-            }
+            wake = core.flush(now);
         } catch (RuntimeException | LinkageError e) {
             LOG.error("the worker of queue {} failed", settings.queue(), e);
             core.fail(InternalErrors.of(e, "the worker of queue " + settings.queue(), Outcome.INDETERMINATE));
@@ -143,6 +152,7 @@ final class Worker implements Cluster.News {
             completions = new ArrayList<>();
             complete(due);
         }
+        return wake;
     }
 
     private void complete(List<Runnable> due) {
@@ -158,11 +168,22 @@ final class Worker implements Cluster.News {
         event((core, now) -> timerNanos = timerNanos == scheduledNanos ? WorkerCore.NEVER : timerNanos);
     }
 
-    /** Waits until records may have arrived, the worker has failed or {@link #wakeAll} is called. Needs the lock. */
+    /**
+     * Waits until records may have arrived, the worker has failed or {@link #wakeAll} is called. It may return earlier.
+     * Needs the lock.
+     *
+     * <p>Each request for records has a short deadline, which seldom expires. A thread that waits alone watches that
+     * deadline itself, so that the timer's thread does not wake for every record. It runs the core when it waits again
+     * or unlocks.
+     */
     void awaitRecords(long nanos) throws InterruptedException {
-        flush(now());
+        long now = now();
+        long wake = runCore(now);
+        if (lock.hasWaiters(arrived)) {
+            setTimer(wake, now);
+        }
         if (!hasFailed) {
-            arrived.awaitNanos(nanos);
+            arrived.awaitNanos(wake < timerNanos ? Math.min(nanos, wake - now) : nanos);
         }
     }
 
