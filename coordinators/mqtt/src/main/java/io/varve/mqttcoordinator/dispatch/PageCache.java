@@ -21,6 +21,9 @@ import org.jspecify.annotations.Nullable;
 final class PageCache {
     private static final int REPORTED_BATCHES_MAX = 4096;
 
+    /** At a low rate, a page has one record. Reading old ones again costs less than the garbage collector's copies of them. */
+    private static final int PAGES_MAX = 1024;
+
     interface Waiter {
         /** The page is null if it cannot be read, and the positions are null if this node is no longer the leader. */
         void onLoaded(@Nullable Page page, DataLogs.@Nullable Positions positions);
@@ -119,7 +122,8 @@ final class PageCache {
 
     /** Evicts the oldest pages until the cache has the size that it may have now. */
     void trim() {
-        for (var oldest = byAge.entrySet().iterator(); bytes > cores.memory().cacheBytes(); ) {
+        for (var oldest = byAge.entrySet().iterator();
+                bytes > cores.memory().cacheBytes() || byAge.size() > PAGES_MAX; ) {
             Map.Entry<Key, Page> evicted = oldest.next();
             requireNonNull(pages.get(evicted.getKey().partition()))
                     .remove(evicted.getKey().offset());
