@@ -37,6 +37,7 @@ TRANSFERS = {
     "spliced bytes": r"sendfile|splice|copy_file_range",
 }
 COMMONEST = 8
+ATTACH_RETRIES = 20
 
 
 class Counts(TypedDict):
@@ -83,6 +84,13 @@ class Counter(contextlib.ExitStack):
         self.heap_bytes, self.seconds = 0, 0.0
 
     def __enter__(self) -> "Counter":
+        for _ in range(ATTACH_RETRIES):  # perf exits if a thread ends while it attaches.
+            with contextlib.suppress(RuntimeError):
+                return self.prepare()
+        return self.prepare()
+
+    def prepare(self) -> "Counter":
+        self.perfs.clear()
         try:
             # The trace stays in memory, because it would delay the servers' flushes.
             self.directory = Path(self.enter_context(tempfile.TemporaryDirectory(dir="/dev/shm")))
