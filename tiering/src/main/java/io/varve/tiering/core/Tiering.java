@@ -4,6 +4,7 @@ package io.varve.tiering.core;
 import io.varve.loop.Loop;
 import io.varve.replication.LocalLog;
 import io.varve.replication.RemoteLog;
+import io.varve.tiering.format.ChunkPool;
 import io.varve.tiering.read.RemoteReader;
 import io.varve.tiering.store.ObjectStore;
 import java.util.ArrayDeque;
@@ -36,6 +37,8 @@ public final class Tiering implements RemoteLog.Opener {
     final Slots uploads = new Slots();
     final Slots sweeps = new Slots();
 
+    ChunkPool chunks;
+
     private final Set<TierCore> cores = new LinkedHashSet<>(); // changed on the loop under its own lock
     private final Queue<Reservation> waitingForMemory = new ArrayDeque<>();
     private volatile long uploadBytes; // volatile: written on the loop, read for metrics
@@ -51,6 +54,7 @@ public final class Tiering implements RemoteLog.Opener {
         this.reader = reader;
         this.settings = settings;
         this.random = random;
+        this.chunks = new ChunkPool(settings.blockBytes(), settings.uploadBytes());
     }
 
     @Override
@@ -89,6 +93,9 @@ public final class Tiering implements RemoteLog.Opener {
             cores.remove(core);
         }
         List.of(urgent, uploads, sweeps).forEach(slots -> slots.waiting.remove(core));
+        if (cores.isEmpty()) { // The heap for uploads is reserved only while the node leads a tiered partition.
+            chunks = new ChunkPool(settings.blockBytes(), settings.uploadBytes());
+        }
     }
 
     private void scheduleTick() {

@@ -140,7 +140,7 @@ final class Upload {
 
     /** Completes when the object is in flight. The reserved memory is released when it has arrived or failed. */
     private CompletableFuture<Void> writeObject(int roomBytes) {
-        DataObjectWriter writer = new DataObjectWriter(draft.getEndOffset(), node.settings.blockBytes());
+        DataObjectWriter writer = new DataObjectWriter(draft.getEndOffset(), node.settings.blockBytes(), node.chunks);
         return fill(writer, roomBytes, local.stableOffset()).whenComplete((none, failure) -> {
             if (failure != null || isAbandoned || writer.sizeBytes() == 0) {
                 writer.close();
@@ -201,11 +201,9 @@ final class Upload {
         });
     }
 
-    /** Copies the batches to the heap, so that a slow store holds none of the memory that appends and reads need (O12). */
+    /** The writer copies the batches to the heap, so that a slow store holds none of the memory that appends and reads need (O12). */
     private void add(DataObjectWriter writer, RemoteLog.Block block) {
-        ByteBuffer batches = ByteBuffer.allocate(block.batches().remaining())
-                .put(block.batches().duplicate())
-                .flip();
+        ByteBuffer batches = block.batches().slice();
         long position = writer.endOffset();
         boolean isSparse = false;
         for (int at = 0; at < batches.limit(); at += BatchHeader.sizeInBytes(batches, at)) {

@@ -19,7 +19,7 @@ import java.util.TreeSet;
 import java.util.zip.CRC32C;
 
 /**
- * Builds one data object: unchanged batches in blocks, and a footer. It keeps the buffers that it is given, and copies no batch. The caller decides
+ * Builds one data object: unchanged batches in blocks, and a footer. It copies the batches to the heap. The caller decides
  * when the object is large enough. <i>Not thread-safe.</i>
  */
 public final class DataObjectWriter implements AutoCloseable {
@@ -31,6 +31,7 @@ public final class DataObjectWriter implements AutoCloseable {
 
     private final long baseOffset;
     private final int blockBytes;
+    private final ChunkPool chunks;
     private final List<ByteBuf> buffers = new ArrayList<>();
     private final Set<AbortedRange> aborted = new TreeSet<>(
             Comparator.comparingLong(AbortedRange::firstOffset).thenComparingLong(AbortedRange::producerId));
@@ -42,27 +43,48 @@ public final class DataObjectWriter implements AutoCloseable {
     private int sizeBytes;
     private int lastBatchCrc;
 
+    /** Creates a writer that reuses no memory. */
+    public DataObjectWriter(long baseOffset, int blockBytes) {
+        this(baseOffset, blockBytes, new ChunkPool(blockBytes, 0));
+    }
+
     /**
      * @param baseOffset where the previous object ends; the first batch may begin elsewhere, but must end above it
      * @param blockBytes the size of a block at most, unless it has only one batch
      */
-    public DataObjectWriter(long baseOffset, int blockBytes) {
+    public DataObjectWriter(long baseOffset, int blockBytes, ChunkPool chunks) {
         this.baseOffset = baseOffset;
         this.endOffset = baseOffset;
         this.blockBytes = blockBytes;
+        this.chunks = chunks;
     }
 
     /**
-     * Appends whole batches, and takes over the caller's reference to them.
+     * Appends whole batches, and releases the caller's reference to them.
      *
      * @param abortedAmong the aborted transactions that have a batch or their marker among them; repeated ones are stored once
      */
     public void add(ByteBuf batches, List<AbortedRange> abortedAmong) {
-        buffers.add(batches);
         aborted.addAll(abortedAmong);
-        for (int at = batches.readerIndex(), size; at < batches.writerIndex(); at += size) {
-            size = BatchHeader.PREFIX_BYTES + batches.getInt(at + BatchHeader.LENGTH_AT);
-            addBatch(batches.nioBuffer(at, size).slice());
+        try {
+            for (int at = batches.readerIndex(), size; at < batches.writerIndex(); at += size) {
+                size = BatchHeader.PREFIX_BYTES + batches.getInt(at + BatchHeader.LENGTH_AT);
+                addBatch(batches.nioBuffer(at, size).slice());
+                copy(batches, at, at + size); // The checksums have just brought it into the processor's cache.
+            }
+        } finally {
+            batches.release();
+        }
+    }
+
+    private void copy(ByteBuf source, int from, int end) {
+        for (int at = from, size; at < end; at += size) {
+            if (buffers.isEmpty() || !buffers.get(buffers.size() - 1).isWritable()) {
+                buffers.add(chunks.take());
+            }
+            ByteBuf chunk = buffers.get(buffers.size() - 1);
+            size = Math.min(end - at, chunk.writableBytes());
+            chunk.writeBytes(source, at, size);
         }
     }
 
