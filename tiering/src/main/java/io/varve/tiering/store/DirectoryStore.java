@@ -48,6 +48,8 @@ final class DirectoryStore implements BlockingStore {
     /** The JDK copies heap bytes through a direct buffer of the same size, which the thread then keeps. */
     private static final int HEAP_PIECE_BYTES = 64 << 10;
 
+    private static final int PIECES_PER_WRITE = 4;
+
     /** File locks belong to the process, so its threads take turns first. All releases must map a key to the same lock file. */
     private static final List<Lock> LOCKS =
             Stream.<Lock>generate(ReentrantLock::new).limit(256).toList();
@@ -172,10 +174,16 @@ final class DirectoryStore implements BlockingStore {
     }
 
     private static void write(ByteBuf bytes, FileChannel file) throws IOException {
+        List<ByteBuffer> pieces = new ArrayList<>();
         for (ByteBuffer part : bytes.nioBuffers()) {
-            while (part.hasRemaining()) {
-                int size = part.isDirect() ? part.remaining() : Math.min(part.remaining(), HEAP_PIECE_BYTES);
-                part.position(part.position() + file.write(part.slice(part.position(), size)));
+            for (int at = part.position(); at < part.limit(); at += HEAP_PIECE_BYTES) {
+                pieces.add(part.slice(at, Math.min(part.limit() - at, HEAP_PIECE_BYTES)));
+            }
+        }
+        ByteBuffer[] all = pieces.toArray(ByteBuffer[]::new);
+        for (int i = 0; i < all.length; i++) {
+            while (all[i].hasRemaining()) {
+                file.write(all, i, Math.min(PIECES_PER_WRITE, all.length - i));
             }
         }
     }
