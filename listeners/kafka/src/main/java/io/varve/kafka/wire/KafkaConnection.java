@@ -373,8 +373,11 @@ public final class KafkaConnection implements FrameHandler {
             traffic.ended(method(first.key()), "OK");
             written = true;
         }
-        if (written) {
+        if (written && calls.isEmpty()) {
             connection.flush();
+        } else if (written) {
+            // One commit can complete several pipelined requests, whose responses then share a system call.
+            connection.enqueue(connection::flush);
         }
     }
 

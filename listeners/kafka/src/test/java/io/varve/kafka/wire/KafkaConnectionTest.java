@@ -54,6 +54,17 @@ class KafkaConnectionTest extends ConnectionFixture {
     }
 
     @Test
+    void shouldNotHoldAResponseBackForALaterRequest() throws IOException {
+        send(1, produce());
+        send(2, produce());
+        await().until(() -> begun.size() == 2);
+
+        begun.get(0).answer(new ProduceResponseData());
+
+        assertThat(answeredId()).isEqualTo(1);
+    }
+
+    @Test
     void shouldBeginNothingElseBeforeWhatWasAskedFirstIsAnswered() throws IOException {
         send(1, heartbeat());
         send(2, heartbeat());
