@@ -17,7 +17,7 @@ class BufferPoolTest {
 
     @Test
     void largeReadsBesideACacheOfSmallBatchesReserveLittleMoreThanIsInUse() {
-        BufferPool pool = new BufferPool(() -> new PooledByteBufAllocator(true, 0, 1, 8192, 9, 0, 0, false));
+        BufferPool pool = new BufferPool(() -> new PooledByteBufAllocator(true, 0, 1, 8192, 9, 0, 0, false), 8 * MIB);
         Random random = new Random(1);
         Queue<ByteBuf> cache = new ArrayDeque<>();
         Queue<ByteBuf> reads = new ArrayDeque<>();

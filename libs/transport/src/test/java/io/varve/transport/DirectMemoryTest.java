@@ -21,7 +21,7 @@ class DirectMemoryTest {
     @Test
     void aFailureOfTheJdkIsCountedOnceHoweverOftenItIsWrapped() {
         // The tests' JVM has less direct memory than this.
-        assertThatThrownBy(() -> new BufferPool(() -> new PooledByteBufAllocator(true)).directBuffer(1 << 30))
+        assertThatThrownBy(() -> new BufferPool(() -> new PooledByteBufAllocator(true), 0).directBuffer(1 << 30))
                 .isInstanceOf(OutOfMemoryError.class)
                 .satisfies(failure -> {
                     assertThat(counted()).isEqualTo(1);
