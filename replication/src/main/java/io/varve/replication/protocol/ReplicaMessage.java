@@ -110,8 +110,7 @@ public sealed interface ReplicaMessage {
 
         public long sizeBytes() {
             long bytes = 0;
-            for (Chunk chunk : chunks) {
-                bytes += chunk.sizeBytes();
+            for (int i = 0; i < chunks.size(); i++) { bytes += chunks.get(i).sizeBytes();
             }
             return bytes;
         }

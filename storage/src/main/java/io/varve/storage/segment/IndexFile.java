@@ -29,13 +29,13 @@ final class IndexFile {
     private final FileStore files;
     private final Path directory;
     private final String suffix;
-    private final long baseOffset;
+    private final long baseOffset; private final byte[] baseOffsetBytes;
 
     IndexFile(FileStore files, Path directory, String suffix, long baseOffset) {
         this.files = files;
         this.directory = directory;
         this.suffix = suffix;
-        this.baseOffset = baseOffset;
+        this.baseOffset = baseOffset; this.baseOffsetBytes = ByteBuffer.allocate(Long.BYTES).putLong(baseOffset).array();
     }
 
     /** Computes the path on demand, to save heap: a node has thousands of idle index files. */
@@ -153,8 +153,7 @@ final class IndexFile {
 
     private int crc(ByteBuffer bytes, int at) {
         CRC32C crc = new CRC32C();
-        ByteBuffer base = ByteBuffer.allocate(Long.BYTES).putLong(0, baseOffset);
-        crc.update(base);
+        crc.update(baseOffsetBytes);
         crc.update(bytes.array(), at, CRC_AT);
         return (int) crc.getValue();
     }
