@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class MessageStream extends InputStream implements Drainable, KnownLength {
     /** Smaller buffers are cheaper to copy than to track. */
-    static final int SHARED_BYTES_MIN = 16 << 10;
+    static final int SHARED_BYTES_MIN = 4 << 10;
     /** gRPC puts a compression flag and the length before each message. */
     private static final int PREFIX_BYTES = 5;
     /** The largest buffer that gRPC's framer asks for. */
