@@ -8,7 +8,7 @@ copied bytes       what read and write calls moved between a process and the ker
 spliced bytes      what calls such as sendfile moved within the kernel
 heap bytes         what all threads of a JVM allocated
 
-Access to mapped files is not counted. Tracing slows every system call, so take times from a run without --counts."""
+Access to mapped files is not counted. Tracing slows every system call, so the counts come from an additional run."""
 
 import argparse
 import collections
@@ -37,6 +37,8 @@ TRANSFERS = {
     "spliced bytes": r"sendfile|splice|copy_file_range",
 }
 COMMONEST = 8
+# The number of the additional run that is traced. It is above that of any timed run.
+RUN = 1_000_000
 ATTACH_RETRIES = 20
 
 

@@ -90,13 +90,12 @@ class Trial:
             figures[name] = (one.cpu_seconds() - before[name]) * 1e6 / figures["delivered"]
         return figures
 
-    def measure_with_counts(self, seconds: float) -> Figures:
+    def count(self, seconds: float) -> None:
         with Counter(self.server.cluster.pids()) as counter:
             counter.start()
             figures = self.measure(seconds)
             counter.stop()
             self.counts.append(counter.result(figures["delivered"]))
-        return figures
 
     def close(self) -> None:
         self.generator.kill()

@@ -4,8 +4,8 @@
 import argparse
 import contextlib
 import time
-from dataclasses import replace
 
+import counts
 import peer_machine as machine
 from peer_log_rows import ROWS, WARM_UP, WITHOUT_COMPACTION, Row
 from peer_log_runs import Measurement, Runner
@@ -46,10 +46,10 @@ class Schedule:
     def save(self, name: str, client: KafkaClient, number: int | None, measurement: Measurement) -> None:
         if number is None:
             self.results.write(row=name, system=client.label, profile=measurement.profile)
+        elif measurement.counts:
+            self.results.write(row=name, system=client.label, counts=measurement.counts)
         else:
             self.results.put(name, client.label, number, measurement.figures)
-        if measurement.counts:
-            self.results.write(row=name, system=client.label, counts=measurement.counts)
 
     def scaled(self, seconds: float) -> float:
         return max(0.3, seconds * self.asked.scale)
@@ -152,9 +152,8 @@ class Schedule:
         if row.workload == "consume":
             for client in self.pair(row):
                 runner.preload_backlog(client)
-        if self.asked.counts:
-            row = replace(row, bare=None)  # The baseline has another rate.
         clients, turns = self.participants(row), self.turns(row)
+        turns += [(client, counts.RUN) for client in clients if self.asked.counts]
         # The topics are created in advance, because Kafka's followers take up to a second to begin fetching one.
         kept = {client: runner.create(client, row) for client in clients if row.keeps_topic}
         topics = [kept.get(client) or (runner.create(client, row) if row.writes else None) for client, _ in turns]
@@ -165,7 +164,7 @@ class Schedule:
                     length = self.scaled(PROFILE_SECONDS)
                 else:
                     length = seconds if number > 0 else self.scaled(row.warm_up)
-                load = row.with_counts(self.asked.rate) if self.asked.counts and number in self.numbers else row
+                load = row.with_counts(self.asked.rate) if number == counts.RUN else row
                 self.save(name, client, number, runner.run(client, load, topic, length, profile=number is None))
                 if row.workload == "produce" and not kept:
                     if topic is last_topics[client]:

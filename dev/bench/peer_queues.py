@@ -11,7 +11,7 @@ from dataclasses import dataclass, field
 from typing import Protocol
 
 import peer_rabbit
-from counts import Counter
+from counts import RUN, Counter
 from peer_rabbit import Rabbit
 from peer_systems import JAVA_QUIET, KafkaClient, VarveClient, ask, run, tool
 
@@ -191,7 +191,7 @@ def measure(bench: Bench, system: System, name: str, number: int, asked: argpars
         java += ["-XX:TieredStopAtLevel=1"]
     command = [*tool(*java, "QueueLoad"), row.workload, *target(system), topic, ",".join(map(str, pids))]
     command += [f"{option}={value}" for option, value in options.items()]
-    if asked.counts and number > 0 and not row.kills:
+    if number == RUN:
         if row.workload == "drain":
             command.append(f"limit={asked.rate or row.counts_rate}")
         elif asked.rate:
@@ -215,7 +215,8 @@ def measure(bench: Bench, system: System, name: str, number: int, asked: argpars
             system.read_back(topic, result["sent"])
         system.delete(topic)
     shown = [figure for figure in dict.fromkeys([*row.figures, "repeats"]) if figure in result]
-    bench.put(name, system.label, number, {figure: result[figure] for figure in shown})
+    if number != RUN:
+        bench.put(name, system.label, number, {figure: result[figure] for figure in shown})
 
 
 def find_rabbit(bench: Bench, names: list[str], asked: argparse.Namespace) -> Rabbit | None:
@@ -247,7 +248,9 @@ def rows(bench: Bench, names: list[str], asked: argparse.Namespace) -> None:
             rabbit.start()
             systems.append(rabbit)
         turns = [(name, 0) for name in WARM_UP_ROWS] * asked.warmups
-        turns += [(name, number) for name in names for number in range(1, asked.runs + 1)]
+        for name in names:
+            turns += [(name, number) for number in range(1, asked.runs + 1)]
+            turns += [(name, RUN)] if asked.counts and not ROWS[name].kills else []
         for name, number in turns:
             for system in systems:
                 if takes_part(system, ROWS[name], number):
