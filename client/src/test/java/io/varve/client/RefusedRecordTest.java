@@ -128,9 +128,9 @@ class RefusedRecordTest extends NodeFixture {
                 .build()) {
             // On a slow machine, the timeout can precede the first response.
             await().atMost(Duration.ofSeconds(40))
-                    .untilAsserted(
-                            () -> assertThatThrownBy(() -> p.sendSync(ProducerRecord.of("t", "x".repeat(2 << 20))))
-                                    .hasMessageContaining("max.batch.bytes of node 1"));
+                    .untilAsserted(() -> assertThatThrownBy(
+                                    () -> p.sendSync(ProducerRecord.of("t", "x".repeat(2 << 20))))
+                            .hasMessageContaining("max.batch.bytes of node 1"));
         }
     }
 

@@ -89,7 +89,7 @@ public final class Chunk {
             throw new IllegalArgumentException("a chunk of " + size + " bytes is not a batch in a single buffer");
         }
         ByteBuffer view = owned.nioBuffer();
-ByteBuffer bytes = view.position() == 0 && view.capacity() == size ? view : view.slice();
+        ByteBuffer bytes = view.position() == 0 && view.capacity() == size ? view : view.slice();
         if (BatchHeader.sizeInBytes(bytes, 0) != size) {
             long message = BatchHeader.sizeInBytes(bytes, 0);
             owned.release();

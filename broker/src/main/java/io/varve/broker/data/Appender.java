@@ -280,9 +280,7 @@ public final class Appender implements AutoCloseable {
             }
         } catch (InvalidBatchException e) {
             throw refused(
-                    ErrorReason.ERROR_REASON_INVALID_RECORD,
-                    partition,
-                    "the records cannot be read: " + e.detail());
+                    ErrorReason.ERROR_REASON_INVALID_RECORD, partition, "the records cannot be read: " + e.detail());
         }
         return coordinatorCheck;
     }

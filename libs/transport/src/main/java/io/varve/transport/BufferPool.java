@@ -20,7 +20,7 @@ public final class BufferPool extends AbstractByteBufAllocator {
 
     private static final int MEDIUM_BYTES_MAX = 512 << 10;
     private static final long READ_BUFFERS_BYTES_MAX = 32 << 20;
-private static final long DIRECT_BYTES_PER_ARENA = 256L << 20;
+    private static final long DIRECT_BYTES_PER_ARENA = 256L << 20;
 
     /** A thread's cache with one buffer of each size takes about this much. */
     private static final long CACHE_ROW_BYTES = 200 << 10;
@@ -34,17 +34,21 @@ private static final long DIRECT_BYTES_PER_ARENA = 256L << 20;
     private final PooledByteBufAllocator small;
     private final PooledByteBufAllocator medium;
     private final PooledByteBufAllocator large;
-private final ReadBuffers reads;
+    private final ReadBuffers reads;
 
     BufferPool(Supplier<PooledByteBufAllocator> pools, long readBuffersBytes) {
         super(true);
         this.small = pools.get();
         this.medium = pools.get();
-        this.large = pools.get(); this.reads = new ReadBuffers(this, readBuffersBytes); }
+        this.large = pools.get();
+        this.reads = new ReadBuffers(this, readBuffersBytes);
+    }
 
-private static long defaultReadBuffersBytes() {
- return PlatformDependent.hasUnsafe() ? Math.min(READ_BUFFERS_BYTES_MAX, PlatformDependent.maxDirectMemory() / 32) : 0;
-}
+    private static long defaultReadBuffersBytes() {
+        return PlatformDependent.hasUnsafe()
+                ? Math.min(READ_BUFFERS_BYTES_MAX, PlatformDependent.maxDirectMemory() / 32)
+                : 0;
+    }
 
     /** Netty's defaults ignore the limit of direct memory: each thread may cache 256 free buffers of each size, which is up to 50 MiB. */
     private static PooledByteBufAllocator newPool() {
@@ -65,10 +69,12 @@ private static long defaultReadBuffersBytes() {
 
     /** Returns the direct memory that the pool has reserved. With very little direct memory, nothing is pooled. */
     public long reservedBytes() {
-        return reads.reservedBytes() + Math.max(0,
-                small.metric().usedDirectMemory()
-                        + medium.metric().usedDirectMemory()
-                        + large.metric().usedDirectMemory());
+        return reads.reservedBytes()
+                + Math.max(
+                        0,
+                        small.metric().usedDirectMemory()
+                                + medium.metric().usedDirectMemory()
+                                + large.metric().usedDirectMemory());
     }
 
     @Override
@@ -80,9 +86,12 @@ private static long defaultReadBuffersBytes() {
     protected ByteBuf newDirectBuffer(int initialCapacity, int maxCapacity) {
         ByteBufAllocator pool =
                 initialCapacity <= SMALL_BYTES_MAX ? small : initialCapacity <= MEDIUM_BYTES_MAX ? medium : large;
-        boolean isReadSize = initialCapacity > MEDIUM_BYTES_MAX && initialCapacity == maxCapacity && maxCapacity <= ReadBuffers.BUFFER_BYTES;
-try { ByteBuf reused = isReadSize ? reads.take(maxCapacity) : null;
-return reused != null ? reused : pool.directBuffer(initialCapacity, maxCapacity);
+        boolean isReadSize = initialCapacity > MEDIUM_BYTES_MAX
+                && initialCapacity == maxCapacity
+                && maxCapacity <= ReadBuffers.BUFFER_BYTES;
+        try {
+            ByteBuf reused = isReadSize ? reads.take(maxCapacity) : null;
+            return reused != null ? reused : pool.directBuffer(initialCapacity, maxCapacity);
         } catch (OutOfMemoryError e) {
             DirectMemory.countIfFailure(e);
             throw e;

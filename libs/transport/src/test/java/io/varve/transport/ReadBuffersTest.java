@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.transport;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.netty.buffer.ByteBuf;
 import org.junit.jupiter.api.Test;
-import static org.assertj.core.api.Assertions.assertThat;
 
 class ReadBuffersTest {
     @Test

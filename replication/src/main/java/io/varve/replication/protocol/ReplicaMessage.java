@@ -110,7 +110,8 @@ public sealed interface ReplicaMessage {
 
         public long sizeBytes() {
             long bytes = 0;
-            for (int i = 0; i < chunks.size(); i++) { bytes += chunks.get(i).sizeBytes();
+            for (int i = 0; i < chunks.size(); i++) {
+                bytes += chunks.get(i).sizeBytes();
             }
             return bytes;
         }

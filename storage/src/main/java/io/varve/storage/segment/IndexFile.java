@@ -29,13 +29,16 @@ final class IndexFile {
     private final FileStore files;
     private final Path directory;
     private final String suffix;
-    private final long baseOffset; private final byte[] baseOffsetBytes;
+    private final long baseOffset;
+    private final byte[] baseOffsetBytes;
 
     IndexFile(FileStore files, Path directory, String suffix, long baseOffset) {
         this.files = files;
         this.directory = directory;
         this.suffix = suffix;
-        this.baseOffset = baseOffset; this.baseOffsetBytes = ByteBuffer.allocate(Long.BYTES).putLong(baseOffset).array();
+        this.baseOffset = baseOffset;
+        this.baseOffsetBytes =
+                ByteBuffer.allocate(Long.BYTES).putLong(baseOffset).array();
     }
 
     /** Computes the path on demand, to save heap: a node has thousands of idle index files. */

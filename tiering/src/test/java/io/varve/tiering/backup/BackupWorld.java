@@ -188,7 +188,8 @@ final class BackupWorld implements BackupPort, Loop {
             for (int i = 0; i < objects; i++) {
                 DataObjectWriter writer = new DataObjectWriter(manifest.getEndOffset(), 1);
                 for (int batch = 0; batch < 2; batch++) {
-                    ByteBuffer bytes = ByteBuffer.wrap(TestBatch.idempotent(3, (short) 0, 0, 5, batch == 0 ? valueBytes : 10));
+                    ByteBuffer bytes =
+                            ByteBuffer.wrap(TestBatch.idempotent(3, (short) 0, 0, 5, batch == 0 ? valueBytes : 10));
                     BatchHeader.assign(bytes, 0, writer.endOffset(), 7);
                     writer.add(Unpooled.wrappedBuffer(bytes), List.of());
                 }

@@ -64,7 +64,8 @@ final class PageCache {
         }
         Set<Waiter> waiters = new LinkedHashSet<>(List.of(waiter));
         loads.put(key, waiters);
-        List<Route> outward = outwardRoutes.computeIfAbsent(partition.topicId(), cores.view().routes()::outwardOf);
+        List<Route> outward =
+                outwardRoutes.computeIfAbsent(partition.topicId(), cores.view().routes()::outwardOf);
         Runnable cancellation = logs.read(
                 partition,
                 leaderEpoch,

@@ -388,7 +388,9 @@ class FetchSessionTest extends DataListenerFixture {
         FetchRequestData request = waiting(at(0, 0), at(1, 0));
         client.send(version, version, request);
         await().pollInterval(Duration.ofMillis(5)).until(() -> usage().sessions() == 1);
-        node.eventLoops.workers().forEach(loop -> CompletableFuture.runAsync(() -> {}, loop).join());
+        node.eventLoops
+                .workers()
+                .forEach(loop -> CompletableFuture.runAsync(() -> {}, loop).join());
         return request;
     }
 
