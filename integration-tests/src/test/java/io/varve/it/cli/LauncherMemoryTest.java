@@ -162,6 +162,15 @@ class LauncherMemoryTest {
         assertLimits("3g", "896m");
     }
 
+    @Test
+    void aFreeRatioOfTheUserReplacesBothDefaults() throws Exception {
+        assertThat(run().lines()).contains("-XX:MinHeapFreeRatio=70");
+
+        variables.put("VARVE_JAVA_OPTS_NODE", "-XX:MaxHeapFreeRatio=50");
+
+        assertThat(run().lines()).noneMatch(option -> option.contains("MinHeapFreeRatio"));
+    }
+
     private void assertLimits(String heap, String direct) throws IOException, InterruptedException {
         Run run = run();
         assertThat(List.of(run.last("-Xmx"), run.last("-XX:MaxDirectMemorySize=")))
