@@ -16,12 +16,14 @@ public final class ChunkPool {
     /** Small arrays waste little at the end of an object, and G1 does not treat them as humongous. */
     private static final int CHUNK_BYTES_MAX = 64 << 10;
 
+    private static final int CHUNK_BYTES_MIN = 4 << 10;
+
     private final int chunkBytes;
     private final long sparesMax;
     private final Deque<byte[]> spares = new ArrayDeque<>(); // guarded by this
 
     public ChunkPool(int blockBytes, long spareBytesMax) {
-        this.chunkBytes = Math.min(blockBytes, CHUNK_BYTES_MAX);
+        this.chunkBytes = Math.max(CHUNK_BYTES_MIN, Math.min(blockBytes, CHUNK_BYTES_MAX));
         this.sparesMax = spareBytesMax / chunkBytes;
     }
 

@@ -7,7 +7,7 @@ import io.netty.buffer.ByteBuf;
 import org.junit.jupiter.api.Test;
 
 class ChunkPoolTest {
-    private final ChunkPool pool = new ChunkPool(100, 100);
+    private final ChunkPool pool = new ChunkPool(4096, 4096);
 
     @Test
     void shouldReuseAnArrayOnlyAfterItsLastReferenceIsReleased() {
