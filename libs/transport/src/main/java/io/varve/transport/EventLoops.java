@@ -10,7 +10,6 @@ import io.netty.channel.IoHandlerFactory;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.ServerChannel;
 import io.netty.channel.epoll.Epoll;
-import io.netty.channel.epoll.EpollIoHandler;
 import io.netty.channel.epoll.EpollServerSocketChannel;
 import io.netty.channel.epoll.EpollSocketChannel;
 import io.netty.channel.nio.NioIoHandler;
@@ -52,7 +51,7 @@ public final class EventLoops implements AutoCloseable {
     }
 
     static EventLoops open(String name, int workers, boolean nativeTransport) {
-        IoHandlerFactory handlers = nativeTransport ? EpollIoHandler.newFactory() : NioIoHandler.newFactory();
+        IoHandlerFactory handlers = nativeTransport ? HalfCloseEpollHandler.newFactory() : NioIoHandler.newFactory();
         return new EventLoops(
                 new MultiThreadIoEventLoopGroup(1, new DefaultThreadFactory(name + "-accept", true), handlers),
                 new MultiThreadIoEventLoopGroup(workers, new DefaultThreadFactory(name + "-loop", true), handlers),
