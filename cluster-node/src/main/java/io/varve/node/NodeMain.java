@@ -63,6 +63,8 @@ public final class NodeMain implements Runnable {
 
     static CommandLine commandLine() {
         return prepared(new CommandLine(new NodeMain()))
+                // A cluster id may begin like a short option, such as -V.
+                .setAllowOptionsAsOptionParameters(true)
                 .setParameterExceptionHandler(NodeMain::printUsageError)
                 .setExecutionExceptionHandler((e, commandLine, parsed) -> printFailure(e, commandLine.getErr()));
     }

@@ -71,6 +71,17 @@ class NodeMainTest {
     }
 
     @Test
+    void shouldAcceptAClusterIdThatBeginsLikeAShortOption() {
+        for (String id : new String[] {"-VHLyXpgRx6NLKnQDQAvvg", "-hHLyXpgRx6NLKnQDQAvvg", "--HLyXpgRx6NLKnQDQAvvg"}) {
+            assertThat(NodeMain.commandLine()
+                            .parseArgs("format", "--config", "node.yaml", "--cluster-id", id)
+                            .subcommand()
+                            .matchedOptionValue("--cluster-id", ""))
+                    .isEqualTo(id);
+        }
+    }
+
+    @Test
     void shouldSayFormattedOnlyWhenTheDirectoryWasEmpty() throws Exception {
         Path data = dir.resolve("data");
         Path config = Files.writeString(dir.resolve("node.yaml"), "node.id: 1\nstorage.directories: [" + data + "]\n");
