@@ -34,9 +34,9 @@
     <module>listeners/grpc</module>
     <module>listeners/kafka</module>
     <module>listeners/mqtt</module>
-    <module>mirror</module>
-    <module>tiering</module>
-    <module>schemas</module>
+    <module>features/mirror</module>
+    <module>features/tiering</module>
+    <module>features/schemas</module>
     <module>client</module>
     <module>cluster-node</module>
     <module>dev/simulation</module>

@@ -6,11 +6,11 @@
     <groupId>io.varve</groupId>
     <artifactId>varve</artifactId>
     <version>0.5.0-SNAPSHOT</version>
-    <relativePath>../pom.xml</relativePath>
+    <relativePath>../../pom.xml</relativePath>
   </parent>
 
-  <artifactId>varve-tiering</artifactId>
-  <name>Varve: tiered storage</name>
+  <artifactId>varve-schemas</artifactId>
+  <name>Varve: schemas</name>
 
   <dependencies>
     <dependency>
@@ -27,21 +27,13 @@
     <dependency>
       <groupId>io.varve</groupId>
       <artifactId>varve-coordinator-runtime</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.varve</groupId>
-      <artifactId>varve-coordinator-runtime</artifactId>
       <version>${project.version}</version>
       <type>test-jar</type>
       <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>io.varve</groupId>
-      <artifactId>varve-group-coordinator</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.varve</groupId>
-      <artifactId>varve-loop</artifactId>
+      <artifactId>varve-memory</artifactId>
     </dependency>
     <dependency>
       <groupId>io.varve</groupId>
@@ -53,31 +45,31 @@
     </dependency>
     <dependency>
       <groupId>io.varve</groupId>
-      <artifactId>varve-replication</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.varve</groupId>
-      <artifactId>varve-storage</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.varve</groupId>
       <artifactId>varve-transport</artifactId>
     </dependency>
     <dependency>
-      <groupId>io.netty</groupId>
-      <artifactId>netty-buffer</artifactId>
+      <groupId>org.apache.avro</groupId>
+      <artifactId>avro</artifactId>
     </dependency>
     <dependency>
-      <groupId>software.amazon.awssdk</groupId>
-      <artifactId>s3</artifactId>
+      <groupId>com.networknt</groupId>
+      <artifactId>json-schema-validator</artifactId>
     </dependency>
     <dependency>
-      <groupId>software.amazon.awssdk</groupId>
-      <artifactId>sts</artifactId>
+      <groupId>com.fasterxml.jackson.core</groupId>
+      <artifactId>jackson-databind</artifactId>
     </dependency>
     <dependency>
-      <groupId>software.amazon.awssdk</groupId>
-      <artifactId>apache5-client</artifactId>
+      <groupId>com.google.protobuf</groupId>
+      <artifactId>protobuf-java-util</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>com.google.api.grpc</groupId>
+      <artifactId>proto-google-common-protos</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.github.java-diff-utils</groupId>
+      <artifactId>java-diff-utils</artifactId>
     </dependency>
     <dependency>
       <groupId>org.slf4j</groupId>
@@ -88,35 +80,5 @@
       <artifactId>logback-classic</artifactId>
       <scope>test</scope>
     </dependency>
-    <dependency>
-      <groupId>io.varve</groupId>
-      <artifactId>varve-proto</artifactId>
-      <version>${project.version}</version>
-      <type>test-jar</type>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>io.varve</groupId>
-      <artifactId>varve-record</artifactId>
-      <version>${project.version}</version>
-      <type>test-jar</type>
-      <scope>test</scope>
-    </dependency>
   </dependencies>
-
-  <build>
-    <plugins>
-      <plugin>
-        <!-- Some planted bugs of the simulator are detected by this module's tests. -->
-        <artifactId>maven-jar-plugin</artifactId>
-        <executions>
-          <execution>
-            <goals>
-              <goal>test-jar</goal>
-            </goals>
-          </execution>
-        </executions>
-      </plugin>
-    </plugins>
-  </build>
 </project>

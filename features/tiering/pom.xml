@@ -6,11 +6,11 @@
     <groupId>io.varve</groupId>
     <artifactId>varve</artifactId>
     <version>0.5.0-SNAPSHOT</version>
-    <relativePath>../pom.xml</relativePath>
+    <relativePath>../../pom.xml</relativePath>
   </parent>
 
-  <artifactId>varve-mirror</artifactId>
-  <name>Varve: mirroring</name>
+  <artifactId>varve-tiering</artifactId>
+  <name>Varve: tiered storage</name>
 
   <dependencies>
     <dependency>
@@ -30,15 +30,18 @@
     </dependency>
     <dependency>
       <groupId>io.varve</groupId>
+      <artifactId>varve-coordinator-runtime</artifactId>
+      <version>${project.version}</version>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.varve</groupId>
       <artifactId>varve-group-coordinator</artifactId>
     </dependency>
     <dependency>
       <groupId>io.varve</groupId>
       <artifactId>varve-loop</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.varve</groupId>
-      <artifactId>varve-memory</artifactId>
     </dependency>
     <dependency>
       <groupId>io.varve</groupId>
@@ -65,8 +68,16 @@
       <artifactId>netty-buffer</artifactId>
     </dependency>
     <dependency>
-      <groupId>org.apache.kafka</groupId>
-      <artifactId>kafka-clients</artifactId>
+      <groupId>software.amazon.awssdk</groupId>
+      <artifactId>s3</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>software.amazon.awssdk</groupId>
+      <artifactId>sts</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>software.amazon.awssdk</groupId>
+      <artifactId>apache5-client</artifactId>
     </dependency>
     <dependency>
       <groupId>org.slf4j</groupId>
@@ -75,11 +86,6 @@
     <dependency>
       <groupId>ch.qos.logback</groupId>
       <artifactId>logback-classic</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>io.netty</groupId>
-      <artifactId>netty-pkitesting</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>
@@ -97,4 +103,20 @@
       <scope>test</scope>
     </dependency>
   </dependencies>
+
+  <build>
+    <plugins>
+      <plugin>
+        <!-- Some planted bugs of the simulator are detected by this module's tests. -->
+        <artifactId>maven-jar-plugin</artifactId>
+        <executions>
+          <execution>
+            <goals>
+              <goal>test-jar</goal>
+            </goals>
+          </execution>
+        </executions>
+      </plugin>
+    </plugins>
+  </build>
 </project>
