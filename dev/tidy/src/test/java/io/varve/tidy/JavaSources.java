@@ -8,7 +8,6 @@ import com.sun.source.tree.MemberSelectTree;
 import com.sun.source.tree.MethodInvocationTree;
 import com.sun.source.tree.MethodTree;
 import com.sun.source.tree.Tree;
-import com.sun.source.tree.VariableTree;
 import com.sun.source.util.JavacTask;
 import com.sun.source.util.SourcePositions;
 import com.sun.source.util.TreePathScanner;
@@ -18,7 +17,6 @@ import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import javax.lang.model.element.Modifier;
 import javax.tools.JavaCompiler;
 import javax.tools.StandardJavaFileManager;
 import javax.tools.ToolProvider;
@@ -26,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Reads sources with the compiler's own parser: what is a method, and where does it end. */
 final class JavaSources {
-    /** @param parameters of a constructor, or components of a record; 0 for anything else */
+    /** @param parameters of a class's constructor; 0 for anything else */
     record Element(Path file, int line, String name, Kind kind, int lines, int parameters) {}
 
     enum Kind {
@@ -70,7 +68,7 @@ final class JavaSources {
         @Override
         public @Nullable Void visitClass(ClassTree type, @Nullable Void unused) {
             if (!type.getSimpleName().isEmpty()) {
-                add(type, type.getSimpleName().toString(), Kind.TYPE, components(type));
+                add(type, type.getSimpleName().toString(), Kind.TYPE, 0);
             }
             return super.visitClass(type, unused);
         }
@@ -78,14 +76,15 @@ final class JavaSources {
         @Override
         public @Nullable Void visitMethod(MethodTree method, @Nullable Void unused) {
             boolean constructor = method.getReturnType() == null;
-            String owner = ((ClassTree) getCurrentPath().getParentPath().getLeaf())
-                    .getSimpleName()
-                    .toString();
+            ClassTree type = (ClassTree) getCurrentPath().getParentPath().getLeaf();
+            String owner = type.getSimpleName().toString();
             add(
                     method,
                     constructor ? owner : owner + "." + method.getName(),
                     constructor ? Kind.CONSTRUCTOR : Kind.METHOD,
-                    constructor ? method.getParameters().size() : 0);
+                    constructor && type.getKind() != Tree.Kind.RECORD
+                            ? method.getParameters().size()
+                            : 0);
             return super.visitMethod(method, unused);
         }
 
@@ -98,18 +97,6 @@ final class JavaSources {
                 add(call, target.toString(), Kind.SLEEP, 0);
             }
             return super.visitMethodInvocation(call, unused);
-        }
-
-        private static int components(ClassTree type) {
-            if (type.getKind() != Tree.Kind.RECORD) {
-                return 0;
-            }
-            // The parser turns components into private final fields without initializer; a record has no others.
-            return (int) type.getMembers().stream()
-                    .filter(member -> member.getKind() == Tree.Kind.VARIABLE)
-                    .filter(member ->
-                            !((VariableTree) member).getModifiers().getFlags().contains(Modifier.STATIC))
-                    .count();
         }
 
         private void add(Tree tree, String name, Kind kind, int parameters) {

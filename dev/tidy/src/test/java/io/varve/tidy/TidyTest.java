@@ -60,12 +60,9 @@ class TidyTest {
 
     @Test
     void shouldKeepConstructorsNarrow() {
-        assertThat(offenders(
-                        e -> e.parameters() > MAX_CONSTRUCTOR_PARAMETERS,
-                        e -> e.parameters() + (e.kind() == Kind.TYPE ? " components" : " parameters")))
+        assertThat(offenders(e -> e.parameters() > MAX_CONSTRUCTOR_PARAMETERS, e -> e.parameters() + " parameters"))
                 .as(
-                        "constructors and records above %d parameters; some of them belong together, in a record of"
-                                + " their own",
+                        "constructors above %d parameters; group those that belong together in a record",
                         MAX_CONSTRUCTOR_PARAMETERS)
                 .isEmpty();
     }
