@@ -55,17 +55,17 @@
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
 
-    <grpc.version>1.83.0</grpc.version>
+    <grpc.version>1.86.0</grpc.version>
     <protobuf.version>4.36.2</protobuf.version>
     <googleapis.version>2.79.0</googleapis.version>
     <netty.version>4.2.21.Final</netty.version>
     <ratis.version>3.3.0</ratis.version>
     <micrometer.version>1.17.2</micrometer.version>
     <slf4j.version>2.0.20</slf4j.version>
-    <logback.version>1.5.20</logback.version>
-    <jackson.version>2.22.4</jackson.version>
+    <logback.version>1.6.10</logback.version>
+    <jackson.version>2.23.1</jackson.version>
     <picocli.version>4.7.7</picocli.version>
-    <bouncycastle.version>1.84</bouncycastle.version>
+    <bouncycastle.version>1.87</bouncycastle.version>
     <progressbar.version>0.10.2</progressbar.version>
     <!-- The path of its file has it, too: ConsoleFiles. -->
     <preact.version>10.28.0</preact.version>
@@ -95,7 +95,7 @@
     <awaitility.version>4.3.0</awaitility.version>
     <java-diff-utils.version>4.18</java-diff-utils.version>
     <archunit.version>1.5.0</archunit.version>
-    <kafka.version>4.3.1</kafka.version>
+    <kafka.version>4.3.2</kafka.version>
     <yammer-metrics.version>2.2.0</yammer-metrics.version>
     <hivemq.version>1.4.2</hivemq.version>
     <paho.version>1.2.5</paho.version>

@@ -55,7 +55,8 @@ class KafkaReadsOurSegmentsTest {
 
             Path segment = root.resolve("logs/" + Directories.LOG + "/00000000000000000000.log");
             try (FileRecords kafkas = FileRecords.open(segment.toFile(), false)) {
-                assertThat(kafkas.searchForTimestamp(150, 0, 0).offset).isEqualTo(1);
+                assertThat(kafkas.searchForTimestamp(150, 0, 0, Integer.MAX_VALUE).offset)
+                        .isEqualTo(1);
             }
             assertThat(log.offsetForTimestamp(150, 3)).contains(new TimestampOffset(1, 200, 1));
         }
