@@ -7,9 +7,9 @@ import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.varve.metadata.MetadataRejection;
 import io.varve.metadata.command.BrokerRef;
-import io.varve.metadata.command.CommandBody;
 import io.varve.metadata.command.CommandCodec;
 import io.varve.metadata.command.CommandCodec.Decoded.Understood;
+import io.varve.metadata.machine.CommandTable;
 import io.varve.metadata.runtime.ControllerLoop;
 import io.varve.proto.internal.v1.ControllerServiceGrpc.ControllerServiceImplBase;
 import io.varve.proto.internal.v1.ExecuteRequest;
@@ -19,7 +19,6 @@ import io.varve.proto.internal.v1.HeartbeatResponse;
 import io.varve.proto.v1.ErrorReason;
 import io.varve.transport.CertifiedNode;
 import java.util.Map;
-import java.util.OptionalInt;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -50,35 +49,11 @@ public final class ControllerGrpcService extends ControllerServiceImplBase {
                             "the controller does not understand this command of %d bytes".formatted(bytes.size()))));
             return;
         }
-        actor(understood.command().body()).ifPresent(CertifiedNode::require);
+        CommandTable.sender(understood.command().body()).ifPresent(CertifiedNode::require);
         var unused = controller
                 .execute(understood.command())
                 .handle((reply, failure) -> failure == null ? ControlMessages.response(reply) : refused(failure))
                 .thenAccept(response -> answer(answers, response));
-    }
-
-    /** The node that speaks of itself in a command; empty for those that any node passes on for an operator. */
-    private static OptionalInt actor(CommandBody body) {
-        if (body instanceof CommandBody.RegisterBroker c) {
-            return OptionalInt.of(c.nodeId());
-        } else if (body instanceof CommandBody.BeginShutdown c) {
-            return OptionalInt.of(c.broker().nodeId());
-        } else if (body instanceof CommandBody.TakeDirectoryOffline c) {
-            return OptionalInt.of(c.broker().nodeId());
-        } else if (body instanceof CommandBody.ReportDamage c) {
-            return OptionalInt.of(c.broker().nodeId());
-        } else if (body instanceof CommandBody.ReportFreshStart c) {
-            return OptionalInt.of(c.broker().nodeId());
-        } else if (body instanceof CommandBody.UnfenceBroker c) {
-            return OptionalInt.of(c.broker().nodeId());
-        } else if (body instanceof CommandBody.AllocateProducerIds c) {
-            return OptionalInt.of(c.broker().nodeId());
-        } else if (body instanceof CommandBody.AlterPartition c) {
-            return OptionalInt.of(c.leader().nodeId());
-        } else if (body instanceof CommandBody.ResignLeadership c) {
-            return OptionalInt.of(c.leader().nodeId());
-        }
-        return OptionalInt.empty();
     }
 
     private ExecuteResponse refused(Throwable failure) {

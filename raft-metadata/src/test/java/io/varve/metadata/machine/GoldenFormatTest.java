@@ -44,7 +44,7 @@ import org.junit.jupiter.api.Test;
  */
 class GoldenFormatTest {
 
-    private static final Path GOLDEN = Path.of("src/test/resources/golden");
+    static final Path GOLDEN = Path.of("src/test/resources/golden");
 
     private final World world = new World().activate().nodes(1, 2);
 
@@ -203,7 +203,7 @@ class GoldenFormatTest {
         shouldWriteAsEver(freshStartCommands(), "commands-v1-fresh-start.txt");
     }
 
-    private static void shouldWriteAsEver(List<CommandBody> commands, String file) throws IOException {
+    static void shouldWriteAsEver(List<CommandBody> commands, String file) throws IOException {
         var lines = new ArrayList<String>();
         for (var body : commands) {
             var command = MetadataCommand.decidedBy(1, body)
@@ -250,7 +250,7 @@ class GoldenFormatTest {
         assertThat(SnapshotCodec.decode(bytes)).isEqualTo(world.image());
     }
 
-    private static List<String> golden(String name, List<String> now) throws IOException {
+    static List<String> golden(String name, List<String> now) throws IOException {
         if (Boolean.getBoolean("update-golden")) {
             Files.createDirectories(GOLDEN);
             Files.write(GOLDEN.resolve(name), now);
