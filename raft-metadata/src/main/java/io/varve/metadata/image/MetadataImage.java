@@ -42,6 +42,9 @@ import org.pcollections.TreePMap;
  * @param index of the last command applied, 0 for none
  * @param term of that command
  * @param brokers by id
+ * @param nextProducerId the first producer id that has not been allocated
+ * @param groupConfigs the configs of the groups that have any, by group id
+ * @param links the mirror links, by name
  */
 public record MetadataImage(
         long index,
@@ -50,27 +53,14 @@ public record MetadataImage(
         ControllerImage controller,
         PSortedMap<Integer, BrokerImage> brokers,
         TopicsImage topics,
-        Answered answered,
-        Policies policies) {
-
-    /**
-     * What must not be given or done twice. *Immutable.*
-     *
-     * @param nextProducerId the first producer id that nobody has been given
-     */
-    public record Answered(long nextProducerId, RequestsImage requests) {}
-
-    /**
-     * What operators have decided about clients. *Immutable.*
-     *
-     * @param groupConfigs by group id; none is empty
-     */
-    public record Policies(
-            SecurityImage security,
-            PSortedMap<String, GroupConfig> groupConfigs,
-            MqttRoutes mqttRoutes,
-            EntityConfigs entityConfigs,
-            PSortedMap<String, MirrorLink> links) {}
+        RemoteImage remote,
+        long nextProducerId,
+        RequestsImage requests,
+        SecurityImage security,
+        PSortedMap<String, GroupConfig> groupConfigs,
+        MqttRoutes mqttRoutes,
+        EntityConfigs entityConfigs,
+        PSortedMap<String, MirrorLink> links) {
 
     /** Before the first command. */
     public static final MetadataImage EMPTY = new MetadataImage(
@@ -80,52 +70,26 @@ public record MetadataImage(
             ControllerImage.NONE,
             TreePMap.empty(),
             TopicsImage.EMPTY,
-            new Answered(0, RequestsImage.EMPTY),
-            new Policies(
-                    SecurityImage.EMPTY, TreePMap.empty(), MqttRoutes.EMPTY, EntityConfigs.EMPTY, TreePMap.empty()));
-
-    /** The first producer id that nobody has been given. */
-    public long nextProducerId() {
-        return answered.nextProducerId();
-    }
-
-    public RequestsImage requests() {
-        return answered.requests();
-    }
-
-    public SecurityImage security() {
-        return policies.security();
-    }
-
-    /** The groups that have configs, by id. */
-    public SortedMap<String, GroupConfig> groupConfigs() {
-        return policies.groupConfigs();
-    }
+            RemoteImage.EMPTY,
+            0,
+            RequestsImage.EMPTY,
+            SecurityImage.EMPTY,
+            TreePMap.empty(),
+            MqttRoutes.EMPTY,
+            EntityConfigs.EMPTY,
+            TreePMap.empty());
 
     public boolean hasGroupConfig(String group) {
-        return groupConfigs().containsKey(group);
+        return groupConfigs.containsKey(group);
     }
 
     /** The configs of a group; {@link GroupConfig#DEFAULT} if it has none. */
     public GroupConfig groupConfig(String group) {
-        return groupConfigs().getOrDefault(group, GroupConfig.DEFAULT);
-    }
-
-    public MqttRoutes mqttRoutes() {
-        return policies.mqttRoutes();
-    }
-
-    public EntityConfigs entityConfigs() {
-        return policies.entityConfigs();
-    }
-
-    /** The mirror links, by name. */
-    public PSortedMap<String, MirrorLink> links() {
-        return policies.links();
+        return groupConfigs.getOrDefault(group, GroupConfig.DEFAULT);
     }
 
     public Optional<MirrorLink> link(String name) {
-        return Optional.ofNullable(links().get(name));
+        return Optional.ofNullable(links.get(name));
     }
 
     /** Returns the mirror topics of a link, in the order of their ids. It visits every topic. */
@@ -135,12 +99,12 @@ public record MetadataImage(
 
     /** The id of the remote store, exactly while a topic uses a prefix there or a removed prefix waits for its purge (O1). */
     public Optional<UUID> remoteStoreId() {
-        return topics.remote().storeId();
+        return remote.storeId();
     }
 
     /** The prefixes that wait for their purge (O14). */
     public SortedMap<RemotePrefix, RemovedPrefix> removedPrefixes() {
-        return topics.remote().removed();
+        return remote.removed();
     }
 
     public Optional<BrokerImage> broker(int id) {
@@ -171,7 +135,7 @@ public record MetadataImage(
 
     /** This image with another position: a command that changed nothing still moves it. */
     public MetadataImage at(long nextIndex, long nextTerm) {
-        return new MetadataImage(nextIndex, nextTerm, featureLevel, controller, brokers, topics, answered, policies);
+        return new Builder().build(nextIndex, nextTerm);
     }
 
     /**
@@ -185,72 +149,16 @@ public record MetadataImage(
             throw new IllegalArgumentException("delta " + delta.index() + " follows index " + delta.prevIndex()
                     + ", but the image is at index " + index);
         }
-        var image = this;
-        for (var r : delta.records()) {
-            image = image.plus(r);
-        }
-        return image.at(delta.index(), delta.term());
+        var next = new Builder();
+        delta.records().forEach(next::add);
+        return next.build(delta.index(), delta.term());
     }
 
     /** The image with one fact added or replaced, at the same position. */
     public MetadataImage plus(MetadataRecord r) {
-        if (r instanceof PartitionRecord p) {
-            return with(topics.plus(topicOfPartition(p.topicId()).plus(p.partition())));
-        } else if (r instanceof TopicRecord t) {
-            var topic =
-                    topics.find(t.id()).orElseGet(() -> TopicImage.of(t.id(), t.name(), t.configs(), t.durability()));
-            return with(topics.plus(topic.describedBy(t)));
-        } else if (r instanceof TopicRemovedRecord t) {
-            return with(topics.minus(t.id()));
-        } else if (r instanceof BrokerRecord b) {
-            return with(brokers.plus(b.broker().id(), b.broker()));
-        } else if (r instanceof BrokerRemovedRecord b) {
-            return with(brokers.minus(b.id()));
-        } else if (r instanceof ProducerIdsRecord p) {
-            return with(new Answered(p.nextProducerId(), requests()));
-        } else if (r instanceof RequestRecord q) {
-            return with(new Answered(nextProducerId(), requests().plus(q.index(), q.id(), q.answer())));
-        } else if (r instanceof ControllerRecord c) {
-            return new MetadataImage(index, term, featureLevel, c.controller(), brokers, topics, answered, policies);
-        } else if (r instanceof UncleanElectionRecord) {
-            return this;
-        } else if (r instanceof DataLossRecord d) {
-            return with(topics.plus(topicOfPartition(d.topicId()).plus(d.notice())));
-        } else if (r instanceof DataLossRemovedRecord d) {
-            return with(topics.plus(topicOfPartition(d.partition().topicId())
-                    .minusDataLoss(d.partition().partition())));
-        } else if (r instanceof FeatureRecord f) {
-            return new MetadataImage(index, term, f.level(), controller, brokers, topics, answered, policies);
-        } else if (r instanceof OfSecurity fact) {
-            return with(
-                    new Policies(fact.in(security()), policies.groupConfigs(), mqttRoutes(), entityConfigs(), links()));
-        } else if (r instanceof GroupConfigRecord g) {
-            var all = policies.groupConfigs();
-            var next = g.config().values().isEmpty() ? all.minus(g.group()) : all.plus(g.group(), g.config());
-            return with(new Policies(security(), next, mqttRoutes(), entityConfigs(), links()));
-        } else if (r instanceof OfMqtt fact) {
-            return with(
-                    new Policies(security(), policies.groupConfigs(), fact.in(mqttRoutes()), entityConfigs(), links()));
-        } else if (r instanceof EntityConfigRecord e) {
-            var next = entityConfigs().plus(e);
-            var security = e.type() == EntityType.ROLE ? security().withRoles(next.all(EntityType.ROLE)) : security();
-            return with(new Policies(security, policies.groupConfigs(), mqttRoutes(), next, links()));
-        } else if (r instanceof OfLinks fact) {
-            return with(
-                    new Policies(security(), policies.groupConfigs(), mqttRoutes(), entityConfigs(), fact.in(links())));
-        } else if (r instanceof TopicModeRecord m) {
-            return with(topics.plus(topicOfPartition(m.topicId()).with(m.mode())));
-        } else if (r instanceof TopicRemoteRecord p) {
-            return with(topics.plus(topicOfPartition(p.prefix().topicId()).with(p)));
-        } else if (r instanceof OfRemote fact) {
-            return with(topics.with(fact.in(topics.remote())));
-        }
-        throw new IllegalStateException("unknown record " + r);
-    }
-
-    private TopicImage topicOfPartition(UUID id) {
-        return topics.find(id)
-                .orElseThrow(() -> new IllegalArgumentException("a partition belongs to the unknown topic " + id));
+        var next = new Builder();
+        next.add(r);
+        return next.build(index, term);
     }
 
     /** All facts, in the order in which they rebuild this image from {@link #EMPTY}. */
@@ -271,12 +179,11 @@ public record MetadataImage(
 
     List<MetadataRecord> recordsAfterTopics() {
         var records = new ArrayList<MetadataRecord>();
-        records.add(new ProducerIdsRecord(nextProducerId()));
-        for (var e : requests().byIndex().entrySet()) {
-            var answer = requests().answer(e.getValue()).orElseThrow();
+        records.add(new ProducerIdsRecord(nextProducerId));
+        for (var e : requests.byIndex().entrySet()) {
+            var answer = requests.answer(e.getValue()).orElseThrow();
             records.add(new RequestRecord(e.getValue(), e.getKey(), answer));
         }
-        var security = security();
         if (security.isDecided()) {
             records.add(new AccessModeRecord(security.mode(), security.secret()));
         }
@@ -284,27 +191,102 @@ public record MetadataImage(
         security.rules().forEach(rule -> records.add(new RuleRecord(rule)));
         security.quotas().forEach((principal, quota) -> records.add(new QuotaRecord(principal, quota)));
         security.revoked().forEach(serial -> records.add(new RevocationRecord(serial)));
-        groupConfigs().forEach((group, config) -> records.add(new GroupConfigRecord(group, config)));
-        records.addAll(mqttRoutes().records());
-        records.addAll(entityConfigs().records());
-        links().values().forEach(link -> records.addAll(link.records()));
-        records.addAll(topics.remote().records());
+        groupConfigs.forEach((group, config) -> records.add(new GroupConfigRecord(group, config)));
+        records.addAll(mqttRoutes.records());
+        records.addAll(entityConfigs.records());
+        links.values().forEach(link -> records.addAll(link.records()));
+        records.addAll(remote.records());
         return records;
     }
 
-    private MetadataImage with(PSortedMap<Integer, BrokerImage> nextBrokers) {
-        return new MetadataImage(index, term, featureLevel, controller, nextBrokers, topics, answered, policies);
-    }
+    /** A mutable copy of this image, in which each record replaces the components that it changes. */
+    private final class Builder {
+        private int featureLevel = featureLevel();
+        private ControllerImage controller = controller();
+        private PSortedMap<Integer, BrokerImage> brokers = brokers();
+        private TopicsImage topics = topics();
+        private RemoteImage remote = remote();
+        private long nextProducerId = nextProducerId();
+        private RequestsImage requests = requests();
+        private SecurityImage security = security();
+        private PSortedMap<String, GroupConfig> groupConfigs = groupConfigs();
+        private MqttRoutes mqttRoutes = mqttRoutes();
+        private EntityConfigs entityConfigs = entityConfigs();
+        private PSortedMap<String, MirrorLink> links = links();
 
-    private MetadataImage with(TopicsImage nextTopics) {
-        return new MetadataImage(index, term, featureLevel, controller, brokers, nextTopics, answered, policies);
-    }
+        void add(MetadataRecord r) {
+            if (r instanceof PartitionRecord p) {
+                topics = topics.plus(topicOfPartition(p.topicId()).plus(p.partition()));
+            } else if (r instanceof TopicRecord t) {
+                var topic = topics.find(t.id())
+                        .orElseGet(() -> TopicImage.of(t.id(), t.name(), t.configs(), t.durability()));
+                topics = topics.plus(topic.describedBy(t));
+            } else if (r instanceof TopicRemovedRecord t) {
+                topics = topics.minus(t.id());
+            } else if (r instanceof BrokerRecord b) {
+                brokers = brokers.plus(b.broker().id(), b.broker());
+            } else if (r instanceof BrokerRemovedRecord b) {
+                brokers = brokers.minus(b.id());
+            } else if (r instanceof ProducerIdsRecord p) {
+                nextProducerId = p.nextProducerId();
+            } else if (r instanceof RequestRecord q) {
+                requests = requests.plus(q.index(), q.id(), q.answer());
+            } else if (r instanceof ControllerRecord c) {
+                controller = c.controller();
+            } else if (r instanceof DataLossRecord d) {
+                topics = topics.plus(topicOfPartition(d.topicId()).plus(d.notice()));
+            } else if (r instanceof DataLossRemovedRecord d) {
+                topics = topics.plus(topicOfPartition(d.partition().topicId())
+                        .minusDataLoss(d.partition().partition()));
+            } else if (r instanceof FeatureRecord f) {
+                featureLevel = f.level();
+            } else if (r instanceof OfSecurity fact) {
+                security = fact.in(security);
+            } else if (r instanceof GroupConfigRecord g) {
+                groupConfigs = g.config().values().isEmpty()
+                        ? groupConfigs.minus(g.group())
+                        : groupConfigs.plus(g.group(), g.config());
+            } else if (r instanceof OfMqtt fact) {
+                mqttRoutes = fact.in(mqttRoutes);
+            } else if (r instanceof EntityConfigRecord e) {
+                entityConfigs = entityConfigs.plus(e);
+                if (e.type() == EntityType.ROLE) {
+                    security = security.withRoles(entityConfigs.all(EntityType.ROLE));
+                }
+            } else if (r instanceof OfLinks fact) {
+                links = fact.in(links);
+            } else if (r instanceof TopicModeRecord m) {
+                topics = topics.plus(topicOfPartition(m.topicId()).with(m.mode()));
+            } else if (r instanceof TopicRemoteRecord p) {
+                topics = topics.plus(topicOfPartition(p.prefix().topicId()).with(p));
+            } else if (r instanceof OfRemote fact) {
+                remote = fact.in(remote);
+            } else if (!(r instanceof UncleanElectionRecord)) { // That record only reports an event.
+                throw new IllegalStateException("unknown record " + r);
+            }
+        }
 
-    private MetadataImage with(Policies next) {
-        return new MetadataImage(index, term, featureLevel, controller, brokers, topics, answered, next);
-    }
+        private TopicImage topicOfPartition(UUID id) {
+            return topics.find(id)
+                    .orElseThrow(() -> new IllegalArgumentException("a partition belongs to the unknown topic " + id));
+        }
 
-    private MetadataImage with(Answered next) {
-        return new MetadataImage(index, term, featureLevel, controller, brokers, topics, next, policies);
+        MetadataImage build(long nextIndex, long nextTerm) {
+            return new MetadataImage(
+                    nextIndex,
+                    nextTerm,
+                    featureLevel,
+                    controller,
+                    brokers,
+                    topics,
+                    remote,
+                    nextProducerId,
+                    requests,
+                    security,
+                    groupConfigs,
+                    mqttRoutes,
+                    entityConfigs,
+                    links);
+        }
     }
 }

@@ -10,7 +10,7 @@ import org.pcollections.PSortedMap;
 import org.pcollections.TreePMap;
 
 /**
- * All topics, by id and by name, and what topics have left in the remote store. *Immutable.*
+ * All topics, by id and by name. *Immutable.*
  *
  * <p>Invariant: {@code names} holds exactly one entry for each topic of {@code byId}.
  *
@@ -19,11 +19,9 @@ import org.pcollections.TreePMap;
 public record TopicsImage(
         PSortedMap<UUID, TopicImage> byId,
         PSortedMap<String, UUID> names,
-        RemoteImage remote,
         @Nullable UUID schemaTopicId) {
 
-    public static final TopicsImage EMPTY =
-            new TopicsImage(TreePMap.empty(), TreePMap.empty(), RemoteImage.EMPTY, null);
+    public static final TopicsImage EMPTY = new TopicsImage(TreePMap.empty(), TreePMap.empty(), null);
 
     public Optional<TopicImage> find(UUID id) {
         return Optional.ofNullable(byId.get(id));
@@ -51,18 +49,12 @@ public record TopicsImage(
                 ? names // a name never changes
                 : names.plus(topic.name(), topic.id());
         UUID schemas = SchemaConfigs.isRegistry(topic.configs()) ? topic.id() : schemaTopicUnless(topic.id());
-        return new TopicsImage(byId.plus(topic.id(), topic), nextNames, remote, schemas);
+        return new TopicsImage(byId.plus(topic.id(), topic), nextNames, schemas);
     }
 
     TopicsImage minus(UUID id) {
         var topic = byId.get(id);
-        return topic == null
-                ? this
-                : new TopicsImage(byId.minus(id), names.minus(topic.name()), remote, schemaTopicUnless(id));
-    }
-
-    TopicsImage with(RemoteImage next) {
-        return new TopicsImage(byId, names, next, schemaTopicId);
+        return topic == null ? this : new TopicsImage(byId.minus(id), names.minus(topic.name()), schemaTopicUnless(id));
     }
 
     private @Nullable UUID schemaTopicUnless(UUID id) {
