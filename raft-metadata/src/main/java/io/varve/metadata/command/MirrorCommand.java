@@ -20,19 +20,29 @@ public sealed interface MirrorCommand extends CommandBody.OfMirror {
     /** In place of a link's version in {@link SetLink}: the link is to be created. */
     long NEW_LINK = 0;
 
+    /** A command for one link. */
+    sealed interface OfLink extends MirrorCommand {
+        String link();
+
+        /** Returns the version that the link must have. A record overrides this with a component of the same name. */
+        default long version() {
+            return ANY_VERSION;
+        }
+    }
+
     /**
      * Creates or alters a link. Creating an equal link again changes nothing; a different one is refused with DUPLICATE_RESOURCE. The source's cluster
      * id cannot be altered. Mirror topics that are no longer selected remain mirrors.
      *
      * @param version {@link #NEW_LINK}, or the version that is altered
      */
-    record SetLink(String link, long version, String sourceClusterId, LinkSpec spec) implements MirrorCommand {}
+    record SetLink(String link, long version, String sourceClusterId, LinkSpec spec) implements OfLink {}
 
     /** Pauses or resumes a whole link. Its topics keep their own pauses. */
-    record PauseLink(String link, boolean paused) implements MirrorCommand {}
+    record PauseLink(String link, boolean paused) implements OfLink {}
 
     /** Deletes a link with its promotions. It is refused with POLICY_VIOLATION while the link has mirror topics. */
-    record DeleteLink(String link) implements MirrorCommand {}
+    record DeleteLink(String link) implements OfLink {}
 
     /**
      * Makes local topics follow the source's (X15): it creates missing mirrors, adopts read-only topics, adds partitions and sets copied configs. A
@@ -41,8 +51,7 @@ public sealed interface MirrorCommand extends CommandBody.OfMirror {
      *
      * @param nowMillis the first caught-up time of new mirrors (X13)
      */
-    record SyncMirrorTopics(String link, long version, List<SourceTopic> topics, long nowMillis)
-            implements MirrorCommand {
+    record SyncMirrorTopics(String link, long version, List<SourceTopic> topics, long nowMillis) implements OfLink {
         public SyncMirrorTopics {
             topics = List.copyOf(topics);
         }
@@ -61,21 +70,21 @@ public sealed interface MirrorCommand extends CommandBody.OfMirror {
      * Pauses mirror topics (X14). Topics that are no longer this link's mirrors are skipped. A topic that is already paused keeps its reason, unless that
      * is OPERATOR or the new one is DIVERGED.
      */
-    record PauseMirrorTopics(String link, List<UUID> topicIds, Pause pause) implements MirrorCommand {
+    record PauseMirrorTopics(String link, List<UUID> topicIds, Pause pause) implements OfLink {
         public PauseMirrorTopics {
             topicIds = List.copyOf(topicIds);
         }
     }
 
     /** Resumes mirror topics (X14). Topics that are no longer this link's mirrors are skipped. */
-    record ResumeMirrorTopics(String link, List<UUID> topicIds, boolean acceptLoss) implements MirrorCommand {
+    record ResumeMirrorTopics(String link, List<UUID> topicIds, boolean acceptLoss) implements OfLink {
         public ResumeMirrorTopics {
             topicIds = List.copyOf(topicIds);
         }
     }
 
     /** Stores the times of X13 and X16, which never fall. Topics that are paused or are no longer this link's mirrors are skipped. */
-    record StoreMirrorProgress(String link, long version, List<TopicProgress> topics) implements MirrorCommand {
+    record StoreMirrorProgress(String link, long version, List<TopicProgress> topics) implements OfLink {
         public StoreMirrorProgress {
             topics = List.copyOf(topics);
         }
@@ -89,7 +98,7 @@ public sealed interface MirrorCommand extends CommandBody.OfMirror {
      * skipped. It is refused with FENCED_LEADER_EPOCH if a leader epoch is not the expected one.
      */
     record Promote(String link, long version, List<TopicToPromote> topics, List<String> groups, long nowMillis)
-            implements MirrorCommand {
+            implements OfLink {
         public Promote {
             topics = List.copyOf(topics);
             groups = List.copyOf(groups);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * The commands that change the metadata, and their serialized form. This package depends only on the image and the
+ * The commands that change the metadata, and their payload codecs. This package depends only on the image and the
  * generated messages.
  */
 @NullMarked

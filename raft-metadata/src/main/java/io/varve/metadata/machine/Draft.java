@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.metadata.machine;
 
+import io.varve.metadata.command.MetadataCommand;
 import io.varve.metadata.command.StoreCheck;
 import io.varve.metadata.image.MetadataDelta;
 import io.varve.metadata.image.MetadataImage;
@@ -20,7 +21,7 @@ final class Draft {
 
     private final MetadataImage before;
     private final ApplyContext context;
-    private final StoreCheck storeCheck;
+    private final MetadataCommand command;
     private final List<MetadataRecord> records = new ArrayList<>();
     // What the invariants need to know about the command: where a node may join that was neither in isr nor elr, and
     // who
@@ -37,15 +38,24 @@ final class Draft {
         PartitionImage next(ReplicaId id, PartitionImage p);
     }
 
-    Draft(MetadataImage before, ApplyContext context, StoreCheck storeCheck) {
+    Draft(MetadataImage before, ApplyContext context, MetadataCommand command) {
         this.before = before;
         this.context = context;
-        this.storeCheck = storeCheck;
+        this.command = command;
         this.image = before;
     }
 
     StoreCheck storeCheck() {
-        return storeCheck;
+        return command.storeCheck();
+    }
+
+    String principal() {
+        return command.principal();
+    }
+
+    /** Returns the wall-clock time that the command carries. */
+    long nowMillis() {
+        return command.nowMillis();
     }
 
     ApplyContext context() {

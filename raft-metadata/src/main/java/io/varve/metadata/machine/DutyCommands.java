@@ -31,7 +31,7 @@ final class DutyCommands {
         return new Done();
     }
 
-    static CommandResult setSlowness(Draft draft, SetSlowness c, long nowMillis) {
+    static CommandResult setSlowness(Draft draft, SetSlowness c) {
         var refusal = CommandErrors.notCurrent(draft.image(), c.broker());
         if (refusal.isPresent()) {
             return new Rejected(refusal.get());
@@ -40,7 +40,7 @@ final class DutyCommands {
         boolean stalls =
                 !broker.isStalled() && c.slowness().filter(Slowness::isStall).isPresent();
         if (stalls || broker.isSlow() != c.slowness().isPresent()) {
-            draft.emit(new BrokerRecord(broker.withSlowness(c.slowness().map(slow -> slow.since(nowMillis)))));
+            draft.emit(new BrokerRecord(broker.withSlowness(c.slowness().map(slow -> slow.since(draft.nowMillis())))));
         }
         if (stalls) {
             draft.eachReplica(broker.id(), (id, p) -> IsrTransitions.bypass(p, broker.id(), draft.image()::isWorking));

@@ -29,7 +29,7 @@ final class ElectionCommands {
 
     private ElectionCommands() {}
 
-    static CommandResult elect(Draft draft, ElectLeaders c, long nowMillis) {
+    static CommandResult elect(Draft draft, ElectLeaders c) {
         var results = new ArrayList<PartitionResult>();
         for (var one : c.partitions()) {
             var found = draft.image().partition(one.topicId(), one.partition());
@@ -40,7 +40,7 @@ final class ElectionCommands {
             var refusal = switch (c.type()) {
                 case PREFERRED -> preferred(draft, one, found.get());
                 case TRANSFER -> transfer(draft, one, found.get(), c.stays());
-                case UNCLEAN -> unclean(draft, one, found.get(), nowMillis);
+                case UNCLEAN -> unclean(draft, one, found.get());
             };
             var now = draft.image().partition(one.topicId(), one.partition());
             results.add(new PartitionResult(one.topicId(), one.partition(), now, refusal));
@@ -101,8 +101,7 @@ final class ElectionCommands {
     }
 
     /** P31: only where nobody who is there is known to hold everything. Who, was decided outside; here it is only checked. */
-    private static Optional<MetadataError> unclean(
-            Draft draft, PartitionToElect one, PartitionImage p, long nowMillis) {
+    private static Optional<MetadataError> unclean(Draft draft, PartitionToElect one, PartitionImage p) {
         if (p.hasLeader()) {
             return refuse(
                     ErrorReason.ERROR_REASON_ELECTION_NOT_NEEDED, draft, one, "node " + p.leader() + " is the leader");
@@ -157,7 +156,8 @@ final class ElectionCommands {
                 p.nextUnclean(new InSync(List.of(node), List.of(), List.of()), new Leadership(node, epoch)));
         draft.emit(new UncleanElectionRecord(one.topicId(), one.partition(), node, epoch, choice.reports()));
         var loss = LossEstimate.of(p, node, choice.reports().isEmpty() ? choice.observed() : choice.reports());
-        DataLossCommands.note(draft, one.topicId(), new DataLoss(one.partition(), nowMillis, node, epoch, 1, loss));
+        DataLossCommands.note(
+                draft, one.topicId(), new DataLoss(one.partition(), draft.nowMillis(), node, epoch, 1, loss));
         SchemaGuard.returnToFollow(draft, one.topicId());
         return Optional.empty();
     }

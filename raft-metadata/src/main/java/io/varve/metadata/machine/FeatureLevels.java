@@ -3,25 +3,20 @@ package io.varve.metadata.machine;
 
 import io.varve.metadata.access.AclEntry;
 import io.varve.metadata.command.CommandBody;
-import io.varve.metadata.command.CommandBody.AcknowledgeDataLoss;
 import io.varve.metadata.command.CommandBody.AddMqttRoute;
-import io.varve.metadata.command.CommandBody.AlterEntityConfigs;
-import io.varve.metadata.command.CommandBody.AlterGroupConfigs;
 import io.varve.metadata.command.CommandBody.AlterReassignments;
 import io.varve.metadata.command.CommandBody.ChangeRules;
 import io.varve.metadata.command.CommandBody.ElectLeaders;
 import io.varve.metadata.command.CommandBody.OfMqtt;
-import io.varve.metadata.command.CommandBody.OfSecurity;
-import io.varve.metadata.command.CommandBody.OfTiering;
 import io.varve.metadata.command.CommandBody.RaiseFeatureLevel;
-import io.varve.metadata.command.CommandBody.SetBrokerDuty;
 import io.varve.metadata.command.CommandBody.SetSlowness;
-import io.varve.metadata.command.CommandBody.UnregisterBroker;
 import io.varve.metadata.command.MirrorCommand;
 import io.varve.metadata.image.BrokerImage;
+import io.varve.metadata.image.CommandResult;
 import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.MetadataError;
 import io.varve.metadata.image.MetadataImage;
+import io.varve.metadata.image.MetadataRecord.FeatureRecord;
 import io.varve.metadata.image.Slowness;
 import io.varve.metadata.topic.TopicConfigCatalog;
 import io.varve.metadata.topic.TopicNames;
@@ -38,6 +33,9 @@ import java.util.stream.Stream;
  */
 public final class FeatureLevels {
 
+    /** The level of a command that every release knows. */
+    static final int ANY = 0;
+
     private static final String UPGRADE = "when every node runs the new release, run varve cluster upgrade";
 
     private FeatureLevels() {}
@@ -47,45 +45,35 @@ public final class FeatureLevels {
         if (body instanceof RaiseFeatureLevel raise) {
             return refusal(image, raise.level());
         }
-        boolean isNew = body instanceof AlterReassignments
-                || body instanceof SetBrokerDuty
-                || body instanceof UnregisterBroker
-                || (body instanceof ElectLeaders election && election.stays());
-        if (body instanceof AddMqttRoute add && add.route().publisherOrder()) {
-            return below(image, FeatureRange.MEMORY_BOUNDS);
+        return below(image, CommandTable.of(body).levelOf(body));
+    }
+
+    static int neededBy(SetSlowness c) {
+        return c.slowness().filter(Slowness::isStall).isPresent() ? FeatureRange.STALLS : FeatureRange.SLOW_NODES;
+    }
+
+    static int neededBy(ElectLeaders c) {
+        return c.stays() ? FeatureRange.MOVES : ANY;
+    }
+
+    static int neededBy(AlterReassignments c) {
+        return MoveCommands.needsPins(c) ? FeatureRange.HEALING : FeatureRange.MOVES;
+    }
+
+    static int neededBy(AddMqttRoute c) {
+        return c.route().publisherOrder() ? FeatureRange.MEMORY_BOUNDS : FeatureRange.MQTT;
+    }
+
+    static int neededBy(ChangeRules c) {
+        if (names(c, AclEntry::isForSubject)) {
+            return FeatureRange.SCHEMAS;
         }
-        if (body instanceof AlterReassignments moves && MoveCommands.needsPins(moves)) {
-            return below(image, FeatureRange.HEALING);
-        }
-        if (needsSchemas(body)) {
-            return schemaRefusal(image);
-        }
-        if (needsMqtt(body)) {
-            return mqttRefusal(image);
-        }
-        if (body instanceof OfSecurity) {
-            return below(image, FeatureRange.ACCESS);
-        }
-        if (body instanceof AcknowledgeDataLoss) {
-            return below(image, FeatureRange.DATA_LOSS_NOTICES);
-        }
-        if (body instanceof SetSlowness c) {
-            boolean stall = c.slowness().filter(Slowness::isStall).isPresent();
-            return below(image, stall ? FeatureRange.STALLS : FeatureRange.SLOW_NODES);
-        }
-        if (body instanceof AlterGroupConfigs) {
-            return queueRefusal(image);
-        }
-        if (body instanceof AlterEntityConfigs) {
-            return below(image, FeatureRange.ENTITY_CONFIGS);
-        }
-        if (body instanceof MirrorCommand) {
-            return mirrorRefusal(image);
-        }
-        if (body instanceof OfTiering) {
-            return tieringRefusal(image);
-        }
-        return isNew ? refusal(image) : Optional.empty();
+        return names(c, AclEntry::isForMqtt) ? FeatureRange.MQTT : FeatureRange.ACCESS;
+    }
+
+    static CommandResult raise(Draft draft, RaiseFeatureLevel c) {
+        draft.emit(new FeatureRecord(c.level()));
+        return new CommandResult.Done();
     }
 
     /** Whether a command changes MQTT routes or the ACLs of MQTT topics. */

@@ -4,13 +4,7 @@ package io.varve.metadata.machine;
 import io.varve.metadata.command.MirrorCommand;
 import io.varve.metadata.command.MirrorCommand.DeleteLink;
 import io.varve.metadata.command.MirrorCommand.PauseLink;
-import io.varve.metadata.command.MirrorCommand.PauseMirrorTopics;
-import io.varve.metadata.command.MirrorCommand.Promote;
-import io.varve.metadata.command.MirrorCommand.ResumeMirrorTopics;
 import io.varve.metadata.command.MirrorCommand.SetLink;
-import io.varve.metadata.command.MirrorCommand.SetReadOnly;
-import io.varve.metadata.command.MirrorCommand.StoreMirrorProgress;
-import io.varve.metadata.command.MirrorCommand.SyncMirrorTopics;
 import io.varve.metadata.image.CommandResult;
 import io.varve.metadata.image.CommandResult.Done;
 import io.varve.metadata.image.CommandResult.Rejected;
@@ -25,11 +19,10 @@ import io.varve.metadata.topic.TopicConfigCatalog;
 import io.varve.proto.v1.ErrorReason;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.Function;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** Commands that create, alter, pause and delete mirror links, and the dispatch of all mirror commands. */
+/** Commands that create, alter, pause and delete mirror links. */
 public final class LinkCommands {
 
     /** The name is also that of the link's source file (X2). */
@@ -40,42 +33,32 @@ public final class LinkCommands {
 
     private LinkCommands() {}
 
-    static CommandResult execute(Draft draft, MirrorCommand command) {
-        if (command instanceof SetLink c) {
-            return c.version() == MirrorCommand.NEW_LINK
-                    ? create(draft, c)
-                    : on(draft, c.link(), c.version(), link -> alter(draft, link, c));
-        } else if (command instanceof PauseLink c) {
-            return on(draft, c.link(), MirrorCommand.ANY_VERSION, link -> pause(draft, link, c.paused()));
-        } else if (command instanceof DeleteLink c) {
-            return on(draft, c.link(), MirrorCommand.ANY_VERSION, link -> delete(draft, link));
-        } else if (command instanceof SyncMirrorTopics c) {
-            return on(draft, c.link(), c.version(), link -> MirrorTopicSync.execute(draft, link, c));
-        } else if (command instanceof PauseMirrorTopics c) {
-            return on(draft, c.link(), MirrorCommand.ANY_VERSION, link -> TopicModeCommands.pause(draft, c));
-        } else if (command instanceof ResumeMirrorTopics c) {
-            return on(draft, c.link(), MirrorCommand.ANY_VERSION, link -> TopicModeCommands.resume(draft, link, c));
-        } else if (command instanceof StoreMirrorProgress c) {
-            return on(draft, c.link(), c.version(), link -> TopicModeCommands.storeProgress(draft, c));
-        } else if (command instanceof Promote c) {
-            return on(draft, c.link(), c.version(), link -> TopicModeCommands.promote(draft, link, c));
-        }
-        return TopicModeCommands.setReadOnly(draft, (SetReadOnly) command);
+    /** The handler of a command whose link exists and has the expected version. */
+    interface LinkHandler<C> {
+        CommandResult apply(Draft draft, MirrorLink link, C command);
     }
 
-    private static CommandResult on(
-            Draft draft, String name, long version, Function<MirrorLink, CommandResult> command) {
-        MirrorLink link = draft.image().links().get(name);
-        if (link == null) {
-            return new Rejected(unknown(name));
-        }
-        if (version != MirrorCommand.ANY_VERSION && version != link.version()) { // X15
-            return refused(
-                    ErrorReason.ERROR_REASON_INVALID_UPDATE_VERSION,
-                    "mirror link " + name + " has changed from version " + version + " to " + link.version(),
-                    "repeat the command");
-        }
-        return command.apply(link);
+    static <C extends MirrorCommand.OfLink> CommandTable.Handler<C> onLink(LinkHandler<C> handler) {
+        return (draft, c) -> {
+            MirrorLink link = draft.image().links().get(c.link());
+            if (link == null) {
+                return new Rejected(unknown(c.link()));
+            }
+            if (c.version() != MirrorCommand.ANY_VERSION && c.version() != link.version()) { // X15
+                return refused(
+                        ErrorReason.ERROR_REASON_INVALID_UPDATE_VERSION,
+                        "mirror link " + c.link() + " has changed from version " + c.version() + " to "
+                                + link.version(),
+                        "repeat the command");
+            }
+            return handler.apply(draft, link, c);
+        };
+    }
+
+    static CommandResult set(Draft draft, SetLink c) {
+        return c.version() == MirrorCommand.NEW_LINK
+                ? create(draft, c)
+                : onLink(LinkCommands::alter).apply(draft, c);
     }
 
     public static MetadataError unknown(String link) {
@@ -202,15 +185,16 @@ public final class LinkCommands {
                         ErrorReason.ERROR_REASON_INVALID_CONFIG, link + ": " + String.join("; ", problems)));
     }
 
-    private static CommandResult pause(Draft draft, MirrorLink link, boolean paused) {
-        if (paused != link.paused()) {
+    static CommandResult pause(Draft draft, MirrorLink link, PauseLink c) {
+        if (c.paused() != link.paused()) {
             draft.emit(link.record(
-                    draft.context().index(), paused ? Optional.of("an operator paused the link") : Optional.empty()));
+                    draft.context().index(),
+                    c.paused() ? Optional.of("an operator paused the link") : Optional.empty()));
         }
         return new Done();
     }
 
-    private static CommandResult delete(Draft draft, MirrorLink link) {
+    static CommandResult delete(Draft draft, MirrorLink link, DeleteLink c) {
         List<TopicImage> topics = draft.image().mirrorTopics(link.name());
         if (!topics.isEmpty()) {
             String first =

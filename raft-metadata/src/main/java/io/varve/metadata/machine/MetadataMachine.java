@@ -1,39 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.metadata.machine;
 
-import io.varve.metadata.command.CommandBody;
-import io.varve.metadata.command.CommandBody.AcknowledgeDataLoss;
 import io.varve.metadata.command.CommandBody.ActivateController;
-import io.varve.metadata.command.CommandBody.AllocateProducerIds;
-import io.varve.metadata.command.CommandBody.AlterConfigs;
-import io.varve.metadata.command.CommandBody.AlterEntityConfigs;
-import io.varve.metadata.command.CommandBody.AlterGroupConfigs;
-import io.varve.metadata.command.CommandBody.AlterPartition;
-import io.varve.metadata.command.CommandBody.AlterReassignments;
-import io.varve.metadata.command.CommandBody.BeginShutdown;
-import io.varve.metadata.command.CommandBody.CreatePartitions;
-import io.varve.metadata.command.CommandBody.CreateTopics;
-import io.varve.metadata.command.CommandBody.DeleteTopics;
-import io.varve.metadata.command.CommandBody.ElectLeaders;
-import io.varve.metadata.command.CommandBody.FenceBrokers;
 import io.varve.metadata.command.CommandBody.NoOp;
-import io.varve.metadata.command.CommandBody.OfMqtt;
-import io.varve.metadata.command.CommandBody.OfSecurity;
-import io.varve.metadata.command.CommandBody.OfTiering;
-import io.varve.metadata.command.CommandBody.RaiseFeatureLevel;
-import io.varve.metadata.command.CommandBody.RegisterBroker;
-import io.varve.metadata.command.CommandBody.ReportDamage;
-import io.varve.metadata.command.CommandBody.ReportFreshStart;
-import io.varve.metadata.command.CommandBody.ResignLeadership;
-import io.varve.metadata.command.CommandBody.SetBrokerDuty;
-import io.varve.metadata.command.CommandBody.SetSlowness;
-import io.varve.metadata.command.CommandBody.TakeDirectoryOffline;
-import io.varve.metadata.command.CommandBody.UnfenceBroker;
-import io.varve.metadata.command.CommandBody.UnregisterBroker;
-import io.varve.metadata.command.CommandCodec;
-import io.varve.metadata.command.CommandCodec.Decoded;
 import io.varve.metadata.command.MetadataCommand;
-import io.varve.metadata.command.MirrorCommand;
 import io.varve.metadata.image.CommandResult;
 import io.varve.metadata.image.CommandResult.Done;
 import io.varve.metadata.image.CommandResult.Rejected;
@@ -41,8 +11,8 @@ import io.varve.metadata.image.ImageCrc;
 import io.varve.metadata.image.MetadataDelta;
 import io.varve.metadata.image.MetadataError;
 import io.varve.metadata.image.MetadataImage;
-import io.varve.metadata.image.MetadataRecord.FeatureRecord;
 import io.varve.metadata.image.MetadataRecord.RequestRecord;
+import io.varve.metadata.machine.CommandCodec.Decoded;
 import io.varve.proto.v1.ErrorReason;
 import java.util.List;
 import java.util.Optional;
@@ -103,10 +73,9 @@ public final class MetadataMachine {
         if (refusal.isPresent()) {
             return unchanged(image, context, new Rejected(refusal.get()));
         }
-        var draft = new Draft(image, context, command.storeCheck());
-        var result = command.body() instanceof OfSecurity security
-                ? SecurityCommands.execute(draft, command.principal(), security)
-                : execute(draft, command.body(), command.nowMillis());
+        var draft = new Draft(image, context, command);
+        var result = SecurityCommands.principalRefusal(command)
+                .orElseGet(() -> CommandTable.of(command.body()).execute(draft, command.body()));
         MoveCommands.settle(draft); // P43
         StalledLeaders.replace(draft); // P66
         var violation = ImageInvariants.violation(draft);
@@ -133,66 +102,6 @@ public final class MetadataMachine {
                 ErrorReason.ERROR_REASON_NOT_CONTROLLER,
                 "controller epoch " + command.controllerEpoch() + " is not the current one, which is " + context.term(),
                 "send the request to the active controller"));
-    }
-
-    private static CommandResult execute(Draft draft, CommandBody body, long nowMillis) {
-        if (body instanceof CreateTopics c) {
-            return TopicCommands.create(draft, c);
-        } else if (body instanceof DeleteTopics c) {
-            return TopicCommands.delete(draft, c);
-        } else if (body instanceof CreatePartitions c) {
-            return TopicCommands.createPartitions(draft, c);
-        } else if (body instanceof AlterConfigs c) {
-            return ConfigCommands.alter(draft, c);
-        } else if (body instanceof AlterGroupConfigs c) {
-            return GroupConfigCommands.alter(draft, c);
-        } else if (body instanceof AlterEntityConfigs c) {
-            return EntityConfigCommands.alter(draft, c);
-        } else if (body instanceof OfMqtt c) {
-            return MqttRouteCommands.execute(draft, c);
-        } else if (body instanceof MirrorCommand c) {
-            return LinkCommands.execute(draft, c);
-        } else if (body instanceof OfTiering c) {
-            return TieringCommands.execute(draft, c);
-        } else if (body instanceof AlterPartition c) {
-            return PartitionCommands.alter(draft, c);
-        } else if (body instanceof ResignLeadership c) {
-            return PartitionCommands.resign(draft, c);
-        } else if (body instanceof ElectLeaders c) {
-            return ElectionCommands.elect(draft, c, nowMillis);
-        } else if (body instanceof AcknowledgeDataLoss c) {
-            return DataLossCommands.acknowledge(draft, c);
-        } else if (body instanceof ActivateController c) {
-            return BrokerCommands.activate(draft, c);
-        } else if (body instanceof RegisterBroker c) {
-            return BrokerCommands.register(draft, c);
-        } else if (body instanceof FenceBrokers c) {
-            return BrokerCommands.fence(draft, c);
-        } else if (body instanceof UnfenceBroker c) {
-            return BrokerCommands.unfence(draft, c);
-        } else if (body instanceof AllocateProducerIds c) {
-            return BrokerCommands.allocateProducerIds(draft, c);
-        } else if (body instanceof BeginShutdown c) {
-            return DepartureCommands.beginShutdown(draft, c);
-        } else if (body instanceof TakeDirectoryOffline c) {
-            return DepartureCommands.takeDirectoryOffline(draft, c);
-        } else if (body instanceof ReportDamage c) {
-            return DepartureCommands.reportDamage(draft, c);
-        } else if (body instanceof ReportFreshStart c) {
-            return DepartureCommands.reportFreshStart(draft, c);
-        } else if (body instanceof AlterReassignments c) {
-            return MoveCommands.alter(draft, c);
-        } else if (body instanceof SetBrokerDuty c) {
-            return DutyCommands.setDuty(draft, c);
-        } else if (body instanceof SetSlowness c) {
-            return DutyCommands.setSlowness(draft, c, nowMillis);
-        } else if (body instanceof UnregisterBroker c) {
-            return DutyCommands.unregister(draft, c);
-        } else if (body instanceof RaiseFeatureLevel c) {
-            draft.emit(new FeatureRecord(c.level()));
-            return new Done();
-        }
-        throw new IllegalStateException("no handler for " + body);
     }
 
     /** I23: the image here must be the one that the leader had at the same index. */

@@ -3,7 +3,6 @@ package io.varve.metadata.machine;
 
 import io.varve.metadata.command.CommandBody.AddMqttRoute;
 import io.varve.metadata.command.CommandBody.CreateDefaultMqttRoute;
-import io.varve.metadata.command.CommandBody.OfMqtt;
 import io.varve.metadata.command.CommandBody.RemoveMqttRoute;
 import io.varve.metadata.command.CommandBody.TopicToCreate;
 import io.varve.metadata.image.CommandResult;
@@ -31,16 +30,8 @@ final class MqttRouteCommands {
 
     private MqttRouteCommands() {}
 
-    static CommandResult execute(Draft draft, OfMqtt body) {
-        if (body instanceof AddMqttRoute c) {
-            return add(draft, c.route());
-        } else if (body instanceof RemoveMqttRoute c) {
-            return remove(draft, c.filter());
-        }
-        return createDefault(draft, ((CreateDefaultMqttRoute) body).topic());
-    }
-
-    private static CommandResult add(Draft draft, MqttRoute route) {
+    static CommandResult add(Draft draft, AddMqttRoute c) {
+        MqttRoute route = c.route();
         var routes = draft.image().mqttRoutes();
         var refusal = filterRefusal(route)
                 .or(() -> topicRefusal(draft.image(), route))
@@ -52,7 +43,8 @@ final class MqttRouteCommands {
         return finish(draft, routes.initialized());
     }
 
-    private static CommandResult remove(Draft draft, String filter) {
+    static CommandResult remove(Draft draft, RemoveMqttRoute c) {
+        String filter = c.filter();
         var routes = draft.image().mqttRoutes();
         if (routes.find(filter).isEmpty()) {
             return new Rejected(MetadataError.of(
@@ -63,7 +55,8 @@ final class MqttRouteCommands {
     }
 
     /** An existing topic never gets the route, because that would open its records to devices. */
-    private static CommandResult createDefault(Draft draft, TopicToCreate topic) {
+    static CommandResult createDefault(Draft draft, CreateDefaultMqttRoute c) {
+        TopicToCreate topic = c.topic();
         var routes = draft.image().mqttRoutes();
         if (routes.initialized()) {
             return new Done();

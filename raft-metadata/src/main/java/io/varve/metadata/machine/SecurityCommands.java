@@ -14,6 +14,7 @@ import io.varve.metadata.command.CommandBody.RevokeCertificate;
 import io.varve.metadata.command.CommandBody.SetAccessMode;
 import io.varve.metadata.command.CommandBody.SetQuota;
 import io.varve.metadata.command.CommandBody.SetUser;
+import io.varve.metadata.command.MetadataCommand;
 import io.varve.metadata.image.CommandResult;
 import io.varve.metadata.image.CommandResult.Done;
 import io.varve.metadata.image.CommandResult.Rejected;
@@ -69,29 +70,18 @@ public final class SecurityCommands {
 
     private SecurityCommands() {}
 
-    /** @param principal who asks for it */
-    static CommandResult execute(Draft draft, String principal, OfSecurity body) {
-        if (principal.isEmpty()) {
-            return refused(
-                    ErrorReason.ERROR_REASON_INVALID_REQUEST,
-                    "the request to change users or ACLs has no principal",
-                    "");
-        }
-        if (body instanceof SetAccessMode c) {
-            return setMode(draft, principal, c);
-        } else if (body instanceof SetUser c) {
-            return setUser(draft, principal, c);
-        } else if (body instanceof DeleteUser c) {
-            return deleteUser(draft, principal, c);
-        } else if (body instanceof SetQuota c) {
-            return setQuota(draft, c);
-        } else if (body instanceof RevokeCertificate c) {
-            return revoke(draft, principal, c);
-        }
-        return changeRules(draft, (ChangeRules) body);
+    /** Refuses a security command that names no principal. The machine calls this before the command's handler. */
+    static Optional<CommandResult> principalRefusal(MetadataCommand command) {
+        return command.body() instanceof OfSecurity && command.principal().isEmpty()
+                ? Optional.of(refused(
+                        ErrorReason.ERROR_REASON_INVALID_REQUEST,
+                        "the request to change users or ACLs has no principal",
+                        ""))
+                : Optional.empty();
     }
 
-    private static CommandResult setMode(Draft draft, String principal, SetAccessMode c) {
+    static CommandResult setMode(Draft draft, SetAccessMode c) {
+        String principal = draft.principal();
         if (!draft.image().security().isSuper(principal)) {
             return onlyForSuperUsers(principal, "change the security mode");
         }
@@ -110,7 +100,7 @@ public final class SecurityCommands {
         return new Done();
     }
 
-    private static CommandResult setQuota(Draft draft, SetQuota c) {
+    static CommandResult setQuota(Draft draft, SetQuota c) {
         var quotas = draft.image().security().quotas();
         var before = quotas.getOrDefault(c.principal(), Quota.NONE);
         var after = new Quota(c.produce().orElse(before.produce()), c.consume().orElse(before.consume()));
@@ -131,7 +121,8 @@ public final class SecurityCommands {
         return new Done();
     }
 
-    private static CommandResult revoke(Draft draft, String principal, RevokeCertificate c) {
+    static CommandResult revoke(Draft draft, RevokeCertificate c) {
+        String principal = draft.principal();
         var security = draft.image().security();
         if (!security.isSuper(principal)) { // S1: it may be that of a super user, or of a node
             return onlyForSuperUsers(principal, "revoke a certificate");
@@ -155,7 +146,8 @@ public final class SecurityCommands {
         return new Done();
     }
 
-    private static CommandResult setUser(Draft draft, String principal, SetUser c) {
+    static CommandResult setUser(Draft draft, SetUser c) {
+        String principal = draft.principal();
         var security = draft.image().security();
         var before = security.user(c.name());
         var problem = problem(c);
@@ -195,7 +187,8 @@ public final class SecurityCommands {
         return new Done();
     }
 
-    private static CommandResult deleteUser(Draft draft, String principal, DeleteUser c) {
+    static CommandResult deleteUser(Draft draft, DeleteUser c) {
+        String principal = draft.principal();
         var security = draft.image().security();
         var user = security.user(c.name());
         if (user.isEmpty()) {
@@ -228,7 +221,7 @@ public final class SecurityCommands {
         });
     }
 
-    private static CommandResult changeRules(Draft draft, ChangeRules c) {
+    static CommandResult changeRules(Draft draft, ChangeRules c) {
         var problem = c.added().stream()
                 .flatMap(r -> problem(r, draft.image().featureLevel()).stream())
                 .findFirst();

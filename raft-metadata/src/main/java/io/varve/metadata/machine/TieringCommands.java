@@ -5,7 +5,6 @@ import io.varve.metadata.command.CommandBody.BeginRestore;
 import io.varve.metadata.command.CommandBody.FinishRestore;
 import io.varve.metadata.command.CommandBody.ForgetPrefix;
 import io.varve.metadata.command.CommandBody.LoadRestore;
-import io.varve.metadata.command.CommandBody.OfTiering;
 import io.varve.metadata.command.CommandBody.TopicToCreate;
 import io.varve.metadata.image.CommandResult;
 import io.varve.metadata.image.CommandResult.Done;
@@ -164,18 +163,7 @@ final class TieringCommands {
         return new TopicRecord(topic.id(), topic.name(), configs, topic.durability());
     }
 
-    static CommandResult execute(Draft draft, OfTiering command) {
-        if (command instanceof BeginRestore c) {
-            return begin(draft, c);
-        } else if (command instanceof LoadRestore c) {
-            return step(draft, c.topicId(), Phase.COPYING, topic -> load(draft, topic, c.highestEpoch()));
-        } else if (command instanceof FinishRestore c) {
-            return step(draft, c.topicId(), Phase.LOADING, topic -> finish(draft, topic));
-        }
-        return forget(draft, (ForgetPrefix) command);
-    }
-
-    private static CommandResult begin(Draft draft, BeginRestore c) {
+    static CommandResult begin(Draft draft, BeginRestore c) {
         TopicToCreate t = c.topic();
         UUID store = storeId(draft).orElse(c.storeId());
         if (!store.equals(c.storeId())) { // O1
@@ -203,6 +191,14 @@ final class TieringCommands {
             draft.emit(new TopicModeRecord(t.topicId(), TopicMode.mirror("", TopicMode.NO_ID, 0)));
         }
         return new Topics(List.of(result));
+    }
+
+    static CommandResult loadRestore(Draft draft, LoadRestore c) {
+        return step(draft, c.topicId(), Phase.COPYING, topic -> load(draft, topic, c.highestEpoch()));
+    }
+
+    static CommandResult finishRestore(Draft draft, FinishRestore c) {
+        return step(draft, c.topicId(), Phase.LOADING, topic -> finish(draft, topic));
     }
 
     /** Takes the step that ends a phase of a restore. In a later phase, the command is a repetition. */
@@ -259,7 +255,7 @@ final class TieringCommands {
         return new Done();
     }
 
-    private static CommandResult forget(Draft draft, ForgetPrefix c) {
+    static CommandResult forget(Draft draft, ForgetPrefix c) {
         if (draft.image().removedPrefixes().containsKey(c.prefix())) {
             draft.emit(new PrefixPurgedRecord(c.prefix()));
             if (!TieringInvariants.hasPrefixes(draft.image())) { // O1: the cluster may now use another store.

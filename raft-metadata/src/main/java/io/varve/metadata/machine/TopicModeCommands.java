@@ -50,9 +50,9 @@ final class TopicModeCommands {
         }
     }
 
-    static CommandResult pause(Draft draft, PauseMirrorTopics c) {
+    static CommandResult pause(Draft draft, MirrorLink link, PauseMirrorTopics c) {
         for (UUID id : c.topicIds()) {
-            update(draft, c.link(), id, mode -> replaces(c.pause(), mode) ? mode.paused(c.pause()) : mode);
+            update(draft, link.name(), id, mode -> replaces(c.pause(), mode) ? mode.paused(c.pause()) : mode);
         }
         return new Done();
     }
@@ -67,17 +67,17 @@ final class TopicModeCommands {
 
     static CommandResult resume(Draft draft, MirrorLink link, ResumeMirrorTopics c) {
         for (UUID id : c.topicIds()) {
-            update(draft, c.link(), id, mode -> mode.resumed(c.acceptLoss()));
+            update(draft, link.name(), id, mode -> mode.resumed(c.acceptLoss()));
         }
         // Progress from before the pause must not end acceptLoss or mustMatch.
         return done(draft, link);
     }
 
-    static CommandResult storeProgress(Draft draft, StoreMirrorProgress c) {
+    static CommandResult storeProgress(Draft draft, MirrorLink link, StoreMirrorProgress c) {
         for (TopicProgress topic : c.topics()) {
             update(
                     draft,
-                    c.link(),
+                    link.name(),
                     topic.topicId(),
                     mode -> mode.pause().isPresent()
                             ? mode

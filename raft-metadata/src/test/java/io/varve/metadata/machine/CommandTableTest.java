@@ -11,8 +11,6 @@ import io.varve.metadata.access.Verifier;
 import io.varve.metadata.command.BrokerRef;
 import io.varve.metadata.command.CommandBody;
 import io.varve.metadata.command.CommandBody.MoveKind;
-import io.varve.metadata.command.CommandCodec;
-import io.varve.metadata.command.CommandCodec.Decoded.Understood;
 import io.varve.metadata.command.MetadataCommand;
 import io.varve.metadata.image.BrokerImage;
 import io.varve.metadata.image.EntityType;
@@ -20,6 +18,7 @@ import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.MqttRoute;
 import io.varve.metadata.image.Slowness;
 import io.varve.metadata.image.Slowness.Cause;
+import io.varve.metadata.machine.CommandCodec.Decoded.Understood;
 import io.varve.proto.metadata.v1.Command;
 import io.varve.proto.metadata.v1.CommandType;
 import io.varve.proto.v1.Operation;
@@ -89,6 +88,16 @@ class CommandTableTest {
     }
 
     @Test
+    void shouldHaveExactlyOneRowForEveryTypeAndEveryRecord() {
+        assertThat(CommandTable.ROWS.stream().map(row -> row.codec().type()))
+                .as("every CommandType needs exactly one row in CommandTable")
+                .containsExactlyInAnyOrderElementsOf(types());
+        assertThat(CommandTable.ROWS.stream().map(row -> row.codec().bodyClass().getName()))
+                .as("every record that implements CommandBody needs exactly one row in CommandTable")
+                .containsExactlyInAnyOrderElementsOf(records(CommandBody.class).toList());
+    }
+
+    @Test
     void shouldKeepTheBytesOfTheSamples() throws IOException {
         GoldenFormatTest.shouldWriteAsEver(samples(), SAMPLES_FILE);
     }
@@ -122,6 +131,12 @@ class CommandTableTest {
                 + FeatureLevels.refusal(image, body)
                         .map(error -> error.reason() + " | " + error.message() + " | " + error.hint())
                         .orElse("any level");
+    }
+
+    private static Stream<String> records(Class<?> type) {
+        return type.isSealed()
+                ? Stream.of(type.getPermittedSubclasses()).flatMap(CommandTableTest::records)
+                : Stream.of(type.getName());
     }
 
     private static Set<CommandType> types() {

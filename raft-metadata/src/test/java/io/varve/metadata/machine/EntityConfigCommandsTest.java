@@ -6,7 +6,6 @@ import static io.varve.metadata.image.EntityType.ROLE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.varve.metadata.command.CommandBody.AlterEntityConfigs;
-import io.varve.metadata.command.CommandCodec;
 import io.varve.metadata.command.MetadataCommand;
 import io.varve.metadata.image.CommandResult.Done;
 import io.varve.metadata.image.EntityConfigs;

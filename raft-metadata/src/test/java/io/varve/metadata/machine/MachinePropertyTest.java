@@ -7,7 +7,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.varve.metadata.command.BrokerRef;
 import io.varve.metadata.command.CommandBody;
 import io.varve.metadata.command.CommandBody.Placement;
-import io.varve.metadata.command.CommandCodec;
 import io.varve.metadata.command.MetadataCommand;
 import io.varve.metadata.image.BrokerImage;
 import io.varve.metadata.image.FeatureRange;

@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.varve.metadata.command.CommandBody.ActivateController;
 import io.varve.metadata.command.CommandBody.NoOp;
-import io.varve.metadata.command.CommandCodec;
 import io.varve.metadata.command.MetadataCommand;
 import io.varve.metadata.image.CommandResult;
 import io.varve.metadata.image.MetadataImage;

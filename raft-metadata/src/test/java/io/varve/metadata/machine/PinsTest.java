@@ -7,7 +7,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.varve.metadata.command.CommandBody.AlterReassignments;
 import io.varve.metadata.command.CommandBody.MoveKind;
 import io.varve.metadata.command.CommandBody.PartitionToMove;
-import io.varve.metadata.command.CommandCodec;
 import io.varve.metadata.command.MetadataCommand;
 import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.MetadataError;

@@ -14,11 +14,8 @@ import io.varve.metadata.Controller;
 import io.varve.metadata.NewTopicSpec;
 import io.varve.metadata.command.CommandBody.Placement;
 import io.varve.metadata.command.CommandBody.TopicToCreate;
-import io.varve.metadata.command.CommandCodec;
-import io.varve.metadata.command.CommandCodec.Decoded;
 import io.varve.metadata.command.MetadataCommand;
 import io.varve.metadata.command.MirrorCommand;
-import io.varve.metadata.command.StoreCheck;
 import io.varve.metadata.image.CommandResult.TopicResult;
 import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.MetadataError;
@@ -32,6 +29,7 @@ import io.varve.metadata.image.RemotePrefix;
 import io.varve.metadata.image.RemovedPrefix;
 import io.varve.metadata.image.SnapshotCodec;
 import io.varve.metadata.image.TopicImage;
+import io.varve.metadata.machine.CommandCodec.Decoded;
 import io.varve.metadata.topic.TieringConfigs;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -384,9 +382,9 @@ class TieringCommandsTest {
     void shouldNoticeAnEntryThatLeavesAPrefixUnrecordedOrKeepsTheEpochs() {
         create("a", ENABLE + "=true");
         create("b", "");
-        var deletion = new Draft(world.image(), new ApplyContext(100, 1), StoreCheck.NONE);
+        var deletion = world.draft();
         deletion.emit(new TopicRemovedRecord(topic("a").id()));
-        var enabling = new Draft(world.image(), new ApplyContext(100, 1), StoreCheck.NONE);
+        var enabling = world.draft();
         enabling.emit(new TopicRecord(
                 topic("b").id(), "b", topic("a").configs(), topic("b").durability()));
 

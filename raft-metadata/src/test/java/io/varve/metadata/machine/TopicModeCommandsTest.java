@@ -25,7 +25,6 @@ import io.varve.metadata.command.MirrorCommand.SourceTopic;
 import io.varve.metadata.command.MirrorCommand.StoreMirrorProgress;
 import io.varve.metadata.command.MirrorCommand.TopicProgress;
 import io.varve.metadata.command.MirrorCommand.TopicToPromote;
-import io.varve.metadata.command.StoreCheck;
 import io.varve.metadata.image.MetadataError;
 import io.varve.metadata.image.MetadataRecord.TopicModeRecord;
 import io.varve.metadata.image.MirrorCodec;
@@ -199,7 +198,7 @@ class TopicModeCommandsTest extends MirrorWorld {
     @Test
     void shouldFindAModeThatChangesWithinALeaderEpochOrNamesNoLink() {
         world.create("t", 1, 1, Map.of());
-        var draft = new Draft(world.image(), new ApplyContext(100, 1), StoreCheck.NONE);
+        var draft = world.draft();
         draft.emit(new TopicModeRecord(uuid("t"), TopicMode.readOnly(1)));
         assertThat(ImageInvariants.violation(draft).orElseThrow()).contains("within leader epoch 1");
 

@@ -81,6 +81,11 @@ public final class World {
         return result.rejection().map(MetadataError::reason).orElse(ErrorReason.UNRECOGNIZED);
     }
 
+    /** Returns a draft for records that no command would emit. */
+    Draft draft() {
+        return new Draft(image, new ApplyContext(100, 1), MetadataCommand.unfenced(new CommandBody.NoOp(0, 0)));
+    }
+
     World activate() {
         applied(MetadataCommand.decidedBy(term, new ActivateController(1, uuid("controller"))));
         return this;

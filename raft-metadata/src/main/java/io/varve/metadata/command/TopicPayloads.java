@@ -1,9 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.metadata.command;
 
-import com.google.protobuf.ByteString;
-import com.google.protobuf.InvalidProtocolBufferException;
-import com.google.protobuf.MessageLite;
 import io.varve.metadata.command.CommandBody.AlterConfigs;
 import io.varve.metadata.command.CommandBody.AlterEntityConfigs;
 import io.varve.metadata.command.CommandBody.AlterGroupConfigs;
@@ -17,6 +14,7 @@ import io.varve.metadata.command.CommandBody.TopicToDelete;
 import io.varve.metadata.image.EntityType;
 import io.varve.metadata.image.RecordCodec;
 import io.varve.proto.Uuids;
+import io.varve.proto.metadata.v1.CommandType;
 import io.varve.proto.metadata.v1.ConfigChange;
 import io.varve.proto.metadata.v1.GroupConfigMode;
 import io.varve.proto.metadata.v1.ReplicaAssignment;
@@ -27,86 +25,92 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /** The payloads of commands about topics and configs. */
-final class TopicBodyCodec {
+public final class TopicPayloads {
+    public static final BodyCodec<CreateTopics> CREATE_TOPICS = new BodyCodec<>(
+            CommandType.COMMAND_TYPE_CREATE_TOPICS,
+            CreateTopics.class,
+            c -> io.varve.proto.metadata.v1.CreateTopics.newBuilder()
+                    .addAllTopics(c.topics().stream().map(TopicPayloads::topic).toList())
+                    .build(),
+            payload ->
+                    new CreateTopics(io.varve.proto.metadata.v1.CreateTopics.parseFrom(payload).getTopicsList().stream()
+                            .map(TopicPayloads::topic)
+                            .toList()));
 
-    private TopicBodyCodec() {}
+    public static final BodyCodec<DeleteTopics> DELETE_TOPICS = new BodyCodec<>(
+            CommandType.COMMAND_TYPE_DELETE_TOPICS,
+            DeleteTopics.class,
+            c -> {
+                var out = io.varve.proto.metadata.v1.DeleteTopics.newBuilder();
+                c.topics()
+                        .forEach(t -> out.addTopics(io.varve.proto.metadata.v1.TopicToDelete.newBuilder()
+                                .setTopicId(Uuids.toBytes(t.topicId()))
+                                .setName(t.name())));
+                return out.build();
+            },
+            payload ->
+                    new DeleteTopics(io.varve.proto.metadata.v1.DeleteTopics.parseFrom(payload).getTopicsList().stream()
+                            .map(t -> new TopicToDelete(Uuids.fromBytes(t.getTopicId()), t.getName()))
+                            .toList()));
 
-    static MessageLite encode(CommandBody body) {
-        if (body instanceof CreateTopics c) {
-            return io.varve.proto.metadata.v1.CreateTopics.newBuilder()
-                    .addAllTopics(c.topics().stream().map(TopicBodyCodec::topic).toList())
-                    .build();
-        } else if (body instanceof DeleteTopics c) {
-            var out = io.varve.proto.metadata.v1.DeleteTopics.newBuilder();
-            c.topics()
-                    .forEach(t -> out.addTopics(io.varve.proto.metadata.v1.TopicToDelete.newBuilder()
-                            .setTopicId(Uuids.toBytes(t.topicId()))
-                            .setName(t.name())));
-            return out.build();
-        } else if (body instanceof CreatePartitions c) {
-            return io.varve.proto.metadata.v1.CreatePartitions.newBuilder()
+    public static final BodyCodec<CreatePartitions> CREATE_PARTITIONS = new BodyCodec<>(
+            CommandType.COMMAND_TYPE_CREATE_PARTITIONS,
+            CreatePartitions.class,
+            c -> io.varve.proto.metadata.v1.CreatePartitions.newBuilder()
                     .setTopicId(Uuids.toBytes(c.topicId()))
                     .setTotalPartitions(c.totalPartitions())
                     .setPlacementSeed(c.placement().seed())
                     .addAllAssignments(assignments(c.placement()))
-                    .build();
-        } else if (body instanceof AlterConfigs c) {
-            return io.varve.proto.metadata.v1.AlterConfigs.newBuilder()
+                    .build(),
+            payload -> {
+                var in = io.varve.proto.metadata.v1.CreatePartitions.parseFrom(payload);
+                return new CreatePartitions(
+                        Uuids.fromBytes(in.getTopicId()),
+                        in.getTotalPartitions(),
+                        new Placement(in.getPlacementSeed(), assignments(in.getAssignmentsList())));
+            });
+
+    public static final BodyCodec<AlterConfigs> ALTER_CONFIGS = new BodyCodec<>(
+            CommandType.COMMAND_TYPE_ALTER_CONFIGS,
+            AlterConfigs.class,
+            c -> io.varve.proto.metadata.v1.AlterConfigs.newBuilder()
                     .setTopicId(Uuids.toBytes(c.topicId()))
                     .addAllChanges(changes(c.changes()))
-                    .build();
-        } else if (body instanceof AlterEntityConfigs c) {
-            return io.varve.proto.metadata.v1.AlterEntityConfigs.newBuilder()
+                    .build(),
+            payload -> {
+                var in = io.varve.proto.metadata.v1.AlterConfigs.parseFrom(payload);
+                return new AlterConfigs(Uuids.fromBytes(in.getTopicId()), changes(in.getChangesList()));
+            });
+
+    public static final BodyCodec<AlterGroupConfigs> ALTER_GROUP_CONFIGS = new BodyCodec<>(
+            CommandType.COMMAND_TYPE_ALTER_GROUP_CONFIGS,
+            AlterGroupConfigs.class,
+            c -> io.varve.proto.metadata.v1.AlterGroupConfigs.newBuilder()
+                    .setGroup(c.group())
+                    .setMode(mode(c.mode()))
+                    .addAllChanges(changes(c.changes()))
+                    .build(),
+            payload -> {
+                var in = io.varve.proto.metadata.v1.AlterGroupConfigs.parseFrom(payload);
+                return new AlterGroupConfigs(in.getGroup(), mode(in.getMode()), changes(in.getChangesList()));
+            });
+
+    public static final BodyCodec<AlterEntityConfigs> ALTER_ENTITY_CONFIGS = new BodyCodec<>(
+            CommandType.COMMAND_TYPE_ALTER_ENTITY_CONFIGS,
+            AlterEntityConfigs.class,
+            c -> io.varve.proto.metadata.v1.AlterEntityConfigs.newBuilder()
                     .setType(c.type().toProto())
                     .setName(c.name())
                     .setReplace(c.replace())
                     .addAllChanges(changes(c.changes()))
-                    .build();
-        } else if (body instanceof AlterGroupConfigs c) {
-            return io.varve.proto.metadata.v1.AlterGroupConfigs.newBuilder()
-                    .setGroup(c.group())
-                    .setMode(mode(c.mode()))
-                    .addAllChanges(changes(c.changes()))
-                    .build();
-        }
-        throw new IllegalStateException("unknown command " + body);
-    }
+                    .build(),
+            payload -> {
+                var in = io.varve.proto.metadata.v1.AlterEntityConfigs.parseFrom(payload);
+                return new AlterEntityConfigs(
+                        EntityType.of(in.getType()), in.getName(), in.getReplace(), changes(in.getChangesList()));
+            });
 
-    static CreateTopics createTopics(ByteString payload) throws InvalidProtocolBufferException {
-        return new CreateTopics(io.varve.proto.metadata.v1.CreateTopics.parseFrom(payload).getTopicsList().stream()
-                .map(TopicBodyCodec::topic)
-                .toList());
-    }
-
-    static DeleteTopics deleteTopics(ByteString payload) throws InvalidProtocolBufferException {
-        return new DeleteTopics(io.varve.proto.metadata.v1.DeleteTopics.parseFrom(payload).getTopicsList().stream()
-                .map(t -> new TopicToDelete(Uuids.fromBytes(t.getTopicId()), t.getName()))
-                .toList());
-    }
-
-    static CreatePartitions createPartitions(ByteString payload) throws InvalidProtocolBufferException {
-        var in = io.varve.proto.metadata.v1.CreatePartitions.parseFrom(payload);
-        return new CreatePartitions(
-                Uuids.fromBytes(in.getTopicId()),
-                in.getTotalPartitions(),
-                new Placement(in.getPlacementSeed(), assignments(in.getAssignmentsList())));
-    }
-
-    static AlterConfigs alterConfigs(ByteString payload) throws InvalidProtocolBufferException {
-        var in = io.varve.proto.metadata.v1.AlterConfigs.parseFrom(payload);
-        return new AlterConfigs(Uuids.fromBytes(in.getTopicId()), changes(in.getChangesList()));
-    }
-
-    static AlterGroupConfigs alterGroupConfigs(ByteString payload) throws InvalidProtocolBufferException {
-        var in = io.varve.proto.metadata.v1.AlterGroupConfigs.parseFrom(payload);
-        return new AlterGroupConfigs(in.getGroup(), mode(in.getMode()), changes(in.getChangesList()));
-    }
-
-    static AlterEntityConfigs alterEntityConfigs(ByteString payload) throws InvalidProtocolBufferException {
-        var in = io.varve.proto.metadata.v1.AlterEntityConfigs.parseFrom(payload);
-        return new AlterEntityConfigs(
-                EntityType.of(in.getType()), in.getName(), in.getReplace(), changes(in.getChangesList()));
-    }
+    private TopicPayloads() {}
 
     private static GroupConfigMode mode(Mode mode) {
         return switch (mode) {

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.varve.metadata.command;
+package io.varve.metadata.machine;
 
-import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
-import com.google.protobuf.MessageLite;
+import io.varve.metadata.command.BodyCodec;
+import io.varve.metadata.command.MetadataCommand;
+import io.varve.metadata.command.StoreCheck;
 import io.varve.metadata.image.RecordCodec;
 import io.varve.proto.Uuids;
 import io.varve.proto.metadata.v1.Command;
@@ -39,25 +40,22 @@ public final class CommandCodec {
     }
 
     public static byte[] encode(MetadataCommand command) {
+        BodyCodec<?> codec = CommandTable.of(command.body()).codec();
         var out = Command.newBuilder()
                 .setFormat(FORMAT)
-                .setType(BodyCodec.type(command.body()))
+                .setType(codec.type())
                 .setVersion(VERSION)
                 .setControllerEpoch(command.controllerEpoch())
                 .setNowMs(command.nowMillis())
                 .setPrincipal(command.principal())
                 .setValidateOnly(command.validateOnly())
-                .setPayload(payload(BodyCodec.encode(command.body())));
+                .setPayload(codec.encode(command.body()));
         command.requestId().ifPresent(id -> out.setRequestId(RecordCodec.request(id)));
         command.storeCheck().storeId().map(Uuids::toBytes).ifPresent(out::setStoreId);
         if (!command.storeCheck().problem().isEmpty()) {
             out.setStoreProblem(command.storeCheck().problem());
         }
         return out.build().toByteArray();
-    }
-
-    private static ByteString payload(MessageLite message) {
-        return message.toByteString();
     }
 
     public static Decoded decode(byte[] bytes) {
@@ -69,14 +67,14 @@ public final class CommandCodec {
             if (in.getFormat() != FORMAT || in.getType() == CommandType.UNRECOGNIZED || in.getVersion() > VERSION) {
                 return new Decoded.TooNew("the command has format " + in.getFormat() + ", type " + in.getTypeValue()
                         + ", version " + in.getVersion() + ", but this release supports only format " + FORMAT
-                        + ", types up to " + BodyCodec.HIGHEST_TYPE.getNumber() + ", version " + VERSION);
+                        + ", types up to " + CommandTable.highestType() + ", version " + VERSION);
             }
             return new Decoded.Understood(new MetadataCommand(
                     in.getControllerEpoch(),
                     in.hasRequestId() ? Optional.of(RecordCodec.request(in.getRequestId())) : Optional.empty(),
                     in.getNowMs(),
                     in.getPrincipal(),
-                    BodyCodec.decode(in.getType(), in.getPayload()),
+                    CommandTable.of(in.getType()).codec().decoder().decode(in.getPayload()),
                     in.getValidateOnly(),
                     in.hasStoreId()
                             ? StoreCheck.passed(Uuids.fromBytes(in.getStoreId()))
