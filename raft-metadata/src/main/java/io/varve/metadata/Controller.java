@@ -326,18 +326,9 @@ public final class Controller {
     /** Completes with what the machine did, fails with what it refused. */
     private CompletableFuture<CommandResult> execute(MetadataCommand command) {
         // During an upgrade, the active controller may be of a release that cannot decode the command to refuse it.
-        if (FeatureLevels.needsMqtt(command.body())
-                || FeatureLevels.needsSchemas(command.body())
-                || command.body() instanceof MirrorCommand
-                || command.body() instanceof CommandBody.OfTiering) {
-            var refusal = FeatureLevels.refusal(image.get(), command.body())
-                    .or(() -> command.body() instanceof MirrorCommand.SetLink set
-                            ? FeatureLevels.configRefusal(image.get(), set)
-                            : Optional.empty());
-            if (refusal.isPresent()) {
-                return CompletableFuture.failedFuture(
-                        new MetadataRejection(refusal.get(), Outcome.OUTCOME_NOT_APPLIED));
-            }
+        var refusal = FeatureLevels.senderRefusal(image.get(), command.body());
+        if (refusal.isPresent()) {
+            return CompletableFuture.failedFuture(new MetadataRejection(refusal.get(), Outcome.OUTCOME_NOT_APPLIED));
         }
         return withStoreCheck(command, commands).thenApply(ApplyReply::result).thenApply(Controller::unlessRefused);
     }

@@ -359,8 +359,7 @@ public sealed interface CommandBody {
     /** A change of mirror links or topic modes. */
     sealed interface OfMirror extends CommandBody permits MirrorCommand {}
 
-    /** A step of a restore or a purge. Each can be repeated. */
-    sealed interface OfTiering extends CommandBody {}
+    // The next four commands are the steps of restores and purges. Each can be repeated.
 
     /**
      * Creates an empty topic in the phase {@code COPYING}, with {@code remote.storage.enable} and {@code remote.retention.hold} (O18). The answer is
@@ -368,20 +367,20 @@ public sealed interface CommandBody {
      *
      * @param storeId of the store in which the submitter found the source
      */
-    record BeginRestore(TopicToCreate topic, RemotePrefix source, UUID storeId) implements OfTiering {}
+    record BeginRestore(TopicToCreate topic, RemotePrefix source, UUID storeId) implements CommandBody {}
 
     /**
      * Moves a restore to the phase {@code LOADING}, unless it is there or further.
      *
      * @param highestEpoch the highest leader epoch in the copied manifests
      */
-    record LoadRestore(UUID topicId, int highestEpoch) implements OfTiering {}
+    record LoadRestore(UUID topicId, int highestEpoch) implements CommandBody {}
 
     /** Moves a restore from {@code LOADING} to {@code DONE}. A compacted topic removes the prefix of the copies, and uploads to the next (O19). */
-    record FinishRestore(UUID topicId) implements OfTiering {}
+    record FinishRestore(UUID topicId) implements CommandBody {}
 
     /** A removed prefix has been purged (O14). One that is not recorded as removed is skipped. */
-    record ForgetPrefix(RemotePrefix prefix) implements OfTiering {}
+    record ForgetPrefix(RemotePrefix prefix) implements CommandBody {}
 
     /** A change of users or rules. */
     sealed interface OfSecurity extends CommandBody {}

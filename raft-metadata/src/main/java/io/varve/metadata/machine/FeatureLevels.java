@@ -7,7 +7,6 @@ import io.varve.metadata.command.CommandBody.AddMqttRoute;
 import io.varve.metadata.command.CommandBody.AlterReassignments;
 import io.varve.metadata.command.CommandBody.ChangeRules;
 import io.varve.metadata.command.CommandBody.ElectLeaders;
-import io.varve.metadata.command.CommandBody.OfMqtt;
 import io.varve.metadata.command.CommandBody.RaiseFeatureLevel;
 import io.varve.metadata.command.CommandBody.SetSlowness;
 import io.varve.metadata.command.MirrorCommand;
@@ -48,6 +47,12 @@ public final class FeatureLevels {
         return below(image, CommandTable.of(body).levelOf(body));
     }
 
+    /** Returns why a node must not send this command yet. It lets a raise of the level pass, because its image may lack the newest registrations. */
+    public static Optional<MetadataError> senderRefusal(MetadataImage image, CommandBody body) {
+        return below(image, CommandTable.of(body).levelOf(body))
+                .or(() -> body instanceof MirrorCommand.SetLink set ? configRefusal(image, set) : Optional.empty());
+    }
+
     static int neededBy(SetSlowness c) {
         return c.slowness().filter(Slowness::isStall).isPresent() ? FeatureRange.STALLS : FeatureRange.SLOW_NODES;
     }
@@ -74,16 +79,6 @@ public final class FeatureLevels {
     static CommandResult raise(Draft draft, RaiseFeatureLevel c) {
         draft.emit(new FeatureRecord(c.level()));
         return new CommandResult.Done();
-    }
-
-    /** Whether a command changes MQTT routes or the ACLs of MQTT topics. */
-    public static boolean needsMqtt(CommandBody body) {
-        return body instanceof OfMqtt || (body instanceof ChangeRules acls && names(acls, AclEntry::isForMqtt));
-    }
-
-    /** Whether a command changes the ACLs of subjects. */
-    public static boolean needsSchemas(CommandBody body) {
-        return body instanceof ChangeRules acls && names(acls, AclEntry::isForSubject);
     }
 
     /** Why the cluster cannot have a schema registry yet; empty if it can. */
@@ -131,7 +126,7 @@ public final class FeatureLevels {
     }
 
     /** The same for the configs that a link gives its mirror topics. Only the submitter asks, so the machine's answer is unchanged. */
-    public static Optional<MetadataError> configRefusal(MetadataImage image, MirrorCommand.SetLink set) {
+    private static Optional<MetadataError> configRefusal(MetadataImage image, MirrorCommand.SetLink set) {
         return TopicConfigCatalog.levels().stream()
                 .flatMap(needed ->
                         configRefusal(
