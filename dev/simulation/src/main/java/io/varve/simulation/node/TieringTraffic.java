@@ -273,7 +273,7 @@ final class TieringTraffic {
 
     private void configure(String name, Map<String, String> changes, Runnable next) {
         until(
-                "setting " + changes + " on " + name,
+                "setting " + new TreeMap<>(changes) + " on " + name,
                 () -> image().topic(name)
                         .map(topic -> topic.configs().entrySet().containsAll(changes.entrySet()))
                         .orElse(true),
