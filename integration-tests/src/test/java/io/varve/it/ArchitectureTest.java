@@ -164,14 +164,12 @@ class ArchitectureTest {
                 .resideInAPackage(core)
                 .should()
                 .dependOnClassesThat(OF_THE_WORLD)
-                .allowEmptyShould(true)
                 .because("a core takes events and ports; the shell around it has threads, clocks, files and networks"));
         check(noClasses()
                 .that()
                 .resideInAPackage(core)
                 .should()
                 .accessTargetWhere(READS_CLOCK_OR_CHANCE)
-                .allowEmptyShould(true)
                 .because("time and randomness reach a core as fields of events, so that a run can be repeated"));
     }
 
