@@ -6,8 +6,12 @@ import com.google.protobuf.DescriptorProtos.EnumDescriptorProto;
 import com.google.protobuf.DescriptorProtos.FieldDescriptorProto;
 import com.google.protobuf.DescriptorProtos.FileDescriptorProto;
 import com.google.protobuf.DescriptorProtos.MethodDescriptorProto;
+import com.google.protobuf.DescriptorProtos.MethodOptions;
 import com.google.protobuf.DescriptorProtos.ServiceDescriptorProto;
 import com.google.protobuf.TextFormat;
+import io.varve.proto.v1.Authorization;
+import io.varve.proto.v1.Console;
+import io.varve.proto.v1.Options;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -79,11 +83,33 @@ final class DescriptorText {
         String name = scope + "." + service.getName();
         lines.add("service " + name);
         for (MethodDescriptorProto method : service.getMethodList()) {
+            Authorization declared = method.getOptions().getExtension(Options.authorization);
+            MethodOptions permission = MethodOptions.newBuilder()
+                    .setExtension(
+                            Options.authorization,
+                            declared.toBuilder().clearSuperUser().build())
+                    .build();
+            methodOptions("option " + name + "/" + method.getName() + " ", method.getOptions());
             lines.add("rpc " + name + "/" + method.getName() + " (" + stream(method.getClientStreaming())
                     + method.getInputType() + ") returns (" + stream(method.getServerStreaming())
                     + method.getOutputType() + ")"
-                    + options(TextFormat.printer().emittingSingleLine(true).printToString(method.getOptions())));
+                    + options(TextFormat.printer().emittingSingleLine(true).printToString(permission)));
         }
+    }
+
+    /** Each value has its own line, so that a method can gain one, or be added to the console, without a breaking change. */
+    private void methodOptions(String prefix, MethodOptions options) {
+        if (!options.getExtension(Options.authorization).getSuperUser().isEmpty()) {
+            lines.add(prefix + "super_user");
+        }
+        if (options.hasIdempotencyLevel()) {
+            lines.add(prefix + "idempotency_level: " + options.getIdempotencyLevel());
+        }
+        options.getExtension(Options.call).getAllFields().forEach((field, value) -> {
+            if (!value.equals(Console.CONSOLE_NONE.getValueDescriptor())) {
+                lines.add(prefix + field.getName() + ": " + value);
+            }
+        });
     }
 
     private static String stream(boolean streaming) {

@@ -14,13 +14,16 @@ import com.google.protobuf.DescriptorProtos.EnumValueDescriptorProto;
 import com.google.protobuf.DescriptorProtos.FieldDescriptorProto;
 import com.google.protobuf.DescriptorProtos.FileDescriptorProto;
 import com.google.protobuf.DescriptorProtos.MethodDescriptorProto;
+import com.google.protobuf.DescriptorProtos.MethodOptions;
 import com.google.protobuf.DescriptorProtos.ServiceDescriptorProto;
 import io.varve.proto.v1.Authorization;
+import io.varve.proto.v1.CallProperties;
 import io.varve.proto.v1.Operation;
 import io.varve.proto.v1.Options;
 import io.varve.proto.v1.Resource;
 import java.util.List;
 import java.util.Locale;
+import java.util.StringJoiner;
 import org.junit.jupiter.api.Test;
 
 /** Generates the reference of the public gRPC API from the descriptors and comments of {@code varve.v1}. */
@@ -47,6 +50,8 @@ class GrpcApiReferenceTest {
             - **Permissions.** The permission of an RPC applies when ACLs are enforced. One denied resource fails the whole call,
               unless the permission is checked per item. In that case, the other items succeed, and lists omit what the caller may
               not see.
+            - **Retries.** An `idempotent` RPC can be retried after any retriable error. Unless its description says otherwise, retry any other RPC only after
+              the outcome NOT_APPLIED. [`CallProperties`](#callproperties) explains the other properties.
             - **Client id.** The optional header `x-client-id` names the client in logs and group descriptions.
 
             | Service | Purpose |
@@ -89,7 +94,7 @@ class GrpcApiReferenceTest {
 
     private void service(ServiceDescriptorProto service, int index, ProtoComments comments) {
         section("##", service.getName(), comments.paragraphs(service.getName(), SERVICE_FIELD_NUMBER, index));
-        table("RPC", "Messages", "Permission", "Description");
+        table("RPC", "Messages", "Permission", "Properties", "Description");
         for (int i = 0; i < service.getMethodCount(); i++) {
             MethodDescriptorProto method = service.getMethod(i);
             row(
@@ -97,6 +102,7 @@ class GrpcApiReferenceTest {
                     "%s: [request](%s), [response](%s)"
                             .formatted(kind(method), anchor(method.getInputType()), anchor(method.getOutputType())),
                     permission(method.getOptions().getExtension(Options.authorization)),
+                    properties(method.getOptions()),
                     comments.cell(method.getName(), SERVICE_FIELD_NUMBER, index, METHOD_FIELD_NUMBER, i));
         }
     }
@@ -153,8 +159,28 @@ class GrpcApiReferenceTest {
             case SCOPE_OPEN -> "none, and no authentication";
             case SCOPE_KNOWN -> "none";
             case SCOPE_EACH -> declared.getResource() == Resource.RESOURCE_CLUSTER ? text : text + ", checked per item";
-            default -> text;
+            default -> declared.getSuperUser().isEmpty() ? text : text + ", as a super user";
         };
+    }
+
+    private static String properties(MethodOptions options) {
+        CallProperties call = options.getExtension(Options.call);
+        StringJoiner text = new StringJoiner("; ");
+        if (options.hasIdempotencyLevel()) {
+            text.add("idempotent");
+        }
+        if (!call.getIdempotentIf().isEmpty()) {
+            text.add("idempotent with `" + call.getIdempotentIf() + "`");
+        }
+        if (call.getMinTimeoutSeconds() > 0) {
+            text.add("allow " + call.getMinTimeoutSeconds() + " s");
+        }
+        switch (call.getConsole()) {
+            case CONSOLE_QUERY, CONSOLE_LARGE_QUERY -> text.add("console query");
+            case CONSOLE_ACTION -> text.add("console action");
+            default -> {}
+        }
+        return text.toString();
     }
 
     private static String declaredType(DescriptorProto message, FieldDescriptorProto field) {

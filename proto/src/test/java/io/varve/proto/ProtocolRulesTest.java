@@ -5,13 +5,22 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.DescriptorProtos.DescriptorProto;
 import com.google.protobuf.DescriptorProtos.EnumDescriptorProto;
+import com.google.protobuf.DescriptorProtos.FieldDescriptorProto;
 import com.google.protobuf.DescriptorProtos.FileDescriptorProto;
+import com.google.protobuf.DescriptorProtos.MethodDescriptorProto;
+import com.google.protobuf.DescriptorProtos.MethodOptions.IdempotencyLevel;
+import io.varve.proto.v1.CallProperties;
+import io.varve.proto.v1.Console;
 import io.varve.proto.v1.Operation;
 import io.varve.proto.v1.Options;
 import io.varve.proto.v1.Resource;
+import io.varve.proto.v1.Scope;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** Rules that every .proto file keeps, now and later. */
@@ -31,6 +40,61 @@ class ProtocolRulesTest {
         }
         assertThat(silent)
                 .as("methods without `option (authorization)`: nobody could be kept from calling them")
+                .isEmpty();
+    }
+
+    @Test
+    void shouldDeclareHowEveryPublicUnaryMethodIsCalled() {
+        assertThat(publicMethods(method -> (method.getClientStreaming() || method.getServerStreaming())
+                        ? method.getOptions().hasExtension(Options.call)
+                        : call(method).getConsole() == Console.CONSOLE_UNSPECIFIED))
+                .as("a unary method needs `option (call) = {console: ...}`, and a stream cannot have it")
+                .isEmpty();
+    }
+
+    @Test
+    void shouldDeclareNothingThatTheClientIgnoresOnAnIdempotentMethod() {
+        assertThat(publicMethods(method -> method.getOptions().hasIdempotencyLevel()
+                        && (method.getOptions().getIdempotencyLevel() != IdempotencyLevel.IDEMPOTENT
+                                || call(method).getMinTimeoutSeconds() != 0
+                                || !call(method).getIdempotentIf().isEmpty())))
+                .as("idempotency_level must be IDEMPOTENT, and excludes min_timeout_seconds and idempotent_if")
+                .isEmpty();
+    }
+
+    @Test
+    void shouldOfferOnlyIdempotentMethodsAsConsoleQueries() {
+        Set<Console> queries = Set.of(Console.CONSOLE_QUERY, Console.CONSOLE_LARGE_QUERY);
+
+        assertThat(publicMethods(method -> queries.contains(call(method).getConsole())
+                        && !method.getOptions().hasIdempotencyLevel()))
+                .as("a query needs `option idempotency_level = IDEMPOTENT`; a change is a CONSOLE_ACTION")
+                .isEmpty();
+    }
+
+    @Test
+    void shouldMakeAMethodIdempotentOnlyByABooleanFieldOfItsRequest() {
+        List<String> flags = publicFiles()
+                .flatMap(file -> file.getMessageTypeList().stream())
+                .flatMap(message -> message.getFieldList().stream()
+                        .filter(field -> field.getType() == FieldDescriptorProto.Type.TYPE_BOOL)
+                        .map(field -> message.getName() + "." + field.getName()))
+                .toList();
+
+        assertThat(publicMethods(method -> !call(method).getIdempotentIf().isEmpty()
+                        && !flags.contains(
+                                method.getName() + "Request." + call(method).getIdempotentIf())))
+                .as("idempotent_if must name a boolean field of the request")
+                .isEmpty();
+    }
+
+    @Test
+    void shouldRequireASuperUserOnlyWhereTheWholeRequestIsAuthorized() {
+        assertThat(publicMethods(method -> {
+                    var declared = method.getOptions().getExtension(Options.authorization);
+                    return !declared.getSuperUser().isEmpty() && declared.getScope() != Scope.SCOPE_UNSPECIFIED;
+                }))
+                .as("super_user is not enforced for a method with a scope")
                 .isEmpty();
     }
 
@@ -88,6 +152,23 @@ class ProtocolRulesTest {
         assertThat(missing)
                 .as("fields without a comment: say the unit, and what absence means")
                 .isEmpty();
+    }
+
+    private static Stream<FileDescriptorProto> publicFiles() {
+        return Descriptors.files().stream().filter(file -> file.getPackage().equals("varve.v1"));
+    }
+
+    private static List<String> publicMethods(Predicate<MethodDescriptorProto> condition) {
+        return publicFiles()
+                .flatMap(file -> file.getServiceList().stream())
+                .flatMap(service -> service.getMethodList().stream())
+                .filter(condition)
+                .map(MethodDescriptorProto::getName)
+                .toList();
+    }
+
+    private static CallProperties call(MethodDescriptorProto method) {
+        return method.getOptions().getExtension(Options.call);
     }
 
     private static List<EnumDescriptorProto> enums() {
