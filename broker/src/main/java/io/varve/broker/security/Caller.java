@@ -277,6 +277,16 @@ public final class Caller {
         require(operation, Resource.RESOURCE_CLUSTER, AccessControl.CLUSTER);
     }
 
+    /** While ACLs are enforced, refuses the action unless the client is a super user. */
+    void requireSuperUser(String action) {
+        if (control != null && control.isEnforcing() && !control.rules().image().isSuper(principal())) {
+            throw new BrokerException(
+                    ErrorReason.ERROR_REASON_CLUSTER_AUTHORIZATION_FAILED,
+                    principal() + " may not " + action + ": only super users may",
+                    "authenticate as a super user or, if you can read a node's storage directory, add --owner DIRECTORY");
+        }
+    }
+
     /** Requires every permission that the request's {@code option (authorization)} declares: one denied name refuses the whole request. */
     public void authorize(Message request) {
         wasChecked = true;

@@ -66,5 +66,8 @@ public final class RequestAuthorization {
                 caller.require(operation, resource, name);
             }
         });
+        if (!declared.getSuperUser().isEmpty()) {
+            caller.requireSuperUser(declared.getSuperUser()); // X2
+        }
     }
 }
