@@ -14,24 +14,11 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The methods through which the console changes something, the conditions for calling them, and their audit lines. <i>Thread-safe.</i>
+ * The conditions under which the console may change something, and the audit lines of its changes. <i>Thread-safe.</i>
  *
  * @param isEnabled the setting {@code console.actions}
  */
 public record ConsoleActions(boolean isEnabled, AuditLog audit) {
-    static final Set<String> METHODS = Set.of(
-            "CreateTopics",
-            "AlterTopicConfigs",
-            "CreatePartitions",
-            "DeleteTopics",
-            "Append",
-            "ResetOffsets",
-            "Redrive",
-            "AbortTransaction",
-            "RegisterSchema",
-            "AlterSchemaConfig",
-            "DeleteSchemas");
-
     private static final Set<String> PREVIEW_FIELDS = Set.of("dry_run", "validate_only");
 
     /** Returns why an action is refused before its request is parsed, or an empty text. */

@@ -14,6 +14,7 @@ import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import io.grpc.protobuf.ProtoMethodDescriptorSupplier;
 import io.varve.broker.security.Authentication;
 import io.varve.broker.security.Caller;
 import io.varve.broker.security.Origin;
@@ -24,10 +25,12 @@ import io.varve.grpc.call.Replies;
 import io.varve.metadata.runtime.SteadyTimer;
 import io.varve.metadata.runtime.TaskWatch;
 import io.varve.proto.ErrorReasons;
+import io.varve.proto.v1.Console;
 import io.varve.proto.v1.DecodeValuesResponse;
 import io.varve.proto.v1.DecodedValue;
 import io.varve.proto.v1.ErrorReason;
 import io.varve.proto.v1.LoginResponse;
+import io.varve.proto.v1.Options;
 import io.varve.proto.v1.ReadRequest;
 import io.varve.transport.http.HttpCall;
 import java.io.IOException;
@@ -37,7 +40,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -50,53 +52,6 @@ import org.jspecify.annotations.Nullable;
  * and login, so rules, quotas and the audit log see no difference. <i>Thread-safe.</i>
  */
 public final class ConsoleCalls implements AutoCloseable {
-    /** None of them changes anything. */
-    private static final Set<String> OFFERED = Set.of(
-            "WhoAmI",
-            "DescribeCluster",
-            "DescribeNodeHistory",
-            "DescribeTopicHistory",
-            "DescribeGroupHistory",
-            "DescribeTopicConfigs",
-            "ListConfigKeys",
-            "ListNodes",
-            "Explain",
-            "ListTopics",
-            "DescribeTopics",
-            "GetMetadata",
-            "ListPartitions",
-            "DescribePartition",
-            "ListGroups",
-            "DescribeGroups",
-            "ListQueues",
-            "DescribeQueues",
-            "ListTransactions",
-            "DescribeTransactions",
-            "ListMqttRoutes",
-            "DescribeMqttShards",
-            "ListMqttSessions",
-            "DescribeMqttSession",
-            "ListMqttRetained",
-            "ListReassignments",
-            "DescribeMirrors",
-            "ListUsers",
-            "ListRoles",
-            "ListRules",
-            "ListRefusals",
-            "ListQuotas",
-            "ListSubjects",
-            "DescribeSubject",
-            "GetSchemaVersion",
-            "GetSchema",
-            "ListReferencingSchemas",
-            "DiffSchemaVersions",
-            "DescribeSchemaConfig",
-            "CheckSchema",
-            "DecodeValues",
-            "EncodeValues",
-            "ListOffsets",
-            "Read");
-
     /** Methods end by it with what they have; who is still silent two seconds later is given up. */
     private static final long DEADLINE_SECONDS = 6;
 
@@ -131,9 +86,24 @@ public final class ConsoleCalls implements AutoCloseable {
         this.actions = actions;
         this.methods = all.stream()
                 .flatMap(service -> service.getMethods().stream())
-                .filter(method -> OFFERED.contains(name(method))
-                        || (actions.isEnabled() && ConsoleActions.METHODS.contains(name(method))))
+                .filter(method -> kind(method.getMethodDescriptor()) != Console.CONSOLE_NONE)
                 .collect(Collectors.toUnmodifiableMap(ConsoleCalls::name, method -> method));
+    }
+
+    /** Returns how the console offers a method, regardless of whether actions are enabled. */
+    Console kind(String name) {
+        ServerMethodDefinition<?, ?> method = methods.get(name);
+        return method == null ? Console.CONSOLE_NONE : kind(method.getMethodDescriptor());
+    }
+
+    static Console kind(MethodDescriptor<?, ?> method) {
+        Console declared = method.getSchemaDescriptor() instanceof ProtoMethodDescriptorSupplier schema
+                ? schema.getMethodDescriptor()
+                        .getOptions()
+                        .getExtension(Options.call)
+                        .getConsole()
+                : Console.CONSOLE_UNSPECIFIED;
+        return declared == Console.CONSOLE_UNSPECIFIED ? Console.CONSOLE_NONE : declared;
     }
 
     private static String name(ServerMethodDefinition<?, ?> method) {
@@ -146,7 +116,7 @@ public final class ConsoleCalls implements AutoCloseable {
             return login(from);
         }
         ServerMethodDefinition<?, ?> method = methods.get(name);
-        if (method == null) {
+        if (method == null || (kind(name) == Console.CONSOLE_ACTION && !actions.isEnabled())) {
             throw Status.UNIMPLEMENTED
                     .withDescription("the console does not offer this method; use the varve command or the gRPC API")
                     .asRuntimeException();
@@ -200,7 +170,7 @@ public final class ConsoleCalls implements AutoCloseable {
             headers.put(CallInterceptor.AUTHORIZATION, authorization);
         }
         SingleCall<Q, A> call = new SingleCall<>(method.getMethodDescriptor(), from);
-        boolean isAction = ConsoleActions.METHODS.contains(name(method));
+        boolean isAction = kind(method.getMethodDescriptor()) == Console.CONSOLE_ACTION;
         long seconds = isAction ? ACTION_DEADLINE_SECONDS : DEADLINE_SECONDS;
         ServerCallHandler<Q, A> authenticated = (admitted, metadata) -> {
             if (isAction) {

@@ -12,6 +12,7 @@ import io.grpc.StatusRuntimeException;
 import io.varve.grpc.call.Replies;
 import io.varve.loop.BoundedPool;
 import io.varve.proto.ErrorReasons;
+import io.varve.proto.v1.Console;
 import io.varve.proto.v1.Error;
 import io.varve.transport.http.HttpCall;
 import io.varve.transport.http.HttpHandler;
@@ -37,9 +38,6 @@ public final class ConsoleHandler implements HttpHandler, AutoCloseable {
 
     /** An action has room for a record of 1 MiB in Base64. */
     private static final int ACTION_BYTES = 2 << 20;
-
-    /** These change nothing, but carry a record or a schema, and so need as much room as an action. */
-    private static final Set<String> LARGE_QUERIES = Set.of("DecodeValues", "EncodeValues", "CheckSchema");
 
     /** Nothing but our own files runs, and the browser refuses whatever would turn a string into markup. */
     private static final String POLICY =
@@ -70,8 +68,8 @@ public final class ConsoleHandler implements HttpHandler, AutoCloseable {
         if (!request.path().startsWith(CALLS) || !siteRefusal(request).isEmpty()) {
             return 0;
         }
-        String method = request.path().substring(CALLS.length());
-        return ConsoleActions.METHODS.contains(method) || LARGE_QUERIES.contains(method) ? ACTION_BYTES : REQUEST_BYTES;
+        Console kind = calls.kind(request.path().substring(CALLS.length()));
+        return kind == Console.CONSOLE_ACTION || kind == Console.CONSOLE_LARGE_QUERY ? ACTION_BYTES : REQUEST_BYTES;
     }
 
     @Override
@@ -171,7 +169,8 @@ public final class ConsoleHandler implements HttpHandler, AutoCloseable {
 
     private HttpReply call(HttpCall request, String method, byte @Nullable [] body, @Nullable String authorization)
             throws IOException {
-        String refusal = ConsoleActions.METHODS.contains(method) ? actions.refusal(request.header("Content-Type")) : "";
+        String refusal =
+                calls.kind(method) == Console.CONSOLE_ACTION ? actions.refusal(request.header("Content-Type")) : "";
         if (!refusal.isEmpty()) {
             return reply(403, TEXT, refusal);
         }

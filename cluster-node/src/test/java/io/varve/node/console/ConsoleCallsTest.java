@@ -3,11 +3,22 @@ package io.varve.node.console;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.varve.proto.v1.Console;
 import io.varve.proto.v1.DecodeValuesResponse;
+import io.varve.proto.v1.ProduceServiceGrpc;
+import io.varve.proto.v1.TopicServiceGrpc;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class ConsoleCallsTest {
+    @Test
+    void shouldOfferOnlyMethodsThatDeclareIt() {
+        assertThat(ConsoleCalls.kind(TopicServiceGrpc.getListTopicsMethod())).isEqualTo(Console.CONSOLE_QUERY);
+        assertThat(ConsoleCalls.kind(TopicServiceGrpc.getDeleteTopicsMethod())).isEqualTo(Console.CONSOLE_ACTION);
+        assertThat(ConsoleCalls.kind(TopicServiceGrpc.getDeleteRecordsMethod())).isEqualTo(Console.CONSOLE_NONE);
+        assertThat(ConsoleCalls.kind(ProduceServiceGrpc.getProduceMethod())).isEqualTo(Console.CONSOLE_NONE);
+    }
+
     @Test
     void shouldRefuseAHugeDecodedValueAndEndTheListAtTheLimit() {
         var all = DecodeValuesResponse.newBuilder();
