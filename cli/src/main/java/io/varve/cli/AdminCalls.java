@@ -1,21 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli;
 
+import com.google.protobuf.Message;
+import io.grpc.MethodDescriptor;
 import io.varve.client.Admin;
 import io.varve.client.VarveClient;
-import io.varve.client.internal.messages.AccessMessages;
 import io.varve.client.internal.messages.AdminMessages;
-import io.varve.client.internal.messages.ClusterMessages;
-import io.varve.client.internal.messages.ConfigMessages;
-import io.varve.client.internal.messages.GroupMessages;
-import io.varve.client.internal.messages.MirrorMessages;
-import io.varve.client.internal.messages.MqttMessages;
-import io.varve.client.internal.messages.PlacementMessages;
-import io.varve.client.internal.messages.QueueMessages;
-import io.varve.client.internal.messages.RemoteMessages;
-import io.varve.client.internal.messages.SchemaMessages;
-import io.varve.client.internal.messages.TopicMessages;
-import io.varve.client.internal.messages.TransactionMessages;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -27,7 +17,7 @@ import java.util.function.Supplier;
 public record AdminCalls(Console console, ConnectionOptions connection, VarveClient client) {
     /** Returns the calls that do not wait, for use within {@link #await} or another wait. */
     public AdminMessages messages() {
-        return AdminMessages.of(client);
+        return AdminMessages.of(client).withinRequestTimeout();
     }
 
     /** Runs work that blocks, such as several calls in a row. */
@@ -39,62 +29,34 @@ public record AdminCalls(Console console, ConnectionOptions connection, VarveCli
         return connection.waitFor(what, console);
     }
 
+    /** Calls a unary RPC, and waits for at most {@code --timeout}. */
+    public <Q extends Message, R> R call(MethodDescriptor<Q, R> method, Q request) {
+        return join("the response", messages().call(method, request));
+    }
+
+    /** Calls a unary RPC with an empty request. */
+    public <Q extends Message, R> R call(MethodDescriptor<Q, R> method) {
+        return join("the response", messages().call(method));
+    }
+
+    /** Calls a unary RPC, and waits for the longer of {@code --timeout} and the RPC's minimum timeout. */
+    public <Q extends Message, R> R longCall(String what, MethodDescriptor<Q, R> method, Q request) {
+        return join(what, AdminMessages.of(client).call(method, request));
+    }
+
     public <T> T admin(Function<Admin, CompletableFuture<T>> call) {
-        return ask(client.admin(), call);
+        return await(() -> call.apply(client.admin()).join());
     }
 
-    public <T> T cluster(Function<ClusterMessages, CompletableFuture<T>> call) {
-        return ask(messages().clusterMessages(), call);
+    /** Waits for an operation that is more than one plain call, such as a list with pages. */
+    public <T> T fetch(Function<AdminMessages, CompletableFuture<T>> operation) {
+        return join("the response", operation.apply(messages()));
     }
 
-    public <T> T configs(Function<ConfigMessages, CompletableFuture<T>> call) {
-        return ask(messages().configMessages(), call);
-    }
-
-    public <T> T groups(Function<GroupMessages, CompletableFuture<T>> call) {
-        return ask(messages().groupMessages(), call);
-    }
-
-    public <T> T mirrors(Function<MirrorMessages, CompletableFuture<T>> call) {
-        return ask(messages().mirrorMessages(), call);
-    }
-
-    public <T> T mqtt(Function<MqttMessages, CompletableFuture<T>> call) {
-        return ask(messages().mqttMessages(), call);
-    }
-
-    public <T> T placement(Function<PlacementMessages, CompletableFuture<T>> call) {
-        return ask(messages().placementMessages(), call);
-    }
-
-    public <T> T queues(Function<QueueMessages, CompletableFuture<T>> call) {
-        return ask(messages().queueMessages(), call);
-    }
-
-    /** These calls can take longer than the request timeout. */
-    public <T> T remote(String what, Function<RemoteMessages, CompletableFuture<T>> call) {
+    /** @param what is awaited, as the object of a sentence */
+    public <T> T join(String what, CompletableFuture<T> answer) {
         try (WaitIndicator wait = waitFor(what)) {
-            return wait.join(call.apply(messages().remoteMessages()));
+            return wait.join(answer);
         }
-    }
-
-    public <T> T schemas(Function<SchemaMessages, CompletableFuture<T>> call) {
-        return ask(messages().schemaMessages(), call);
-    }
-
-    public <T> T security(Function<AccessMessages, CompletableFuture<T>> call) {
-        return ask(messages().securityMessages(), call);
-    }
-
-    public <T> T topics(Function<TopicMessages, CompletableFuture<T>> call) {
-        return ask(messages().topicMessages(), call);
-    }
-
-    public <T> T transactions(Function<TransactionMessages, CompletableFuture<T>> call) {
-        return ask(messages().transactionMessages(), call);
-    }
-
-    private <S, T> T ask(S service, Function<S, CompletableFuture<T>> call) {
-        return await(() -> call.apply(service).join());
     }
 }

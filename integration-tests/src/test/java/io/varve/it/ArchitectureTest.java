@@ -239,7 +239,15 @@ class ArchitectureTest {
                 "io.varve.node.peer..",
                 "io.varve.node.quorum..",
                 "io.varve.node.push..",
-                "io.varve.client.internal..");
+                "io.varve.client.internal..",
+                "io.varve.cli..");
+        check(noClasses()
+                .that()
+                .resideInAPackage("io.varve.cli..")
+                .should()
+                .dependOnClassesThat(
+                        resideInAPackage("io.grpc..").and(not(JavaClass.Predicates.simpleName("MethodDescriptor"))))
+                .because("the cli only names an RPC, and the client makes the call"));
     }
 
     @ParameterizedTest

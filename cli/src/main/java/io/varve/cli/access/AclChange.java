@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.access;
 
+import static io.varve.proto.v1.SecurityServiceGrpc.getChangeRulesMethod;
+
 import io.varve.cli.AdminCalls;
 import io.varve.cli.ClientCommand;
 import io.varve.cli.CommandFailure;
@@ -154,7 +156,7 @@ abstract class AclChange extends ClientCommand {
         AclInput input = AclInput.of(calls);
         List<AccessRule> acls = acls(input, who);
         var request = ChangeRulesRequest.newBuilder().addAllAdded(acls).build();
-        calls.security(admin -> admin.changeRules(request));
+        calls.call(getChangeRulesMethod(), request);
         acls.forEach(acl -> println(AclSyntax.of(acl)));
         input.printNotes(console());
         if (acls.get(0).getPrincipal().startsWith(AclWords.ROLE)) {

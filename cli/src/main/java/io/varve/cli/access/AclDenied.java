@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.access;
 
+import static io.varve.proto.v1.SecurityServiceGrpc.getListRefusalsMethod;
+
 import io.varve.cli.ExitStatus;
 import io.varve.cli.ReportCommand;
 import io.varve.cli.Table;
-import io.varve.client.internal.messages.AccessMessages;
 import io.varve.proto.AclWords;
+import io.varve.proto.v1.ListRefusalsRequest;
 import io.varve.proto.v1.ListRefusalsResponse;
 import io.varve.proto.v1.Refusal;
 import java.time.Instant;
@@ -23,7 +25,8 @@ import picocli.CommandLine.Command;
 final class AclDenied extends ReportCommand {
     @Override
     protected int run() {
-        ListRefusalsResponse refusals = connect().security(AccessMessages::refusals);
+        var request = ListRefusalsRequest.newBuilder().setIncludeMqtt(true).setIncludeSubjects(true);
+        ListRefusalsResponse refusals = connect().call(getListRefusalsMethod(), request.build());
         Table table = new Table("WHO", "OPERATION", "THING", "FROM", ">TIMES", "LAST");
         for (Refusal one : refusals.getRefusalsList()) {
             table.row(

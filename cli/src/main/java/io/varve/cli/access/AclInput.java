@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.access;
 
+import static io.varve.proto.v1.SecurityServiceGrpc.getListUsersMethod;
+
 import io.netty.util.NetUtil;
 import io.varve.cli.AdminCalls;
 import io.varve.cli.CommandFailure;
@@ -35,7 +37,7 @@ final class AclInput {
     }
 
     static AclInput of(AdminCalls calls) {
-        Optional<List<UserListing>> users = calls.security(admin -> admin.users()
+        Optional<List<UserListing>> users = calls.fetch(admin -> admin.call(getListUsersMethod())
                 .handle((all, failure) -> failure == null ? Optional.of(all.getUsersList()) : Optional.empty()));
         return new AclInput(users.orElse(null));
     }

@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.access;
 
+import static io.varve.proto.v1.SecurityServiceGrpc.getListRulesMethod;
+
 import io.varve.cli.AdminCalls;
 import io.varve.cli.ExitStatus;
 import io.varve.cli.ProtoJson;
 import io.varve.cli.ReportCommand;
-import io.varve.client.internal.messages.AccessMessages;
+import io.varve.client.internal.messages.Requests;
 import io.varve.proto.AclWords;
 import io.varve.proto.v1.AccessRule;
 import io.varve.proto.v1.ListRulesResponse;
@@ -20,7 +22,7 @@ final class AclList extends ReportCommand {
     @Override
     protected int run() {
         AdminCalls calls = connect();
-        ListRulesResponse rules = calls.security(AccessMessages::rules);
+        ListRulesResponse rules = calls.call(getListRulesMethod(), Requests.listRules());
         AclInput input = AclInput.of(calls);
         if (output.json()) {
             println(ProtoJson.of(rules));

@@ -1,12 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.access;
 
+import static io.varve.proto.v1.SecurityServiceGrpc.getSetAccessModeMethod;
+import static io.varve.proto.v1.SecurityServiceGrpc.getWhoAmIMethod;
+
 import io.varve.cli.AdminCalls;
 import io.varve.cli.ClientCommand;
 import io.varve.cli.Console;
 import io.varve.cli.ExitStatus;
-import io.varve.client.internal.messages.AccessMessages;
 import io.varve.proto.v1.AccessMode;
+import io.varve.proto.v1.SetAccessModeRequest;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
@@ -51,7 +54,7 @@ final class AclMode extends ClientCommand {
     /** An ACL has no effect until the cluster enforces ACLs. */
     static void noteUnlessEnforced(Console console, AdminCalls calls) {
         // The command has succeeded, and the note is not worth a failure.
-        boolean isIdle = calls.security(admin -> admin.whoAmI()
+        boolean isIdle = calls.fetch(admin -> admin.call(getWhoAmIMethod())
                 .handle((me, failure) -> failure == null && me.getMode() != AccessMode.ACCESS_MODE_ENFORCE));
         if (isIdle) {
             console.note("ACLs are not enforced, so every request passes; see `varve acl mode`");
@@ -63,9 +66,10 @@ final class AclMode extends ClientCommand {
         Mode mode = wanted;
         AdminCalls calls = connect();
         if (mode != null) {
-            calls.security(admin -> admin.setMode(AccessMode.valueOf("ACCESS_MODE_" + mode)));
+            var request = SetAccessModeRequest.newBuilder().setMode(AccessMode.valueOf("ACCESS_MODE_" + mode));
+            calls.call(getSetAccessModeMethod(), request.build());
         }
-        println(describe(calls.security(AccessMessages::whoAmI).getMode()));
+        println(describe(calls.call(getWhoAmIMethod()).getMode()));
         return ExitStatus.OK.code();
     }
 }

@@ -1,11 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.access;
 
+import static io.varve.proto.v1.SecurityServiceGrpc.getChangeRulesMethod;
+import static io.varve.proto.v1.SecurityServiceGrpc.getListRulesMethod;
+
 import io.varve.cli.AdminCalls;
 import io.varve.cli.ClientCommand;
 import io.varve.cli.CommandFailure;
 import io.varve.cli.ExitStatus;
-import io.varve.client.internal.messages.AccessMessages;
+import io.varve.client.internal.messages.Requests;
 import io.varve.proto.v1.AccessRule;
 import io.varve.proto.v1.ChangeRulesRequest;
 import java.util.List;
@@ -56,7 +59,8 @@ final class AclRemove extends ClientCommand {
         }
         AccessRule exact = AclSyntax.of(word.equals("allow"), who, operation, thing, host, isLiteral);
         AdminCalls calls = connect();
-        List<AccessRule> stored = calls.security(AccessMessages::rules).getRulesList();
+        List<AccessRule> stored =
+                calls.call(getListRulesMethod(), Requests.listRules()).getRulesList();
         AccessRule acl = AclInput.of(calls)
                 .find(stored, exact)
                 .orElseThrow(() -> new CommandFailure(
@@ -65,7 +69,7 @@ final class AclRemove extends ClientCommand {
                         "there is no ACL \"" + AclSyntax.of(exact) + "\"",
                         "list the ACLs with varve acl list"));
         var request = ChangeRulesRequest.newBuilder().addRemoved(acl).build();
-        calls.security(admin -> admin.changeRules(request));
+        calls.call(getChangeRulesMethod(), request);
         println("removed: " + AclSyntax.of(acl));
         return ExitStatus.OK.code();
     }

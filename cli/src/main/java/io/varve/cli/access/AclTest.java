@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.access;
 
+import static io.varve.proto.v1.SecurityServiceGrpc.getTestAccessMethod;
+
 import io.varve.cli.AdminCalls;
 import io.varve.cli.ExitStatus;
 import io.varve.cli.ProtoJson;
@@ -82,7 +84,7 @@ final class AclTest extends ReportCommand {
                 .setMqttClientId(mqttClientId)
                 .addAllGroups(groups.stream().map(AclInput::group).toList())
                 .build();
-        TestAccessResponse answer = calls.security(admin -> admin.test(request));
+        TestAccessResponse answer = calls.call(getTestAccessMethod(), request);
         input.printNotes(console());
         AclMode.noteUnlessEnforced(console(), calls);
         if (output.json()) {

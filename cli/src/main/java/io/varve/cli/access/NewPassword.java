@@ -3,7 +3,7 @@ package io.varve.cli.access;
 
 import io.varve.cli.Console;
 import io.varve.cli.LoginOptions;
-import io.varve.client.internal.messages.AccessMessages;
+import io.varve.client.internal.messages.PasswordVerifiers;
 import io.varve.proto.v1.PasswordVerifier;
 import java.nio.file.Path;
 import java.util.List;
@@ -21,6 +21,6 @@ final class NewPassword {
 
     List<PasswordVerifier> verifiers(Console console, String name) {
         String password = LoginOptions.password(console, file, "VARVE_NEW_PASSWORD", "New password for " + name);
-        return AccessMessages.verifiers(password.toCharArray());
+        return PasswordVerifiers.of(password.toCharArray());
     }
 }

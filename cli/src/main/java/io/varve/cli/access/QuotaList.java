@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.access;
 
+import static io.varve.proto.v1.SecurityServiceGrpc.getListQuotasMethod;
+
 import io.varve.cli.ExitStatus;
 import io.varve.cli.ReportCommand;
 import io.varve.cli.Table;
 import io.varve.cli.Units;
-import io.varve.client.internal.messages.AccessMessages;
+import io.varve.client.internal.messages.Requests;
 import io.varve.proto.v1.ListQuotasResponse;
 import java.math.BigDecimal;
 import picocli.CommandLine.Command;
@@ -18,7 +20,7 @@ import picocli.CommandLine.Command;
 final class QuotaList extends ReportCommand {
     @Override
     protected int run() {
-        ListQuotasResponse all = connect().security(AccessMessages::quotas);
+        ListQuotasResponse all = connect().call(getListQuotasMethod(), Requests.listQuotas());
         print(all, table(all)::render);
         return ExitStatus.OK.code();
     }

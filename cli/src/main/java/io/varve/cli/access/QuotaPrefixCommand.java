@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.access;
 
+import static io.varve.proto.v1.PartitionCapServiceGrpc.getListPartitionCapsMethod;
+import static io.varve.proto.v1.PartitionCapServiceGrpc.getRemovePartitionCapMethod;
+import static io.varve.proto.v1.PartitionCapServiceGrpc.getSetPartitionCapMethod;
+
 import io.varve.cli.ClientCommand;
 import io.varve.cli.CommandFailure;
 import io.varve.cli.ExitStatus;
@@ -10,6 +14,8 @@ import io.varve.cli.Table;
 import io.varve.cli.Units;
 import io.varve.proto.v1.ListPartitionCapsResponse;
 import io.varve.proto.v1.PartitionCap;
+import io.varve.proto.v1.RemovePartitionCapRequest;
+import io.varve.proto.v1.SetPartitionCapRequest;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -63,9 +69,9 @@ final class QuotaPrefixCommand extends ParentCommand {
                         partitions + " is not a valid partition cap",
                         "to remove the cap, run varve quota prefix remove");
             }
-            PartitionCap cap = connect()
-                    .security(admin -> admin.partitionCaps().set(prefix, (int) partitions))
-                    .getCap();
+            var request = SetPartitionCapRequest.newBuilder().setPrefix(prefix).setMaxPartitions((int) partitions);
+            PartitionCap cap =
+                    connect().call(getSetPartitionCapMethod(), request.build()).getCap();
             println("the topics under " + prefix + " may have " + Units.counted(cap.getMaxPartitions(), "partition")
                     + ", and have " + Units.grouped(cap.getPartitions()));
             if (cap.getPartitions() > cap.getMaxPartitions()) {
@@ -83,8 +89,7 @@ final class QuotaPrefixCommand extends ParentCommand {
     static final class ListCaps extends ReportCommand {
         @Override
         protected int run() {
-            ListPartitionCapsResponse all =
-                    connect().security(admin -> admin.partitionCaps().list());
+            ListPartitionCapsResponse all = connect().call(getListPartitionCapsMethod());
             Table table = new Table("PREFIX", ">TOPICS", ">PARTITIONS", ">CAP");
             all.getCapsList()
                     .forEach(cap ->
@@ -106,7 +111,8 @@ final class QuotaPrefixCommand extends ParentCommand {
         @Override
         protected int run() {
             String prefix = prefix(typed);
-            connect().security(admin -> admin.partitionCaps().remove(prefix));
+            var request = RemovePartitionCapRequest.newBuilder().setPrefix(prefix);
+            connect().call(getRemovePartitionCapMethod(), request.build());
             println("removed the partition cap of " + prefix);
             return ExitStatus.OK.code();
         }

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.access;
 
+import static io.varve.proto.v1.SecurityServiceGrpc.getListQuotasMethod;
+import static io.varve.proto.v1.SecurityServiceGrpc.getSetQuotaMethod;
+
 import io.varve.cli.AdminCalls;
 import io.varve.cli.ClientCommand;
 import io.varve.cli.CommandFailure;
@@ -8,8 +11,9 @@ import io.varve.cli.ExitStatus;
 import io.varve.cli.Table;
 import io.varve.cli.Units;
 import io.varve.client.Admin;
-import io.varve.client.internal.messages.AccessMessages;
+import io.varve.client.internal.messages.Requests;
 import io.varve.proto.v1.Quota;
+import io.varve.proto.v1.SetQuotaRequest;
 import java.util.Locale;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -99,7 +103,9 @@ final class QuotaSet extends ClientCommand {
             String exact = AclSyntax.principal(who);
             quota.setPrincipal(removes && isStored(calls, exact) ? exact : input.principal(who));
         }
-        calls.security(admin -> admin.setQuota(quota.build()));
+        calls.call(
+                getSetQuotaMethod(),
+                SetQuotaRequest.newBuilder().setQuota(quota).build());
         input.printNotes(console());
         println(summary(quota.build()));
         return ExitStatus.OK.code();
@@ -141,7 +147,7 @@ final class QuotaSet extends ClientCommand {
     }
 
     private static boolean isStored(AdminCalls calls, String principal) {
-        return calls.security(AccessMessages::quotas).getQuotasList().stream()
+        return calls.call(getListQuotasMethod(), Requests.listQuotas()).getQuotasList().stream()
                 .anyMatch(quota -> quota.getPrincipal().equals(principal));
     }
 

@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.access;
 
+import static io.varve.proto.v1.RoleServiceGrpc.getChangeRoleMembersMethod;
+import static io.varve.proto.v1.RoleServiceGrpc.getDeleteRoleMethod;
+import static io.varve.proto.v1.RoleServiceGrpc.getListRolesMethod;
+
 import io.varve.cli.AdminCalls;
 import io.varve.cli.ClientCommand;
 import io.varve.cli.CommandFailure;
@@ -11,6 +15,7 @@ import io.varve.cli.ReportCommand;
 import io.varve.cli.Table;
 import io.varve.proto.AclWords;
 import io.varve.proto.v1.ChangeRoleMembersRequest;
+import io.varve.proto.v1.DeleteRoleRequest;
 import io.varve.proto.v1.ListRolesResponse;
 import io.varve.proto.v1.RoleListing;
 import java.io.IOException;
@@ -46,8 +51,8 @@ public final class RoleCommand extends ParentCommand {
     /** Returns the role if it exists, and empty also if the caller may not list roles. */
     static Optional<RoleListing> find(AdminCalls calls, String name) {
         return calls
-                .security(
-                        admin -> admin.roles().list().exceptionally(failure -> ListRolesResponse.getDefaultInstance()))
+                .fetch(admin -> admin.call(getListRolesMethod())
+                        .exceptionally(failure -> ListRolesResponse.getDefaultInstance()))
                 .getRolesList()
                 .stream()
                 .filter(role -> role.getName().equals(name))
@@ -87,8 +92,8 @@ public final class RoleCommand extends ParentCommand {
                     .setName(name)
                     .addAllAdded(added)
                     .build();
-            RoleListing changed = calls.security(admin -> admin.roles().changeMembers(request))
-                    .getRole();
+            RoleListing changed =
+                    calls.call(getChangeRoleMembersMethod(), request).getRole();
             println("added to the role " + name + ": " + words(added));
             input.printNotes(console());
             if (changed.getAclCount() == 0) {
@@ -121,7 +126,7 @@ public final class RoleCommand extends ParentCommand {
         protected int run() {
             String name = AclInput.role(role);
             AdminCalls calls = connect();
-            List<String> stored = calls.security(admin -> admin.roles().list()).getRolesList().stream()
+            List<String> stored = calls.call(getListRolesMethod()).getRolesList().stream()
                     .filter(one -> one.getName().equals(name))
                     .flatMap(one -> one.getMembersList().stream())
                     .toList();
@@ -134,7 +139,7 @@ public final class RoleCommand extends ParentCommand {
                     .setName(name)
                     .addAllRemoved(removed)
                     .build();
-            calls.security(admin -> admin.roles().changeMembers(request));
+            calls.call(getChangeRoleMembersMethod(), request);
             println("removed from the role " + name + ": " + words(removed));
             return ExitStatus.OK.code();
         }
@@ -162,7 +167,7 @@ public final class RoleCommand extends ParentCommand {
     static final class ListAll extends ReportCommand {
         @Override
         protected int run() {
-            ListRolesResponse all = connect().security(admin -> admin.roles().list());
+            ListRolesResponse all = connect().call(getListRolesMethod());
             Table table = new Table("ROLE", ">ACLS", "MEMBERS");
             for (RoleListing role : all.getRolesList()) {
                 table.row(
@@ -198,7 +203,8 @@ public final class RoleCommand extends ParentCommand {
             if (!confirmation.given(console(), plan)) {
                 return declined();
             }
-            connect().security(admin -> admin.roles().delete(name, keepRules));
+            var request = DeleteRoleRequest.newBuilder().setName(name).setKeepRules(keepRules);
+            connect().call(getDeleteRoleMethod(), request.build());
             println((keepRules ? "removed all members of the role " : "deleted the role ") + name);
             return ExitStatus.OK.code();
         }

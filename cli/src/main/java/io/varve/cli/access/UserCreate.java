@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.access;
 
+import static io.varve.proto.v1.SecurityServiceGrpc.getSetUserMethod;
+
 import io.varve.cli.ClientCommand;
 import io.varve.cli.ExitStatus;
 import io.varve.proto.PrincipalNames;
@@ -41,7 +43,7 @@ final class UserCreate extends ClientCommand {
         if (isSuper) {
             request.setSuperUser(true);
         }
-        connect().security(admin -> admin.setUser(request.build()));
+        connect().call(getSetUserMethod(), request.build());
         println("created " + user + (isSuper ? ", a super user" : ""));
         return ExitStatus.OK.code();
     }

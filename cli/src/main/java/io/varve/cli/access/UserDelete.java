@@ -1,9 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.access;
 
+import static io.varve.proto.v1.SecurityServiceGrpc.getDeleteUserMethod;
+
 import io.varve.cli.ClientCommand;
 import io.varve.cli.Confirmation;
 import io.varve.cli.ExitStatus;
+import io.varve.proto.v1.DeleteUserRequest;
 import java.io.IOException;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -31,7 +34,8 @@ final class UserDelete extends ClientCommand {
         if (!confirmation.given(console(), plan)) {
             return declined();
         }
-        connect().security(admin -> admin.deleteUser(name, keepRules));
+        var request = DeleteUserRequest.newBuilder().setName(name).setKeepRules(keepRules);
+        connect().call(getDeleteUserMethod(), request.build());
         println("deleted " + name);
         return ExitStatus.OK.code();
     }

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.access;
 
+import static io.varve.proto.v1.SecurityServiceGrpc.getListUsersMethod;
+
 import io.varve.cli.ExitStatus;
 import io.varve.cli.ReportCommand;
 import io.varve.cli.Table;
-import io.varve.client.internal.messages.AccessMessages;
 import io.varve.proto.v1.ListUsersResponse;
 import io.varve.proto.v1.UserListing;
 import picocli.CommandLine.Command;
@@ -17,7 +18,7 @@ import picocli.CommandLine.Command;
 final class UserList extends ReportCommand {
     @Override
     protected int run() {
-        ListUsersResponse users = connect().security(AccessMessages::users);
+        ListUsersResponse users = connect().call(getListUsersMethod());
         Table table = new Table("USER", "SUPER", "LOGS IN BY");
         for (UserListing user : users.getUsersList()) {
             table.row(

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.access;
 
+import static io.varve.proto.v1.SecurityServiceGrpc.getSetUserMethod;
+import static io.varve.proto.v1.SecurityServiceGrpc.getWhoAmIMethod;
+
 import io.varve.cli.AdminCalls;
 import io.varve.cli.ClientCommand;
 import io.varve.cli.ExitStatus;
-import io.varve.client.internal.messages.AccessMessages;
 import io.varve.proto.v1.SetUserRequest;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -34,13 +36,13 @@ final class UserPassword extends ClientCommand {
         AdminCalls calls = connect();
         String who = name != null
                 ? name
-                : AclSyntax.who(calls.security(AccessMessages::whoAmI).getPrincipal());
+                : AclSyntax.who(calls.call(getWhoAmIMethod()).getPrincipal());
         SetUserRequest request = SetUserRequest.newBuilder()
                 .setName(who)
                 .setMustExist(true)
                 .addAllVerifiers(password.verifiers(console(), who))
                 .build();
-        calls.security(admin -> admin.setUser(request));
+        calls.call(getSetUserMethod(), request);
         println("changed the password of " + who + "; the old password is no longer valid");
         return ExitStatus.OK.code();
     }

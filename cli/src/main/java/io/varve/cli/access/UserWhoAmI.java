@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.access;
 
+import static io.varve.proto.v1.SecurityServiceGrpc.getWhoAmIMethod;
+
 import io.varve.cli.ClientCommand;
 import io.varve.cli.ExitStatus;
-import io.varve.client.internal.messages.AccessMessages;
 import io.varve.proto.v1.WhoAmIResponse;
 import picocli.CommandLine.Command;
 
@@ -14,7 +15,7 @@ import picocli.CommandLine.Command;
 final class UserWhoAmI extends ClientCommand {
     @Override
     protected int run() {
-        WhoAmIResponse me = connect().security(AccessMessages::whoAmI);
+        WhoAmIResponse me = connect().call(getWhoAmIMethod());
         println(AclSyntax.who(me.getPrincipal()) + (me.getSuperUser() ? ", a super user" : ""));
         return ExitStatus.OK.code();
     }

@@ -1,12 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.cert;
 
+import static io.varve.proto.v1.SecurityServiceGrpc.getDescribeCertificatesMethod;
+import static io.varve.proto.v1.SecurityServiceGrpc.getRevokeCertificateMethod;
+
 import io.varve.cli.AdminCalls;
 import io.varve.cli.ClientCommand;
 import io.varve.cli.CommandFailure;
 import io.varve.cli.Confirmation;
 import io.varve.cli.ExitStatus;
-import io.varve.client.internal.messages.AccessMessages;
+import io.varve.proto.v1.RevokeCertificateRequest;
 import java.io.IOException;
 import java.math.BigInteger;
 import java.util.stream.Collectors;
@@ -36,7 +39,7 @@ final class CertRevoke extends ClientCommand {
         String serial = serial(given);
         AdminCalls calls = connect();
 
-        String whose = calls.security(AccessMessages::certificates).getNodesList().stream()
+        String whose = calls.call(getDescribeCertificatesMethod()).getNodesList().stream()
                 .filter(node -> node.getSerial().equals(serial))
                 .map(node -> " Node " + node.getNodeId()
                         + " uses this certificate, and will be rejected until it has a new one.")
@@ -44,7 +47,8 @@ final class CertRevoke extends ClientCommand {
         if (!confirmation.given(console(), "This permanently revokes the certificate " + serial + "." + whose)) {
             return declined();
         }
-        calls.security(admin -> admin.revoke(serial));
+        var request = RevokeCertificateRequest.newBuilder().setSerial(serial);
+        calls.call(getRevokeCertificateMethod(), request.build());
         println("revoked " + serial);
         return ExitStatus.OK.code();
     }

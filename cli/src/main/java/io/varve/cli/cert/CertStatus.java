@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.cert;
 
+import static io.varve.proto.v1.SecurityServiceGrpc.getDescribeCertificatesMethod;
+
 import io.varve.cli.ExitStatus;
 import io.varve.cli.ProtoJson;
 import io.varve.cli.ReportCommand;
 import io.varve.cli.Table;
-import io.varve.client.internal.messages.AccessMessages;
 import io.varve.proto.v1.DescribeCertificatesResponse;
 import io.varve.proto.v1.NodeCertificate;
 import java.time.Duration;
@@ -30,7 +31,7 @@ final class CertStatus extends ReportCommand {
 
     @Override
     protected int run() {
-        DescribeCertificatesResponse all = connect().security(AccessMessages::certificates);
+        DescribeCertificatesResponse all = connect().call(getDescribeCertificatesMethod());
         if (output.json()) {
             println(ProtoJson.of(all));
             return ExitStatus.OK.code();

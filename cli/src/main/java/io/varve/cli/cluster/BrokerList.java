@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.cluster;
 
+import static io.varve.proto.v1.ClusterServiceGrpc.getListNodesMethod;
+
 import io.varve.cli.ExitStatus;
 import io.varve.cli.ReportCommand;
 import io.varve.cli.StaleMetadataWarning;
 import io.varve.cli.Table;
 import io.varve.cli.Units;
-import io.varve.client.internal.messages.ClusterMessages;
 import io.varve.proto.v1.ListNodesResponse;
 import io.varve.proto.v1.NodeDisk;
 import io.varve.proto.v1.NodeListing;
@@ -25,7 +26,7 @@ import picocli.CommandLine.Command;
 final class BrokerList extends ReportCommand {
     @Override
     protected int run() {
-        ListNodesResponse nodes = connect().cluster(ClusterMessages::listNodes);
+        ListNodesResponse nodes = connect().call(getListNodesMethod());
         print(nodes, () -> render(nodes));
         return StaleMetadataWarning.finish(nodes.getStaleMetadata(), ExitStatus.OK.code(), console());
     }

@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.cluster;
 
+import static io.varve.proto.v1.PlacementServiceGrpc.getPlanReassignmentsMethod;
+import static io.varve.proto.v1.PlacementServiceGrpc.getRemoveNodeMethod;
+import static io.varve.proto.v1.SecurityServiceGrpc.getDescribeCertificatesMethod;
+
 import io.varve.cli.AdminCalls;
 import io.varve.cli.ClientCommand;
 import io.varve.cli.CommandFailure;
@@ -10,13 +14,13 @@ import io.varve.cli.ItemFailures;
 import io.varve.cli.reassign.Moves;
 import io.varve.cli.reassign.ThrottleOption;
 import io.varve.client.VarveException;
-import io.varve.client.internal.messages.AccessMessages;
 import io.varve.proto.v1.NodeDuty;
 import io.varve.proto.v1.NodeListing;
 import io.varve.proto.v1.NodeStatus;
 import io.varve.proto.v1.PartitionReassignment;
 import io.varve.proto.v1.PlanReassignmentsRequest;
 import io.varve.proto.v1.PlanReassignmentsResponse;
+import io.varve.proto.v1.RemoveNodeRequest;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
@@ -86,7 +90,8 @@ final class BrokerRemove extends ClientCommand {
                 node -> node.isEmpty() || node.get().getStatus() == NodeStatus.NODE_STATUS_FENCED,
                 "stop the node, then run the command again: varve broker remove " + id);
         if (nodes.node(id).isPresent()) {
-            calls.placement(admin -> admin.removeNode(id));
+            var request = RemoveNodeRequest.newBuilder().setNodeId(id);
+            calls.call(getRemoveNodeMethod(), request.build());
         }
         println("node " + id + " was removed from the cluster");
         revocation.ifPresent(this::note);
@@ -113,7 +118,7 @@ final class BrokerRemove extends ClientCommand {
     private Optional<String> revocation(AdminCalls calls) {
         try {
             return RemovalAdvice.forCertificate(
-                    id, calls.security(AccessMessages::certificates).getNodesList());
+                    id, calls.call(getDescribeCertificatesMethod()).getNodesList());
         } catch (CompletionException | VarveException e) {
             return Optional.of("with TLS between nodes, " + RemovalAdvice.forUnknownCertificate(id));
         }
@@ -121,10 +126,8 @@ final class BrokerRemove extends ClientCommand {
 
     /** What has to move for the node to hold nothing. Fails if some of it cannot. */
     private PlanReassignmentsResponse plan(AdminCalls calls) {
-        PlanReassignmentsResponse plan = calls.placement(admin -> admin.plan(PlanReassignmentsRequest.newBuilder()
-                .addLeavingNodes(id)
-                .setOnlyLeaving(true)
-                .build()));
+        var request = PlanReassignmentsRequest.newBuilder().addLeavingNodes(id).setOnlyLeaving(true);
+        PlanReassignmentsResponse plan = calls.call(getPlanReassignmentsMethod(), request.build());
         if (plan.getProblemsCount() > 0) {
             throw new CommandFailure(
                     ExitStatus.CONFLICT,

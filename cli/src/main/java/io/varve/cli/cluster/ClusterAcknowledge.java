@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.cluster;
 
+import static io.varve.proto.v1.RecoveryServiceGrpc.getAcknowledgeDataLossMethod;
+import static io.varve.proto.v1.RecoveryServiceGrpc.getListDataLossMethod;
+
 import io.varve.cli.AdminCalls;
 import io.varve.cli.CommandFailure;
 import io.varve.cli.ExitStatus;
@@ -9,7 +12,6 @@ import io.varve.cli.ProtoJson;
 import io.varve.cli.ReportCommand;
 import io.varve.cli.Table;
 import io.varve.cli.Units;
-import io.varve.client.internal.messages.ClusterMessages;
 import io.varve.proto.v1.AcknowledgeDataLossRequest;
 import io.varve.proto.v1.AcknowledgeDataLossResponse;
 import io.varve.proto.v1.DataLossNotice;
@@ -57,7 +59,7 @@ final class ClusterAcknowledge extends ReportCommand {
     }
 
     private String list(AdminCalls calls) {
-        ListDataLossResponse answer = calls.cluster(ClusterMessages::listDataLoss);
+        ListDataLossResponse answer = calls.call(getListDataLossMethod());
         if (output.json()) {
             return ProtoJson.of(answer);
         }
@@ -73,7 +75,7 @@ final class ClusterAcknowledge extends ReportCommand {
             var selector = request.addSelectorsBuilder().setTopic(name.topic());
             name.partition().ifPresent(selector::setPartition);
         }
-        AcknowledgeDataLossResponse answer = calls.cluster(admin -> admin.acknowledgeDataLoss(request.build()));
+        AcknowledgeDataLossResponse answer = calls.call(getAcknowledgeDataLossMethod(), request.build());
         if (output.json()) {
             return ProtoJson.of(answer);
         }

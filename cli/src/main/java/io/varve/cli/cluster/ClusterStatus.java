@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.cluster;
 
+import static io.varve.proto.v1.ClusterServiceGrpc.getDescribeClusterMethod;
+import static io.varve.proto.v1.ClusterServiceGrpc.getListNodesMethod;
+
 import io.varve.cli.AdminCalls;
 import io.varve.cli.ExitStatus;
 import io.varve.cli.ProtoJson;
 import io.varve.cli.ReportCommand;
 import io.varve.cli.WatchOptions;
-import io.varve.client.internal.messages.ClusterMessages;
 import io.varve.proto.v1.DescribeClusterResponse;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -29,12 +31,11 @@ final class ClusterStatus extends ReportCommand {
     }
 
     private int show(AdminCalls calls) {
-        DescribeClusterResponse cluster = calls.cluster(ClusterMessages::describe);
+        DescribeClusterResponse cluster = calls.call(getDescribeClusterMethod());
         if (output.json()) {
             println(ProtoJson.of(cluster));
         } else {
-            console()
-                    .print(HealthReport.render(cluster) + BrokerList.render(calls.cluster(ClusterMessages::listNodes)));
+            console().print(HealthReport.render(cluster) + BrokerList.render(calls.call(getListNodesMethod())));
         }
         return (cluster.getHealthy() ? ExitStatus.OK : ExitStatus.UNHEALTHY).code();
     }

@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.cluster;
 
+import static io.varve.proto.v1.ClusterServiceGrpc.getDescribeClusterMethod;
+import static io.varve.proto.v1.ClusterServiceGrpc.getRaiseFeatureLevelMethod;
+
 import io.varve.cli.AdminCalls;
 import io.varve.cli.ClientCommand;
 import io.varve.cli.Confirmation;
 import io.varve.cli.ExitStatus;
-import io.varve.client.internal.messages.ClusterMessages;
 import io.varve.proto.v1.DescribeClusterResponse;
 import java.io.IOException;
 import picocli.CommandLine.Command;
@@ -26,7 +28,7 @@ final class ClusterUpgrade extends ClientCommand {
     @Override
     protected int run() throws IOException {
         AdminCalls calls = connect();
-        DescribeClusterResponse cluster = calls.cluster(ClusterMessages::describe);
+        DescribeClusterResponse cluster = calls.call(getDescribeClusterMethod());
         int now = cluster.getFeatureLevel();
         int possible = cluster.getCommonFeatureLevel();
         if (possible > 0 && possible <= now) {
@@ -40,7 +42,7 @@ final class ClusterUpgrade extends ClientCommand {
                                 + ": no node can be downgraded to the previous release.")) {
             return declined();
         }
-        int level = calls.cluster(ClusterMessages::raiseFeatureLevel).getLevel();
+        int level = calls.call(getRaiseFeatureLevelMethod()).getLevel();
         println("the cluster uses feature level " + level);
         return ExitStatus.OK.code();
     }

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.cluster;
 
+import static io.varve.proto.v1.ClusterServiceGrpc.getDescribeClusterMethod;
+
 import io.varve.cli.AdminCalls;
 import io.varve.cli.ExitStatus;
 import io.varve.cli.ReportCommand;
 import io.varve.cli.WatchOptions;
-import io.varve.client.internal.messages.ClusterMessages;
 import io.varve.proto.v1.DescribeClusterResponse;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -48,7 +49,7 @@ final class HealthCommand extends ReportCommand {
 
         @Override
         public int show() {
-            DescribeClusterResponse cluster = connectionCheck.addTo(calls.cluster(ClusterMessages::describe));
+            DescribeClusterResponse cluster = connectionCheck.addTo(calls.call(getDescribeClusterMethod()));
             healthy = cluster.getHealthy();
             print(cluster, () -> HealthReport.render(cluster));
             return (healthy ? ExitStatus.OK : ExitStatus.UNHEALTHY).code();

@@ -1,11 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.cluster;
 
+import static io.varve.proto.v1.ClusterServiceGrpc.getDescribeClusterMethod;
+import static io.varve.proto.v1.ClusterServiceGrpc.getListNodesMethod;
+import static io.varve.proto.v1.PlacementServiceGrpc.getSetNodeDutyMethod;
+
 import io.varve.cli.AdminCalls;
 import io.varve.cli.CommandFailure;
 import io.varve.cli.ExitStatus;
 import io.varve.cli.Units;
 import io.varve.cli.WaitIndicator;
+import io.varve.client.internal.messages.Pages;
+import io.varve.client.internal.messages.Requests;
 import io.varve.proto.v1.DescribeClusterResponse;
 import io.varve.proto.v1.ListPartitionsRequest;
 import io.varve.proto.v1.NodeDuty;
@@ -30,11 +36,11 @@ final class NodeWatch {
     }
 
     void setDuty(int id, NodeDuty duty) {
-        calls.placement(admin -> admin.setDuty(id, duty));
+        calls.call(getSetNodeDutyMethod(), Requests.setNodeDuty(id, duty));
     }
 
     List<NodeListing> nodes() {
-        return calls.messages().clusterMessages().listNodes().join().getNodesList();
+        return calls.messages().call(getListNodesMethod()).join().getNodesList();
     }
 
     Optional<NodeListing> node(int id) {
@@ -42,17 +48,12 @@ final class NodeWatch {
     }
 
     List<PartitionListing> partitions() {
-        return calls.messages()
-                .clusterMessages()
-                .listPartitions(ListPartitionsRequest.newBuilder()
-                        .setIncludeInternal(true)
-                        .build())
-                .join()
-                .getPartitionsList();
+        var request = ListPartitionsRequest.newBuilder().setIncludeInternal(true);
+        return Pages.partitions(calls.messages(), request.build()).join().getPartitionsList();
     }
 
     DescribeClusterResponse health() {
-        return calls.messages().clusterMessages().describe().join();
+        return calls.messages().call(getDescribeClusterMethod()).join();
     }
 
     /** Returns how many partitions the node leads when that gets no less any more. */

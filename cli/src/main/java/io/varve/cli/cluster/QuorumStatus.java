@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.cluster;
 
+import static io.varve.proto.v1.ClusterServiceGrpc.getDescribeQuorumMethod;
+
 import io.varve.cli.AdminCalls;
 import io.varve.cli.ExitStatus;
 import io.varve.cli.Failures;
@@ -8,7 +10,6 @@ import io.varve.cli.ReportCommand;
 import io.varve.cli.Table;
 import io.varve.cli.Units;
 import io.varve.cli.WatchOptions;
-import io.varve.client.internal.messages.ClusterMessages;
 import io.varve.proto.v1.DescribeQuorumResponse;
 import io.varve.proto.v1.QuorumMember;
 import io.varve.proto.v1.QuorumRole;
@@ -30,7 +31,7 @@ final class QuorumStatus extends ReportCommand {
     @Override
     protected int run() {
         AdminCalls calls = connect();
-        return watch.run(console(), () -> show(calls.cluster(ClusterMessages::describeQuorum)));
+        return watch.run(console(), () -> show(calls.call(getDescribeQuorumMethod())));
     }
 
     /** What is known is shown in any case; a leader that could not be asked is a failure all the same. */

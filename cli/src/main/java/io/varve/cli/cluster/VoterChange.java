@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.cluster;
 
+import static io.varve.proto.v1.ClusterServiceGrpc.getDescribeQuorumMethod;
+import static io.varve.proto.v1.QuorumServiceGrpc.getChangeVotersMethod;
+
 import io.varve.cli.CommandFailure;
 import io.varve.cli.ConnectionOptions;
 import io.varve.cli.Console;
@@ -12,7 +15,6 @@ import io.varve.cli.WaitIndicator;
 import io.varve.client.VarveClient;
 import io.varve.client.VarveException;
 import io.varve.client.internal.messages.AdminMessages;
-import io.varve.client.internal.messages.ClusterMessages;
 import io.varve.proto.v1.ChangeVotersRequest;
 import io.varve.proto.v1.ChangeVotersResponse;
 import io.varve.proto.v1.DescribeQuorumResponse;
@@ -87,8 +89,8 @@ final class VoterChange {
             ChangeVotersRequest.Builder request,
             WaitIndicator wait) {
         try (VarveClient client = connection.client(console)) {
-            ClusterMessages messages = AdminMessages.of(client).clusterMessages();
-            DescribeQuorumResponse quorum = wait.join(messages.describeQuorum());
+            AdminMessages messages = AdminMessages.of(client);
+            DescribeQuorumResponse quorum = wait.join(messages.call(getDescribeQuorumMethod()));
             if (quorum.getLeader() == 0) { // The change would go from node to node until its timeout.
                 throw noQuorum(quorum);
             }
@@ -98,7 +100,8 @@ final class VoterChange {
                 ChangeVotersRequest question = request.build();
                 request.setAgain(true); // The question may be applied even if its answer is lost.
                 ChangeVotersResponse answer = connection.ask(
-                        console, () -> messages.changeVoters(question).join());
+                        console,
+                        () -> messages.call(getChangeVotersMethod(), question).join());
                 if (answer.getDone()) {
                     console.println(output.json() ? ProtoJson.of(answer) : answer.getMessage());
                     return;

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.cluster;
 
+import static io.varve.proto.v1.ClusterServiceGrpc.getExplainMethod;
+
 import io.varve.cli.AdminCalls;
 import io.varve.cli.CommandFailure;
 import io.varve.cli.ExitStatus;
@@ -180,7 +182,7 @@ public final class WhyCommand extends ReportCommand {
     }
 
     private static ExplainResponse ask(AdminCalls calls, ExplainRequest.Builder request) {
-        return calls.messages().clusterMessages().explain(request.build()).join();
+        return calls.messages().call(getExplainMethod(), request.build()).join();
     }
 
     static String render(ExplainResponse answer) {

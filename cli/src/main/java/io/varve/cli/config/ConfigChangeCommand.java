@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.config;
 
+import static io.varve.proto.v1.ConfigServiceGrpc.getAlterClusterConfigsMethod;
+
 import io.varve.cli.ProtoJson;
 import io.varve.cli.ReportCommand;
 import io.varve.cli.Table;
@@ -46,7 +48,7 @@ abstract class ConfigChangeCommand extends ReportCommand {
                 .addAllUnset(unset)
                 .setValidateOnly(dryRun)
                 .build();
-        AlterClusterConfigsResponse answer = connect().configs(configs -> configs.alterCluster(request));
+        AlterClusterConfigsResponse answer = connect().call(getAlterClusterConfigsMethod(), request);
         if (output.json()) {
             println(ProtoJson.of(answer));
             return 0;

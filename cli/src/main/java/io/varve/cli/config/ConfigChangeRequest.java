@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.config;
 
+import static io.varve.proto.v1.ConfigServiceGrpc.getAlterTopicConfigsMethod;
+
 import io.varve.cli.AdminCalls;
 import io.varve.cli.CommandFailure;
 import io.varve.cli.Console;
@@ -55,7 +57,7 @@ public record ConfigChangeRequest(List<String> topics, Map<String, String> set, 
                         .setTopic(topic)
                         .putAllSet(set)
                         .addAllUnset(unset));
-        AlterTopicConfigsResponse answer = calls.configs(admin -> admin.alterTopics(request.build()));
+        AlterTopicConfigsResponse answer = calls.call(getAlterTopicConfigsMethod(), request.build());
         ItemFailures failures = new ItemFailures();
         Table table = new Table("TOPIC", "CONFIG", "BEFORE", dryRun ? "WOULD BE" : "NOW", "TAKES EFFECT");
         for (TopicConfigResult result : answer.getResultsList()) {

@@ -7,7 +7,7 @@ import io.varve.cli.AdminCalls;
 import io.varve.cli.CommandFailure;
 import io.varve.cli.ReportCommand;
 import io.varve.cli.Table;
-import io.varve.client.internal.messages.ConfigMessages;
+import io.varve.client.internal.messages.AdminMessages;
 import io.varve.proto.v1.ConfigValue;
 import java.util.ArrayList;
 import java.util.List;
@@ -46,7 +46,7 @@ final class ConfigDiff extends ReportCommand {
         kind.check(first);
         kind.check(second);
         AdminCalls calls = connect();
-        ConfigMessages configs = calls.messages().configMessages();
+        AdminMessages configs = calls.messages();
         List<Difference> differences = calls.await(
                 () -> differences(ConfigLookup.of(configs, kind, first), ConfigLookup.of(configs, kind, second)));
         if (output.json()) {

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.config;
 
+import static io.varve.proto.v1.ConfigServiceGrpc.getListConfigKeysMethod;
+
 import io.varve.cli.ProtoJson;
 import io.varve.cli.ReportCommand;
 import io.varve.cli.Table;
-import io.varve.client.internal.messages.ConfigMessages;
 import io.varve.proto.v1.ConfigKey;
 import io.varve.proto.v1.ListConfigKeysResponse;
 import java.util.List;
@@ -29,7 +30,7 @@ final class ConfigExplain extends ReportCommand {
 
     @Override
     protected int run() {
-        ListConfigKeysResponse all = connect().configs(ConfigMessages::keys);
+        ListConfigKeysResponse all = connect().call(getListConfigKeysMethod());
         TreeSet<String> known = new TreeSet<>();
         all.getTopicKeysList().forEach(key -> known.add(key.getName()));
         all.getClusterKeysList().forEach(key -> known.add(key.getName()));

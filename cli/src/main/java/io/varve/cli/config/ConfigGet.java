@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.config;
 
+import static io.varve.proto.v1.ConfigServiceGrpc.getDescribeClusterConfigsMethod;
+
 import io.varve.cli.AdminCalls;
 import io.varve.cli.ProtoJson;
 import io.varve.cli.ReportCommand;
 import io.varve.cli.Table;
-import io.varve.client.internal.messages.ConfigMessages;
 import io.varve.proto.v1.ConfigSource;
 import io.varve.proto.v1.ConfigValue;
 import io.varve.proto.v1.DescribeClusterConfigsResponse;
@@ -53,8 +54,7 @@ final class ConfigGet extends ReportCommand {
             return showCluster(target.rest());
         }
         AdminCalls calls = connect();
-        Map<String, ConfigValue> found =
-                calls.await(() -> ConfigLookup.of(calls.messages().configMessages(), kind, target.name()));
+        Map<String, ConfigValue> found = calls.await(() -> ConfigLookup.of(calls.messages(), kind, target.name()));
         ConfigLookup.requireKnown(target.rest(), found.keySet(), kind == Kind.TOPIC ? "topic config" : "setting");
         List<ConfigValue> shown = chosen(found.values(), target.rest());
         if (output.json()) {
@@ -66,7 +66,7 @@ final class ConfigGet extends ReportCommand {
     }
 
     private int showCluster(List<String> keys) {
-        DescribeClusterConfigsResponse all = connect().configs(ConfigMessages::describeCluster);
+        DescribeClusterConfigsResponse all = connect().call(getDescribeClusterConfigsMethod());
         ConfigLookup.requireKnown(
                 keys, all.getConfigsList().stream().map(ConfigValue::getName).toList(), "cluster config");
         List<ConfigValue> configs = chosen(all.getConfigsList(), keys);

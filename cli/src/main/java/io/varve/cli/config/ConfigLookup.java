@@ -1,10 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.config;
 
+import static io.varve.proto.v1.ConfigServiceGrpc.getDescribeNodeConfigsMethod;
+import static io.varve.proto.v1.ConfigServiceGrpc.getDescribeTopicConfigsMethod;
+
 import io.varve.cli.CommandFailure;
 import io.varve.cli.ExitStatus;
 import io.varve.cli.Failures;
-import io.varve.client.internal.messages.ConfigMessages;
+import io.varve.client.internal.messages.AdminMessages;
+import io.varve.client.internal.messages.Requests;
 import io.varve.proto.NearestName;
 import io.varve.proto.v1.ConfigValue;
 import io.varve.proto.v1.TopicConfigs;
@@ -19,12 +23,17 @@ final class ConfigLookup {
     private ConfigLookup() {}
 
     /** By name, in their order. */
-    static Map<String, ConfigValue> of(ConfigMessages configs, Kind kind, String name) {
+    static Map<String, ConfigValue> of(AdminMessages configs, Kind kind, String name) {
         List<ConfigValue> found;
         if (kind == Kind.BROKER) {
-            found = configs.describeNode(Kind.nodeId(name)).join().getConfigsList();
+            found = configs.call(getDescribeNodeConfigsMethod(), Requests.describeNodeConfigs(Kind.nodeId(name)))
+                    .join()
+                    .getConfigsList();
         } else {
-            TopicConfigs topic = configs.describeTopics(List.of(name)).join().getTopics(0);
+            TopicConfigs topic = configs.call(
+                            getDescribeTopicConfigsMethod(), Requests.describeTopicConfigs(List.of(name)))
+                    .join()
+                    .getTopics(0);
             if (topic.hasError()) {
                 throw Failures.of(topic.getError());
             }

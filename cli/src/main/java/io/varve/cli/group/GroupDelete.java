@@ -1,10 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.group;
 
+import static io.varve.proto.v1.GroupServiceGrpc.getDeleteGroupsMethod;
+
 import io.varve.cli.Confirmation;
 import io.varve.cli.ItemFailures;
 import io.varve.cli.ReportCommand;
 import io.varve.proto.v1.DeleteGroupResult;
+import io.varve.proto.v1.DeleteGroupsRequest;
 import io.varve.proto.v1.DeleteGroupsResponse;
 import java.io.IOException;
 import java.util.List;
@@ -34,7 +37,8 @@ final class GroupDelete extends ReportCommand {
         if (!confirmation.given(console(), plan)) {
             return declined();
         }
-        DeleteGroupsResponse answer = connect().groups(admin -> admin.delete(names));
+        var request = DeleteGroupsRequest.newBuilder().addAllGroups(names);
+        DeleteGroupsResponse answer = connect().call(getDeleteGroupsMethod(), request.build());
         ItemFailures failures = new ItemFailures();
         StringBuilder text = new StringBuilder();
         for (DeleteGroupResult result : answer.getResultsList()) {

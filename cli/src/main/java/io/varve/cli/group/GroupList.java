@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.group;
 
+import static io.varve.proto.v1.GroupServiceGrpc.getListGroupsMethod;
+
 import io.varve.cli.ItemFailures;
 import io.varve.cli.ReportCommand;
 import io.varve.cli.Table;
@@ -50,7 +52,7 @@ final class GroupList extends ReportCommand {
         ListGroupsRequest request = ListGroupsRequest.newBuilder()
                 .addAllStates(states.stream().map(State::wire).toList())
                 .build();
-        ListGroupsResponse answer = connect().groups(admin -> admin.list(request));
+        ListGroupsResponse answer = connect().call(getListGroupsMethod(), request);
         Table table = new Table("GROUP", "STATE", "TYPE", ">COORDINATOR");
         for (GroupListing group : answer.getGroupsList()) {
             table.row(group.getGroup(), GroupReport.word(group.getState()), group.getType(), group.getCoordinator());

@@ -1,9 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.group;
 
+import static io.varve.proto.v1.GroupServiceGrpc.getRemoveMembersMethod;
+
 import io.varve.cli.Confirmation;
 import io.varve.cli.ItemFailures;
 import io.varve.cli.ReportCommand;
+import io.varve.client.internal.messages.Requests;
 import io.varve.proto.v1.RemoveMemberResult;
 import io.varve.proto.v1.RemoveMembersResponse;
 import java.io.IOException;
@@ -45,7 +48,7 @@ final class GroupRemoveMember extends ReportCommand {
         if (!confirmation.given(console(), plan)) {
             return declined();
         }
-        RemoveMembersResponse answer = connect().groups(admin -> admin.removeMembers(group, members));
+        RemoveMembersResponse answer = connect().call(getRemoveMembersMethod(), Requests.removeMembers(group, members));
         ItemFailures failures = new ItemFailures();
         StringBuilder text = new StringBuilder();
         for (RemoveMemberResult result : answer.getResultsList()) {

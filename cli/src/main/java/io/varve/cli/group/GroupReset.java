@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.group;
 
+import static io.varve.proto.v1.GroupServiceGrpc.getResetOffsetsMethod;
+
 import io.varve.cli.AdminCalls;
 import io.varve.cli.CommandFailure;
 import io.varve.cli.ItemFailures;
@@ -89,7 +91,7 @@ final class GroupReset extends ReportCommand {
                     request.addResets(one);
                 });
             }
-            ResetOffsetsResponse answer = calls.groups(admin -> admin.resetOffsets(request.build()));
+            ResetOffsetsResponse answer = calls.call(getResetOffsetsMethod(), request.build());
             noteAdjusted(request.getResetsList(), answer);
             return show(answer);
         } catch (IllegalArgumentException e) {

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.group;
 
+import static io.varve.proto.v1.GroupServiceGrpc.getDescribeGroupsMethod;
+
 import io.varve.cli.AdminCalls;
 import io.varve.cli.ItemFailures;
 import io.varve.cli.ReportCommand;
@@ -19,7 +21,7 @@ abstract class GroupView extends ReportCommand {
 
     int show(AdminCalls calls, Function<GroupDescription, String> report) {
         var request = DescribeGroupsRequest.newBuilder().addAllGroups(names).setIncludeLag(true);
-        DescribeGroupsResponse answer = calls.groups(admin -> admin.describe(request.build()));
+        DescribeGroupsResponse answer = calls.call(getDescribeGroupsMethod(), request.build());
         ItemFailures failures = new ItemFailures();
         List<String> reports = new ArrayList<>();
         for (GroupDescription group : answer.getGroupsList()) {

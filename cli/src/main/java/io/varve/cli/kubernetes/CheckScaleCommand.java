@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.kubernetes;
 
+import static io.varve.proto.v1.ClusterServiceGrpc.getListNodesMethod;
+
 import io.varve.cli.CommandFailure;
 import io.varve.cli.ExitStatus;
 import io.varve.cli.Subcommand;
@@ -40,8 +42,7 @@ final class CheckScaleCommand extends Subcommand {
             try (VarveClient client = connection.client(console())) {
                 requireUnused(
                         AdminMessages.of(client)
-                                .clusterMessages()
-                                .listNodes()
+                                .call(getListNodesMethod())
                                 .join()
                                 .getNodesList(),
                         replicas,

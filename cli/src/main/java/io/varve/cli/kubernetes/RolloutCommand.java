@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.kubernetes;
 
+import static io.varve.proto.v1.ClusterServiceGrpc.getDescribeClusterMethod;
+import static io.varve.proto.v1.ClusterServiceGrpc.getDescribeQuorumMethod;
+import static io.varve.proto.v1.PlacementServiceGrpc.getSetNodeDutyMethod;
+
 import io.varve.cli.CommandFailure;
 import io.varve.cli.ExitStatus;
 import io.varve.cli.Failures;
@@ -9,7 +13,8 @@ import io.varve.cli.cluster.RestartHealth;
 import io.varve.client.VarveClient;
 import io.varve.client.VarveException;
 import io.varve.client.internal.messages.AdminMessages;
-import io.varve.client.internal.messages.ClusterMessages;
+import io.varve.client.internal.messages.Pages;
+import io.varve.client.internal.messages.Requests;
 import io.varve.proto.v1.DescribeClusterResponse;
 import io.varve.proto.v1.ListPartitionsRequest;
 import io.varve.proto.v1.NodeDuty;
@@ -102,8 +107,9 @@ final class RolloutCommand extends Subcommand {
         } else if (step instanceof RolloutPlan.Drain drain) {
             try (VarveClient client = connection.client(console())) {
                 AdminMessages.of(client)
-                        .placementMessages()
-                        .setDuty(drain.pod().nodeId(), NodeDuty.NODE_DUTY_FOLLOW)
+                        .call(
+                                getSetNodeDutyMethod(),
+                                Requests.setNodeDuty(drain.pod().nodeId(), NodeDuty.NODE_DUTY_FOLLOW))
                         .join();
             }
             log("draining " + drain.pod().name() + ", so that slow nodes rejoin the ISRs that need them");
@@ -119,14 +125,13 @@ final class RolloutCommand extends Subcommand {
     /** Each call has a new client, because the addresses of pods change during a rollout. */
     private ClusterState clusterState() {
         try (VarveClient client = connection.client(console())) {
-            ClusterMessages cluster = AdminMessages.of(client).clusterMessages();
-            DescribeClusterResponse health = cluster.describe().join();
+            AdminMessages cluster = AdminMessages.of(client);
+            DescribeClusterResponse health =
+                    cluster.call(getDescribeClusterMethod()).join();
             int total = health.getPartitions().getTotal();
-            List<PartitionListing> partitions = cluster.listPartitions(ListPartitionsRequest.newBuilder()
-                            .setIncludeInternal(true)
-                            .build())
-                    .join()
-                    .getPartitionsList();
+            var request = ListPartitionsRequest.newBuilder().setIncludeInternal(true);
+            List<PartitionListing> partitions =
+                    Pages.partitions(cluster, request.build()).join().getPartitionsList();
             if (partitions.size() < total) {
                 throw new CommandFailure(
                         ExitStatus.UNAVAILABLE,
@@ -135,7 +140,8 @@ final class RolloutCommand extends Subcommand {
                                 .formatted(partitions.size(), total),
                         "");
             }
-            return new ClusterState(cluster.describeQuorum().join(), partitions, new RestartHealth(health));
+            return new ClusterState(
+                    cluster.call(getDescribeQuorumMethod()).join(), partitions, new RestartHealth(health));
         }
     }
 

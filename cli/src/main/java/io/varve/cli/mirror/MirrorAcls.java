@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.mirror;
 
+import static io.varve.proto.v1.MirrorServiceGrpc.getCopyMirrorAclsMethod;
+
 import io.varve.cli.Units;
 import io.varve.cli.access.AclSyntax;
 import io.varve.proto.ShellWord;
@@ -24,7 +26,7 @@ final class MirrorAcls extends LinkCommand {
     @Override
     protected int run() {
         var request = CopyMirrorAclsRequest.newBuilder().setName(link).setApply(apply);
-        CopyMirrorAclsResponse response = connect().mirrors(mirrors -> mirrors.copyAcls(request.build()));
+        CopyMirrorAclsResponse response = connect().call(getCopyMirrorAclsMethod(), request.build());
         print(response, () -> render(response));
         return exitCode(response.getProblemsCount() == 0);
     }

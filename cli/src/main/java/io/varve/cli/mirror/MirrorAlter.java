@@ -1,8 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.mirror;
 
+import static io.varve.proto.v1.MirrorServiceGrpc.getAlterMirrorMethod;
+import static io.varve.proto.v1.MirrorServiceGrpc.getDescribeMirrorsMethod;
+
 import io.varve.cli.AdminCalls;
 import io.varve.cli.ExitStatus;
+import io.varve.client.internal.messages.Requests;
 import io.varve.proto.v1.AlterMirrorRequest;
 import io.varve.proto.v1.AlterMirrorResponse;
 import io.varve.proto.v1.MirrorSettings;
@@ -50,14 +54,14 @@ final class MirrorAlter extends LinkCommand {
     @Override
     protected int run() {
         AdminCalls calls = connect();
-        MirrorSettings before = calls.mirrors(mirrors -> mirrors.describe(link, false))
+        MirrorSettings before = calls.call(getDescribeMirrorsMethod(), Requests.describeMirrors(link, false))
                 .getLinks(0)
                 .getSettings();
         var request = AlterMirrorRequest.newBuilder()
                 .setName(link)
                 .setBase(before)
                 .setSettings(settings.applyTo(withoutRemoved(before), topics));
-        AlterMirrorResponse response = calls.mirrors(mirrors -> mirrors.alter(request.build()));
+        AlterMirrorResponse response = calls.call(getAlterMirrorMethod(), request.build());
         MirrorSettings after = response.getSettings();
         print(
                 response,

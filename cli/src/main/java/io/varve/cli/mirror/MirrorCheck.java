@@ -1,8 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.mirror;
 
+import static io.varve.proto.v1.MirrorServiceGrpc.getCheckMirrorMethod;
+import static io.varve.proto.v1.MirrorServiceGrpc.getDescribeMirrorsMethod;
+
 import io.varve.cli.AdminCalls;
 import io.varve.cli.Table;
+import io.varve.client.internal.messages.Requests;
 import io.varve.proto.v1.CheckMirrorRequest;
 import io.varve.proto.v1.CheckMirrorResponse;
 import io.varve.proto.v1.MirrorDescription;
@@ -36,13 +40,14 @@ final class MirrorCheck extends LinkCommand {
     @Override
     protected int run() {
         AdminCalls calls = connect();
-        MirrorSettings base = calls.mirrors(mirrors -> mirrors.describe("", false)).getLinksList().stream()
-                .filter(existing -> existing.getName().equals(link))
-                .map(MirrorDescription::getSettings)
-                .findFirst()
-                .orElse(SettingsOptions.EVERYTHING);
+        MirrorSettings base =
+                calls.call(getDescribeMirrorsMethod(), Requests.describeMirrors("", false)).getLinksList().stream()
+                        .filter(existing -> existing.getName().equals(link))
+                        .map(MirrorDescription::getSettings)
+                        .findFirst()
+                        .orElse(SettingsOptions.EVERYTHING);
         var request = CheckMirrorRequest.newBuilder().setName(link).setSettings(settings.applyTo(base, topics));
-        CheckMirrorResponse check = calls.mirrors(mirrors -> mirrors.check(request.build()));
+        CheckMirrorResponse check = calls.call(getCheckMirrorMethod(), request.build());
         boolean passed = check.getProblemsCount() == 0;
         String fence = !passed || check.getFenceCommand().isEmpty()
                 ? ""

@@ -1,11 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.mirror;
 
+import static io.varve.proto.v1.MirrorServiceGrpc.getCreateMirrorMethod;
+import static io.varve.proto.v1.MirrorServiceGrpc.getDescribeMirrorsMethod;
+
 import io.varve.cli.AdminCalls;
 import io.varve.cli.CommandFailure;
 import io.varve.cli.ExitStatus;
 import io.varve.cli.Failures;
 import io.varve.cli.ProgressLine;
+import io.varve.client.internal.messages.Requests;
 import io.varve.proto.v1.CreateMirrorRequest;
 import io.varve.proto.v1.CreateMirrorResponse;
 import io.varve.proto.v1.MirrorDescription;
@@ -55,7 +59,7 @@ final class MirrorCreate extends LinkCommand {
                 SettingsOptions.EVERYTHING.toBuilder().clearTopics().build(), topics);
         var request = CreateMirrorRequest.newBuilder().setName(link).setSettings(wanted);
         AdminCalls calls = connect();
-        CreateMirrorResponse response = calls.mirrors(mirrors -> mirrors.create(request.build()));
+        CreateMirrorResponse response = calls.call(getCreateMirrorMethod(), request.build());
         String check = response.hasCheck() ? MirrorReport.check(response.getCheck()) : "";
         if (response.getCheck().getProblemsCount() > 0) {
             print(response, () -> check + "link " + link + " was not created\n");
@@ -82,8 +86,7 @@ final class MirrorCreate extends LinkCommand {
             while (true) {
                 try {
                     MirrorDescription now = calls.messages()
-                            .mirrorMessages()
-                            .describe(link, false)
+                            .call(getDescribeMirrorsMethod(), Requests.describeMirrors(link, false))
                             .join()
                             .getLinks(0);
                     if (FirstCopy.isOver(now)) {

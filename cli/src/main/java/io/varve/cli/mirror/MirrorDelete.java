@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.mirror;
 
+import static io.varve.proto.v1.MirrorServiceGrpc.getDeleteMirrorMethod;
+
 import io.varve.cli.Confirmation;
 import io.varve.cli.ExitStatus;
 import io.varve.proto.v1.DeleteMirrorRequest;
@@ -28,7 +30,7 @@ final class MirrorDelete extends LinkCommand {
             return declined();
         }
         var request = DeleteMirrorRequest.newBuilder().setName(link);
-        DeleteMirrorResponse response = connect().mirrors(mirrors -> mirrors.delete(request.build()));
+        DeleteMirrorResponse response = connect().call(getDeleteMirrorMethod(), request.build());
         print(response, () -> (response.getDeleted() ? "deleted link " : "there is no link ") + link + "\n");
         return ExitStatus.OK.code();
     }

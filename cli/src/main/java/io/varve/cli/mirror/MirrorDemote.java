@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.mirror;
 
+import static io.varve.proto.v1.MirrorServiceGrpc.getDemoteTopicsMethod;
+
 import io.varve.cli.AdminCalls;
 import io.varve.cli.Confirmation;
 import io.varve.cli.ExitStatus;
@@ -46,7 +48,7 @@ final class MirrorDemote extends ReportCommand {
                 .setPreview(true);
         AdminCalls calls = connect();
         String selected = MirrorReport.named(
-                calls.mirrors(mirrors -> mirrors.demote(request.build())).getTopicsList(), "topic");
+                calls.call(getDemoteTopicsMethod(), request.build()).getTopicsList(), "topic");
         String plan = undo
                 ? "This makes " + selected
                         + " writable. If another cluster has promoted its mirrors, the two copies will diverge."
@@ -57,8 +59,7 @@ final class MirrorDemote extends ReportCommand {
         DemoteTopicsResponse response;
         try (WaitIndicator wait = calls.waitFor(undo ? "the response" : "open transactions to end")) {
             response = wait.join(calls.messages()
-                    .mirrorMessages()
-                    .demote(request.setPreview(false).build()));
+                    .call(getDemoteTopicsMethod(), request.setPreview(false).build()));
         }
         print(
                 response,

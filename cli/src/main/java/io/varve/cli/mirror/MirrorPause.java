@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.mirror;
 
+import static io.varve.proto.v1.MirrorServiceGrpc.getPauseMirrorMethod;
+
 import io.varve.cli.ExitStatus;
 import io.varve.proto.v1.PauseMirrorRequest;
 import io.varve.proto.v1.PauseMirrorResponse;
@@ -21,7 +23,7 @@ final class MirrorPause extends LinkCommand {
     @Override
     protected int run() {
         var request = PauseMirrorRequest.newBuilder().setName(link).addAllTopics(topics.patterns());
-        PauseMirrorResponse response = connect().mirrors(mirrors -> mirrors.pause(request.build()));
+        PauseMirrorResponse response = connect().call(getPauseMirrorMethod(), request.build());
         String paused =
                 topics.patterns().isEmpty() ? "link " + link : MirrorReport.named(response.getTopicsList(), "topic");
         print(response, () -> "paused " + paused + "\n");

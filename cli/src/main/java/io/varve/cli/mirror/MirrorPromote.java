@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.mirror;
 
+import static io.varve.proto.v1.MirrorServiceGrpc.getPromoteMirrorMethod;
+
 import io.varve.cli.AdminCalls;
 import io.varve.cli.CommandFailure;
 import io.varve.cli.Confirmation;
@@ -85,8 +87,9 @@ final class MirrorPromote extends LinkCommand {
         AdminCalls calls = connect();
         Set<MirrorFinding> shown = new HashSet<>();
         if (force) {
-            PromoteMirrorResponse preview = calls.mirrors(mirrors ->
-                    mirrors.promote(request.toBuilder().setPreview(true).build()));
+            PromoteMirrorResponse preview = calls.call(
+                    getPromoteMirrorMethod(),
+                    request.toBuilder().setPreview(true).build());
             if (dryRun || !output.json()) {
                 print(preview, () -> MirrorReport.preview(preview));
             } else if (console().canAsk()) {
@@ -106,7 +109,7 @@ final class MirrorPromote extends LinkCommand {
         }
         PromoteMirrorResponse promoted;
         try (WaitIndicator wait = calls.waitFor(force ? "the promotion" : "the last records and committed offsets")) {
-            promoted = wait.join(calls.messages().mirrorMessages().promote(request));
+            promoted = wait.join(calls.messages().call(getPromoteMirrorMethod(), request));
         }
         print(promoted, () -> render(promoted, shown));
         if (group.isEmpty()) {

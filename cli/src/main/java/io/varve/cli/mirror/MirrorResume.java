@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.mirror;
 
+import static io.varve.proto.v1.MirrorServiceGrpc.getResumeMirrorMethod;
+
 import io.varve.cli.Confirmation;
 import io.varve.cli.ExitStatus;
 import io.varve.proto.v1.ResumeMirrorRequest;
@@ -37,7 +39,7 @@ final class MirrorResume extends LinkCommand {
         if (acceptLoss && !confirmation.given(console(), plan)) {
             return declined();
         }
-        ResumeMirrorResponse response = connect().mirrors(mirrors -> mirrors.resume(request.build()));
+        ResumeMirrorResponse response = connect().call(getResumeMirrorMethod(), request.build());
         String resumed = MirrorReport.named(response.getTopicsList(), "paused topic");
         print(
                 response,

@@ -1,9 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.mirror;
 
+import static io.varve.proto.v1.MirrorServiceGrpc.getDescribeMirrorsMethod;
+
 import io.varve.cli.AdminCalls;
 import io.varve.cli.ReportCommand;
 import io.varve.cli.WatchOptions;
+import io.varve.client.internal.messages.Requests;
 import io.varve.proto.v1.DescribeMirrorsResponse;
 import io.varve.proto.v1.MirrorDescription;
 import java.util.List;
@@ -41,7 +44,8 @@ final class MirrorStatus extends ReportCommand {
     protected int run() {
         AdminCalls calls = connect();
         return watch.run(console(), () -> {
-            DescribeMirrorsResponse response = calls.mirrors(mirrors -> mirrors.describe(link, partitions));
+            DescribeMirrorsResponse response =
+                    calls.call(getDescribeMirrorsMethod(), Requests.describeMirrors(link, partitions));
             List<MirrorDescription> links = response.getLinksList();
             print(
                     response,

@@ -3,7 +3,8 @@ package io.varve.cli.mirror;
 
 import io.varve.cli.ProgressLine;
 import io.varve.cli.Units;
-import io.varve.client.internal.messages.MirrorMessages;
+import io.varve.client.internal.messages.AdminMessages;
+import io.varve.client.internal.messages.MirrorVerification;
 import io.varve.proto.v1.VerifyMirrorRequest;
 import io.varve.proto.v1.VerifyMirrorResponse;
 import picocli.CommandLine.Command;
@@ -33,10 +34,11 @@ final class MirrorVerify extends LinkCommand {
                 .setName(link)
                 .addAllTopics(topics.patterns())
                 .setFull(full);
-        MirrorMessages mirrors = connect().messages().mirrorMessages();
+        AdminMessages mirrors = connect().messages();
         VerifyMirrorResponse total;
         try (ProgressLine line = new ProgressLine(console(), output.json())) {
-            total = mirrors.verify(request.build(), soFar -> show(line, soFar)).join();
+            total = MirrorVerification.run(mirrors, request.build(), soFar -> show(line, soFar))
+                    .join();
         }
         int differences = total.getDifferencesCount();
         print(

@@ -1,11 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.mqtt;
 
+import static io.varve.proto.v1.MqttServiceGrpc.getDeleteMqttRetainedMethod;
+
 import io.varve.cli.AdminCalls;
 import io.varve.cli.CommandFailure;
 import io.varve.cli.Confirmation;
 import io.varve.cli.ExitStatus;
 import io.varve.cli.Failures;
+import io.varve.client.internal.messages.Pages;
 import io.varve.proto.MqttFilters;
 import io.varve.proto.v1.DeleteMqttRetainedRequest;
 import io.varve.proto.v1.DeleteMqttRetainedResponse;
@@ -52,7 +55,7 @@ final class RetainedDelete extends MqttSubcommand {
         }
         List<MqttDeletion> results = deleteAll(names, part -> {
             var request = DeleteMqttRetainedRequest.newBuilder().addAllTopics(part);
-            return calls.mqtt(mqtt -> mqtt.deleteRetained(request.build())).getResultsList();
+            return calls.call(getDeleteMqttRetainedMethod(), request.build()).getResultsList();
         });
         return finishDeletions(DeleteMqttRetainedResponse.newBuilder().addAllResults(results), results);
     }
@@ -62,7 +65,7 @@ final class RetainedDelete extends MqttSubcommand {
         if (!MqttFilters.hasWildcard(filter)) {
             return Stream.of(filter);
         }
-        ListMqttRetainedResponse found = calls.mqtt(mqtt -> mqtt.listRetained(filter, Integer.MAX_VALUE));
+        ListMqttRetainedResponse found = calls.fetch(admin -> Pages.mqttRetained(admin, filter, Integer.MAX_VALUE));
         if (found.getErrorsCount() > 0) {
             throw Failures.of(found.getErrors(0));
         }

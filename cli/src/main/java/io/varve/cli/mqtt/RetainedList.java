@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.mqtt;
 
+import io.varve.client.internal.messages.Pages;
 import io.varve.proto.v1.ListMqttRetainedResponse;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -24,7 +25,7 @@ final class RetainedList extends MqttSubcommand {
     @Override
     protected int run() {
         int most = limit.value();
-        ListMqttRetainedResponse answer = connect().mqtt(mqtt -> mqtt.listRetained(filter, most));
+        ListMqttRetainedResponse answer = connect().fetch(admin -> Pages.mqttRetained(admin, filter, most));
         print(answer, () -> MqttReport.retained(answer.getMessagesList(), System.currentTimeMillis()));
         return finishList(!answer.getNextPageToken().isEmpty(), answer.getErrorsList());
     }

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.mqtt;
 
+import static io.varve.proto.v1.MqttServiceGrpc.getAddMqttRouteMethod;
+
 import io.varve.cli.CommandFailure;
 import io.varve.cli.ExitStatus;
 import io.varve.client.MqttRoute;
@@ -79,7 +81,7 @@ final class RouteAdd extends MqttSubcommand {
                 .setDirection(MqttDirection.valueOf("MQTT_DIRECTION_" + direction))
                 .setPublisherOrder(order == Order.PUBLISHER)
                 .setForce(force);
-        AddMqttRouteResponse answer = connect().mqtt(mqtt -> mqtt.addRoute(request.build()));
+        AddMqttRouteResponse answer = connect().call(getAddMqttRouteMethod(), request.build());
         if (request.getPublisherOrder() && !answer.getRoute().getPublisherOrder()) {
             throw CommandFailure.usage(
                     "the node runs an older release, and has added the route without --order",

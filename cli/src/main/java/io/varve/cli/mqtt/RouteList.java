@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.mqtt;
 
+import static io.varve.proto.v1.MqttServiceGrpc.getListMqttRoutesMethod;
+
 import io.varve.cli.ExitStatus;
-import io.varve.proto.v1.ListMqttRoutesRequest;
 import io.varve.proto.v1.ListMqttRoutesResponse;
 import picocli.CommandLine.Command;
 
@@ -17,8 +18,7 @@ import picocli.CommandLine.Command;
 final class RouteList extends MqttSubcommand {
     @Override
     protected int run() {
-        ListMqttRoutesResponse answer =
-                connect().mqtt(mqtt -> mqtt.listRoutes(ListMqttRoutesRequest.getDefaultInstance()));
+        ListMqttRoutesResponse answer = connect().call(getListMqttRoutesMethod());
         print(answer, () -> MqttReport.routes(answer.getRoutesList()));
         return ExitStatus.OK.code();
     }

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.mqtt;
 
+import static io.varve.proto.v1.MqttServiceGrpc.getRemoveMqttRouteMethod;
+
 import io.varve.cli.Confirmation;
 import io.varve.cli.ExitStatus;
 import io.varve.proto.v1.RemoveMqttRouteRequest;
@@ -32,7 +34,7 @@ final class RouteRemove extends MqttSubcommand {
             return declined();
         }
         var request = RemoveMqttRouteRequest.newBuilder().setFilter(filter);
-        print(connect().mqtt(mqtt -> mqtt.removeRoute(request.build())), () -> "removed " + route + "\n");
+        print(connect().call(getRemoveMqttRouteMethod(), request.build()), () -> "removed " + route + "\n");
         return ExitStatus.OK.code();
     }
 }

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.mqtt;
 
+import static io.varve.proto.v1.MqttServiceGrpc.getDeleteMqttSessionsMethod;
+
 import io.varve.cli.AdminCalls;
 import io.varve.cli.Confirmation;
 import io.varve.proto.v1.DeleteMqttSessionsRequest;
@@ -39,7 +41,7 @@ final class SessionDelete extends MqttSubcommand {
         AdminCalls calls = connect();
         List<MqttDeletion> results = deleteAll(names, part -> {
             var request = DeleteMqttSessionsRequest.newBuilder().addAllClientIds(part);
-            return calls.mqtt(mqtt -> mqtt.deleteSessions(request.build())).getResultsList();
+            return calls.call(getDeleteMqttSessionsMethod(), request.build()).getResultsList();
         });
         return finishDeletions(DeleteMqttSessionsResponse.newBuilder().addAllResults(results), results);
     }

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.mqtt;
 
+import static io.varve.proto.v1.MqttServiceGrpc.getDescribeMqttSessionMethod;
+
 import io.varve.cli.AdminCalls;
 import io.varve.cli.ExitStatus;
 import io.varve.cli.WatchOptions;
@@ -35,7 +37,7 @@ final class SessionDescribe extends MqttSubcommand {
         var request = DescribeMqttSessionRequest.newBuilder().setClientId(clientId);
         AdminCalls calls = connect();
         return watch.run(console(), () -> {
-            DescribeMqttSessionResponse answer = calls.mqtt(mqtt -> mqtt.describeSession(request.build()));
+            DescribeMqttSessionResponse answer = calls.call(getDescribeMqttSessionMethod(), request.build());
             print(answer, () -> MqttReport.session(answer, System.currentTimeMillis()));
             return ExitStatus.OK.code();
         });

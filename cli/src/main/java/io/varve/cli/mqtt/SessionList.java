@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.mqtt;
 
+import io.varve.client.internal.messages.Pages;
 import io.varve.proto.v1.ListMqttSessionsResponse;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -32,7 +33,7 @@ final class SessionList extends MqttSubcommand {
     @Override
     protected int run() {
         int most = limit.value();
-        ListMqttSessionsResponse answer = connect().mqtt(mqtt -> mqtt.listSessions(prefix, most));
+        ListMqttSessionsResponse answer = connect().fetch(admin -> Pages.mqttSessions(admin, prefix, most));
         print(answer, () -> MqttReport.sessions(answer.getSessionsList(), System.currentTimeMillis()));
         return finishList(!answer.getNextPageToken().isEmpty(), answer.getErrorsList());
     }

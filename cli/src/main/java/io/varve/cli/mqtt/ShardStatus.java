@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.mqtt;
 
+import static io.varve.proto.v1.MqttServiceGrpc.getDescribeMqttShardsMethod;
+
 import io.varve.cli.AdminCalls;
 import io.varve.cli.WatchOptions;
-import io.varve.proto.v1.DescribeMqttShardsRequest;
 import io.varve.proto.v1.DescribeMqttShardsResponse;
 import io.varve.proto.v1.MqttShardDescription;
 import picocli.CommandLine.Command;
@@ -24,9 +25,7 @@ final class ShardStatus extends MqttSubcommand {
     @Override
     protected int run() {
         AdminCalls calls = connect();
-        return watch.run(
-                console(),
-                () -> show(calls.mqtt(mqtt -> mqtt.describeShards(DescribeMqttShardsRequest.getDefaultInstance()))));
+        return watch.run(console(), () -> show(calls.call(getDescribeMqttShardsMethod())));
     }
 
     private int show(DescribeMqttShardsResponse answer) {

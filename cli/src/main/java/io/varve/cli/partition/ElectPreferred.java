@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.partition;
 
+import static io.varve.proto.v1.ClusterServiceGrpc.getElectLeadersMethod;
+
 import io.varve.cli.CommandFailure;
 import io.varve.cli.PartitionName;
 import io.varve.cli.ReportCommand;
@@ -46,7 +48,7 @@ final class ElectPreferred extends ReportCommand {
             request.addPartitions(
                     PartitionElection.newBuilder().setTopic(partition.topic()).setPartition(partition.partition()));
         }
-        ElectLeadersResponse answer = connect().cluster(admin -> admin.electLeaders(request.build()));
+        ElectLeadersResponse answer = connect().call(getElectLeadersMethod(), request.build());
         if (answer.getResultsCount() == 0 && !output.json()) {
             println("every partition has its preferred leader, unless that replica is out of sync");
         }

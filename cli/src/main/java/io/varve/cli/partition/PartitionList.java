@@ -7,6 +7,7 @@ import io.varve.cli.ProtoJson;
 import io.varve.cli.ReportCommand;
 import io.varve.cli.StaleMetadataWarning;
 import io.varve.cli.Table;
+import io.varve.client.internal.messages.Pages;
 import io.varve.proto.v1.Error;
 import io.varve.proto.v1.ListPartitionsRequest;
 import io.varve.proto.v1.ListPartitionsResponse;
@@ -71,7 +72,7 @@ final class PartitionList extends ReportCommand {
 
     @Override
     protected int run() {
-        ListPartitionsResponse answer = connect().cluster(admin -> admin.listPartitions(request()));
+        ListPartitionsResponse answer = connect().fetch(admin -> Pages.partitions(admin, request()));
         ItemFailures failures = new ItemFailures();
         for (Error error : answer.getErrorsList()) {
             failures.note(true, error);

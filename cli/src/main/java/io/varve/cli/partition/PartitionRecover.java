@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.partition;
 
+import static io.varve.proto.v1.RecoveryServiceGrpc.getPlanRecoveryMethod;
+import static io.varve.proto.v1.RecoveryServiceGrpc.getRecoverPartitionsMethod;
+
 import io.varve.cli.AdminCalls;
 import io.varve.cli.CommandFailure;
 import io.varve.cli.Confirmation;
@@ -11,13 +14,15 @@ import io.varve.cli.PartitionName;
 import io.varve.cli.ProtoJson;
 import io.varve.cli.ReportCommand;
 import io.varve.client.TopicPartition;
-import io.varve.client.internal.messages.ClusterMessages;
+import io.varve.client.internal.messages.Pages;
+import io.varve.client.internal.messages.Requests;
 import io.varve.proto.v1.ErrorReason;
 import io.varve.proto.v1.ListPartitionsRequest;
 import io.varve.proto.v1.ListPartitionsResponse;
 import io.varve.proto.v1.PartitionFilter;
 import io.varve.proto.v1.PartitionRecovery;
 import io.varve.proto.v1.PlanRecoveryResponse;
+import io.varve.proto.v1.RecoverPartitionsRequest;
 import io.varve.proto.v1.RecoverPartitionsResponse;
 import io.varve.proto.v1.RecoveryPlan;
 import io.varve.proto.v1.RecoveryReplica;
@@ -25,8 +30,7 @@ import io.varve.proto.v1.RecoveryResult;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
-import java.util.function.BiFunction;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -106,9 +110,9 @@ final class PartitionRecover extends ReportCommand {
 
     private List<RecoveryPlan> plans(AdminCalls calls) {
         List<RecoveryPlan> plans = inBatches(
-                calls,
                 partitions(calls),
-                (cluster, batch) -> cluster.planRecovery(batch).thenApply(PlanRecoveryResponse::getPlansList));
+                batch -> calls.call(getPlanRecoveryMethod(), Requests.planRecovery(batch))
+                        .getPlansList());
         if (isSingle() && plans.get(0).hasError()) {
             throw Failures.of(plans.get(0).getError());
         }
@@ -125,7 +129,7 @@ final class PartitionRecover extends ReportCommand {
                 .addFilters(PartitionFilter.PARTITION_FILTER_OFFLINE)
                 .setIncludeInternal(true)
                 .build();
-        ListPartitionsResponse offline = calls.cluster(admin -> admin.listPartitions(request));
+        ListPartitionsResponse offline = calls.fetch(admin -> Pages.partitions(admin, request));
         if (offline.hasStaleMetadata()) { // It may show leaders that are down, and no election is possible anyway.
             var stale = offline.getStaleMetadata();
             throw new CommandFailure(
@@ -170,10 +174,13 @@ final class PartitionRecover extends ReportCommand {
             return ExitStatus.OK.code();
         }
         List<RecoveryResult> results = inBatches(
-                calls,
                 plans.stream().map(this::request).toList(),
-                (cluster, batch) ->
-                        cluster.recoverPartitions(batch).thenApply(RecoverPartitionsResponse::getResultsList));
+                batch -> calls.call(
+                                getRecoverPartitionsMethod(),
+                                RecoverPartitionsRequest.newBuilder()
+                                        .addAllPartitions(batch)
+                                        .build())
+                        .getResultsList());
         ItemFailures failures = new ItemFailures();
         for (RecoveryResult result : results) {
             boolean hasLeader =
@@ -212,12 +219,11 @@ final class PartitionRecover extends ReportCommand {
                 .build();
     }
 
-    private <I, R> List<R> inBatches(
-            AdminCalls calls, List<I> items, BiFunction<ClusterMessages, List<I>, CompletableFuture<List<R>>> call) {
+    private <I, R> List<R> inBatches(List<I> items, Function<List<I>, List<R>> call) {
         List<R> results = new ArrayList<>();
         for (int first = 0; first < items.size(); first += BATCH) {
             List<I> batch = items.subList(first, Math.min(items.size(), first + BATCH));
-            results.addAll(calls.cluster(cluster -> call.apply(cluster, batch)));
+            results.addAll(call.apply(batch));
         }
         return results;
     }

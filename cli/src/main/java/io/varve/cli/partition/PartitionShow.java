@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.partition;
 
+import static io.varve.proto.v1.ClusterServiceGrpc.getDescribePartitionMethod;
+
 import io.varve.cli.AdminCalls;
 import io.varve.cli.Failures;
 import io.varve.cli.ItemFailures;
@@ -10,6 +12,8 @@ import io.varve.cli.ReportCommand;
 import io.varve.cli.StaleMetadataWarning;
 import io.varve.cli.WatchOptions;
 import io.varve.client.TopicPartition;
+import io.varve.client.internal.messages.Pages;
+import io.varve.client.internal.messages.Requests;
 import io.varve.proto.v1.ClusterProblem;
 import io.varve.proto.v1.DescribePartitionResponse;
 import io.varve.proto.v1.ListPartitionsRequest;
@@ -48,7 +52,8 @@ final class PartitionShow extends ReportCommand {
 
     private int show(AdminCalls calls) {
         List<CompletableFuture<DescribePartitionResponse>> asked = partitions(calls).stream()
-                .map(calls.messages().clusterMessages()::describePartition)
+                .map(partition ->
+                        calls.messages().call(getDescribePartitionMethod(), Requests.describePartition(partition)))
                 .toList();
         ItemFailures failures = new ItemFailures();
         ClusterProblem stale = ClusterProblem.getDefaultInstance();
@@ -81,7 +86,7 @@ final class PartitionShow extends ReportCommand {
         }
         ListPartitionsRequest request =
                 ListPartitionsRequest.newBuilder().addTopics(name.topic()).build();
-        ListPartitionsResponse all = calls.cluster(admin -> admin.listPartitions(request));
+        ListPartitionsResponse all = calls.fetch(admin -> Pages.partitions(admin, request));
         if (all.getErrorsCount() > 0) {
             throw Failures.of(all.getErrors(0));
         }

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.partition;
 
+import static io.varve.proto.v1.ClusterServiceGrpc.getElectLeadersMethod;
+
 import io.varve.cli.PartitionName;
 import io.varve.cli.ReportCommand;
 import io.varve.client.TopicPartition;
@@ -43,7 +45,7 @@ final class TransferLeader extends ReportCommand {
                     .setPartition(partition.partition())
                     .setTarget(target));
         }
-        ElectLeadersResponse answer = connect().cluster(admin -> admin.electLeaders(request.build()));
+        ElectLeadersResponse answer = connect().call(getElectLeadersMethod(), request.build());
         return ElectionReport.print(answer, output, console());
     }
 }

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.queue;
 
+import static io.varve.proto.v1.QueueServiceGrpc.getAlterQueueMethod;
+
 import io.varve.cli.CommandFailure;
 import io.varve.cli.ExitStatus;
 import io.varve.cli.ProtoJson;
@@ -54,7 +56,7 @@ final class QueueAlter extends ReportCommand {
         if (request.getSetCount() + request.getUnsetCount() == 0) {
             throw CommandFailure.usage("no change is given", "use an option such as --lock 5m, or --set KEY=VALUE");
         }
-        AlterQueueResponse answer = connect().queues(queues -> queues.alter(request));
+        AlterQueueResponse answer = connect().call(getAlterQueueMethod(), request);
         if (output.json()) {
             println(ProtoJson.of(answer));
         } else {

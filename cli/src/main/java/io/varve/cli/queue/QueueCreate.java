@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.queue;
 
+import static io.varve.proto.v1.QueueServiceGrpc.getCreateQueueMethod;
+
 import io.varve.cli.CommandFailure;
 import io.varve.cli.ExitStatus;
 import io.varve.cli.ProtoJson;
@@ -61,7 +63,7 @@ final class QueueCreate extends ReportCommand {
     @Override
     protected int run() {
         CreateQueueRequest request = request();
-        CreateQueueResponse answer = connect().queues(queues -> queues.create(request));
+        CreateQueueResponse answer = connect().call(getCreateQueueMethod(), request);
         if (output.json()) {
             println(ProtoJson.of(answer));
             return ExitStatus.OK.code();

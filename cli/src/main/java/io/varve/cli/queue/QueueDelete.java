@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.queue;
 
+import static io.varve.proto.v1.QueueServiceGrpc.getDeleteQueuesMethod;
+
 import io.varve.cli.Confirmation;
 import io.varve.cli.ItemFailures;
 import io.varve.cli.ReportCommand;
@@ -54,7 +56,7 @@ final class QueueDelete extends ReportCommand {
                 .addAllQueues(names)
                 .addAllTopics(topics)
                 .build();
-        DeleteQueuesResponse answer = connect().queues(queues -> queues.delete(request));
+        DeleteQueuesResponse answer = connect().call(getDeleteQueuesMethod(), request);
         ItemFailures failures = new ItemFailures();
         StringBuilder text = new StringBuilder();
         for (DeleteQueueResult result : answer.getResultsList()) {

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.queue;
 
+import static io.varve.proto.v1.QueueServiceGrpc.getDescribeQueuesMethod;
+
 import io.varve.cli.AdminCalls;
 import io.varve.cli.Failures;
 import io.varve.cli.ItemFailures;
@@ -57,7 +59,7 @@ final class QueueDescribe extends ReportCommand {
 
     private static DescribeQueuesResponse describe(AdminCalls calls, List<String> names) {
         var request = DescribeQueuesRequest.newBuilder().addAllQueues(names);
-        return calls.queues(queues -> queues.describe(request.build()));
+        return calls.call(getDescribeQueuesMethod(), request.build());
     }
 
     private int show(DescribeQueuesResponse answer) {

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.queue;
 
+import static io.varve.proto.v1.QueueServiceGrpc.getListQueuesMethod;
+
 import io.varve.cli.ItemFailures;
 import io.varve.cli.ReportCommand;
-import io.varve.proto.v1.ListQueuesRequest;
 import io.varve.proto.v1.ListQueuesResponse;
 import picocli.CommandLine.Command;
 
@@ -15,7 +16,7 @@ import picocli.CommandLine.Command;
 final class QueueList extends ReportCommand {
     @Override
     protected int run() {
-        ListQueuesResponse answer = connect().queues(queues -> queues.list(ListQueuesRequest.getDefaultInstance()));
+        ListQueuesResponse answer = connect().call(getListQueuesMethod());
         print(answer, () -> QueueReport.list(answer.getQueuesList()));
         return ItemFailures.ofPartialList(answer.getErrorsList()).finish(output.json(), console());
     }

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.queue;
 
+import static io.varve.proto.v1.QueueServiceGrpc.getRedriveMethod;
+
 import io.varve.cli.AdminCalls;
 import io.varve.cli.CommandFailure;
 import io.varve.cli.Console;
@@ -63,7 +65,7 @@ final class QueueRedrive extends ReportCommand {
                 .setDryRun(!execute)
                 .build();
         AdminCalls calls = connect();
-        RedriveResponse total = all(console(), request, step -> calls.queues(queues -> queues.redrive(step)));
+        RedriveResponse total = all(console(), request, step -> calls.call(getRedriveMethod(), step));
         print(total, () -> report(total, request));
         if (!execute && total.getRedriven() + total.getProduced() > 0) {
             note("nothing was done; add --execute to redrive the dead letters");

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.queue;
 
+import static io.varve.proto.v1.QueueServiceGrpc.getResetQueueMethod;
+
 import io.varve.cli.AdminCalls;
 import io.varve.cli.CommandFailure;
 import io.varve.cli.ItemFailures;
@@ -72,7 +74,7 @@ final class QueueReset extends ReportCommand {
             target.partition().ifPresent(one::setPartition);
             request.addResets(one);
         }
-        return show(calls.queues(queues -> queues.reset(request.build())));
+        return show(calls.call(getResetQueueMethod(), request.build()));
     }
 
     private List<PartitionName> topics(QueueDescription queue) {

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.reassign;
 
+import static io.varve.proto.v1.PlacementServiceGrpc.getAlterReassignmentsMethod;
+import static io.varve.proto.v1.PlacementServiceGrpc.getListReassignmentsMethod;
+
 import io.varve.cli.AdminCalls;
 import io.varve.cli.CommandFailure;
 import io.varve.cli.Console;
@@ -8,9 +11,11 @@ import io.varve.cli.ExitStatus;
 import io.varve.cli.ItemFailures;
 import io.varve.cli.Progress;
 import io.varve.cli.Units;
+import io.varve.client.internal.messages.Pages;
 import io.varve.proto.v1.AlterReassignmentsRequest;
 import io.varve.proto.v1.AlterReassignmentsResponse;
 import io.varve.proto.v1.ListPartitionsRequest;
+import io.varve.proto.v1.ListReassignmentsRequest;
 import io.varve.proto.v1.PartitionListing;
 import io.varve.proto.v1.PartitionReassignment;
 import io.varve.proto.v1.PlanReassignmentsResponse;
@@ -73,7 +78,7 @@ public final class Moves {
                     .setBytesPerSecond(bytesPerSecond)
                     .setKeepPins(keepsPins)
                     .build();
-            AlterReassignmentsResponse answer = calls.placement(admin -> admin.alter(request));
+            AlterReassignmentsResponse answer = calls.call(getAlterReassignmentsMethod(), request);
             results.addAll(answer.getResultsList());
         }
         results.forEach(result -> failures.note(result.hasError(), result.getError()));
@@ -115,7 +120,7 @@ public final class Moves {
         for (int look = 1; ; look++) {
             awaitEnd(outcome.started());
             List<PartitionListing> now =
-                    calls.cluster(admin -> admin.listPartitions(request)).getPartitionsList();
+                    calls.fetch(admin -> Pages.partitions(admin, request)).getPartitionsList();
             // The node that answers may not have seen the start yet, which looks like a cancellation.
             if (outcome.elsewhere(now).isEmpty() || look == LOOKS_AT_CANCELLED) {
                 return now;
@@ -125,7 +130,8 @@ public final class Moves {
     }
 
     List<ReassignmentListing> list(List<String> topics) {
-        return calls.placement(admin -> admin.list(topics)).getReassignmentsList();
+        var request = ListReassignmentsRequest.newBuilder().addAllTopics(topics);
+        return calls.call(getListReassignmentsMethod(), request.build()).getReassignmentsList();
     }
 
     /** Returns when none of these partitions is on its way any more; on a screen with how far they are. */

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.reassign;
 
+import static io.varve.proto.v1.PlacementServiceGrpc.getPinPartitionsMethod;
+
 import io.varve.cli.AdminCalls;
 import io.varve.cli.PartitionName;
 import io.varve.cli.Table;
@@ -29,7 +31,7 @@ final class Pins {
                 .addAllTopics(topics)
                 .setPinned(pinned)
                 .build();
-        int count = calls.placement(admin -> admin.pin(request)).getPartitions();
+        int count = calls.call(getPinPartitionsMethod(), request).getPartitions();
         return count + (count == 1 ? " partition is " : " partitions are ") + (pinned ? "pinned" : "unpinned");
     }
 

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.reassign;
 
+import static io.varve.proto.v1.PlacementServiceGrpc.getPlanReassignmentsMethod;
+
 import io.varve.cli.AdminCalls;
 import io.varve.cli.ClientCommand;
 import io.varve.cli.CommandFailure;
@@ -70,7 +72,7 @@ final class ReassignApply extends ClientCommand {
 
     /** Empty if there is nothing to do, or the user does not want it. */
     private List<PartitionReassignment> planned(AdminCalls calls) throws IOException {
-        PlanReassignmentsResponse plan = calls.placement(admin -> admin.plan(goal.request()));
+        PlanReassignmentsResponse plan = calls.call(getPlanReassignmentsMethod(), goal.request());
         console().print(PlanReport.render(plan));
         if (plan.getReassignmentsCount() == 0) {
             return List.of();

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.reassign;
 
+import static io.varve.proto.v1.PlacementServiceGrpc.getPlanReassignmentsMethod;
+
 import io.varve.cli.ExitStatus;
 import io.varve.cli.ReportCommand;
 import io.varve.proto.v1.PlanReassignmentsResponse;
@@ -30,7 +32,7 @@ final class ReassignPlan extends ReportCommand {
 
     @Override
     protected int run() {
-        PlanReassignmentsResponse plan = connect().placement(admin -> admin.plan(goal.request()));
+        PlanReassignmentsResponse plan = connect().call(getPlanReassignmentsMethod(), goal.request());
         print(plan, () -> PlanReport.render(plan));
         if (file != null) {
             PlanFile.write(file, plan);

@@ -1,12 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.reassign;
 
+import static io.varve.proto.v1.PlacementServiceGrpc.getListReassignmentsMethod;
+
 import io.varve.cli.AdminCalls;
 import io.varve.cli.ExitStatus;
 import io.varve.cli.ReportCommand;
 import io.varve.cli.Table;
 import io.varve.cli.Units;
 import io.varve.cli.WatchOptions;
+import io.varve.client.internal.messages.Requests;
 import io.varve.proto.v1.ListReassignmentsResponse;
 import io.varve.proto.v1.PinnedPartitions;
 import io.varve.proto.v1.ReassignmentListing;
@@ -45,8 +48,9 @@ final class ReassignStatus extends ReportCommand {
         Moves moves = new Moves(calls);
         return watch.run(console(), () -> {
             if (pinned) {
-                List<PinnedPartitions> pins =
-                        calls.placement(admin -> admin.listWithPins(topics)).getPinnedList();
+                List<PinnedPartitions> pins = calls.call(
+                                getListReassignmentsMethod(), Requests.listReassignmentsAndPins(topics))
+                        .getPinnedList();
                 print(ListReassignmentsResponse.newBuilder().addAllPinned(pins), () -> Pins.render(pins));
                 return ExitStatus.OK.code();
             }

@@ -1,12 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.reassign;
 
+import static io.varve.proto.v1.PlacementServiceGrpc.getListReassignmentsMethod;
+
 import io.varve.cli.AdminCalls;
 import io.varve.cli.ClientCommand;
 import io.varve.cli.CommandFailure;
 import io.varve.cli.Confirmation;
 import io.varve.cli.ExitStatus;
 import io.varve.cli.PartitionName;
+import io.varve.client.internal.messages.Requests;
 import io.varve.proto.v1.PinnedPartitions;
 import java.io.IOException;
 import java.util.List;
@@ -44,8 +47,10 @@ final class ReassignUnpin extends ClientCommand {
                     "list the pinned partitions with varve reassign status --pinned");
         }
         AdminCalls calls = connect();
-        List<PinnedPartitions> topics =
-                all ? calls.placement(admin -> admin.listWithPins(List.of())).getPinnedList() : Pins.of(names);
+        List<PinnedPartitions> topics = all
+                ? calls.call(getListReassignmentsMethod(), Requests.listReassignmentsAndPins(List.of()))
+                        .getPinnedList()
+                : Pins.of(names);
         if (all) {
             console().print(Pins.render(topics));
             if (topics.isEmpty()) {

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.records;
 
+import static io.varve.proto.v1.SchemaServiceGrpc.getDecodeValuesMethod;
+
 import io.varve.cli.ClientCommand;
 import io.varve.cli.CommandFailure;
 import io.varve.cli.ExitStatus;
@@ -9,7 +11,6 @@ import io.varve.client.Isolation;
 import io.varve.client.Node;
 import io.varve.client.VarveClient;
 import io.varve.client.internal.messages.AdminMessages;
-import io.varve.client.internal.messages.SchemaMessages;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.LinkedHashMap;
@@ -267,8 +268,10 @@ public final class ConsumeCommand extends ClientCommand {
     }
 
     private RecordDecoder decoder(VarveClient client) {
-        SchemaMessages schemas = AdminMessages.of(client).schemaMessages();
-        return new RecordDecoder(console(), request -> schemas.decode(request).join());
+        AdminMessages schemas = AdminMessages.of(client);
+        return new RecordDecoder(
+                console(),
+                request -> schemas.call(getDecodeValuesMethod(), request).join());
     }
 
     private void checkOptions() throws InterruptedException {

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.records;
 
+import static io.varve.proto.v1.QueueServiceGrpc.getDescribeQueuesMethod;
+
 import io.varve.cli.CommandFailure;
 import io.varve.cli.ConnectionOptions;
 import io.varve.cli.Console;
@@ -171,6 +173,9 @@ final class QueueOptions {
                 .addQueues(name)
                 .setSkipAge(true)
                 .build();
-        return AdminMessages.of(client).queueMessages().describe(request).join().getQueues(0);
+        return AdminMessages.of(client)
+                .call(getDescribeQueuesMethod(), request)
+                .join()
+                .getQueues(0);
     }
 }

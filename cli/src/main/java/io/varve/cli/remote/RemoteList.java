@@ -1,10 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.remote;
 
+import static io.varve.proto.v1.RemoteServiceGrpc.getListRemotePrefixesMethod;
+
 import io.varve.cli.ItemFailures;
 import io.varve.cli.ReportCommand;
 import io.varve.cli.Table;
 import io.varve.cli.Units;
+import io.varve.proto.v1.ListRemotePrefixesRequest;
 import io.varve.proto.v1.ListRemotePrefixesResponse;
 import io.varve.proto.v1.RemotePrefixDescription;
 import io.varve.proto.v1.RemotePrefixState;
@@ -23,7 +26,11 @@ import picocli.CommandLine.Command;
 final class RemoteList extends ReportCommand {
     @Override
     protected int run() {
-        ListRemotePrefixesResponse found = connect().remote("the list of the remote store", remote -> remote.list(""));
+        ListRemotePrefixesResponse found = connect()
+                .longCall(
+                        "the list of the remote store",
+                        getListRemotePrefixesMethod(),
+                        ListRemotePrefixesRequest.getDefaultInstance());
         Table table = new Table("ID", "TOPIC", "STATE", "PARTITIONS", "SIZE", "RESTORE POINT");
         for (RemotePrefixDescription one : found.getPrefixesList()) {
             boolean isKnown = one.getPartitions() > 0 && !one.hasError();

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.remote;
 
+import static io.varve.proto.v1.RemoteServiceGrpc.getListRemotePrefixesMethod;
+
 import io.varve.cli.AdminCalls;
 import io.varve.cli.CommandFailure;
 import io.varve.cli.Confirmation;
@@ -9,6 +11,8 @@ import io.varve.cli.ProgressLine;
 import io.varve.cli.ReportCommand;
 import io.varve.cli.Table;
 import io.varve.cli.Units;
+import io.varve.client.internal.messages.RemotePolling;
+import io.varve.proto.v1.ListRemotePrefixesRequest;
 import io.varve.proto.v1.PurgeRemotePrefixRequest;
 import io.varve.proto.v1.PurgeRemotePrefixResponse;
 import io.varve.proto.v1.RemotePrefixDescription;
@@ -65,15 +69,17 @@ final class RemotePurge extends ReportCommand {
                 "This makes the cluster forget " + what + ", whose objects it then never purges by itself.")) {
             return declined();
         }
+        AdminCalls calls = connect();
         print(
-                connect().remote("the controller", remote -> remote.purge(request, progress -> {})),
+                calls.join("the controller", RemotePolling.purge(calls.messages(), request, progress -> {})),
                 () -> "forgot " + what + "\n");
         return ExitStatus.OK.code();
     }
 
     private int purge(PurgeRemotePrefixRequest request) throws IOException {
         AdminCalls calls = connect();
-        RemotePrefixDescription prefix = calls.remote("the prefix", remote -> remote.list(request.getId()))
+        var lookup = ListRemotePrefixesRequest.newBuilder().setId(request.getId());
+        RemotePrefixDescription prefix = calls.longCall("the prefix", getListRemotePrefixesMethod(), lookup.build())
                 .getPrefixes(0);
         boolean isInUse = prefix.getState() == RemotePrefixState.REMOTE_PREFIX_STATE_LIVE
                 || prefix.getState() == RemotePrefixState.REMOTE_PREFIX_STATE_RESTORING;
@@ -93,9 +99,7 @@ final class RemotePurge extends ReportCommand {
         }
         PurgeRemotePrefixResponse purged;
         try (ProgressLine line = new ProgressLine(console(), output.json())) {
-            purged = calls.messages()
-                    .remoteMessages()
-                    .purge(request, progress -> {
+            purged = RemotePolling.purge(calls.messages(), request, progress -> {
                         if (!progress.getDone()) {
                             line.show("purging: deleted " + deleted(progress));
                         }

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.remote;
 
+import static io.varve.proto.v1.RemoteServiceGrpc.getRestoreTopicsMethod;
+
 import io.varve.cli.AdminCalls;
 import io.varve.cli.CommandFailure;
 import io.varve.cli.ExitStatus;
@@ -10,6 +12,7 @@ import io.varve.cli.ReportCommand;
 import io.varve.cli.Table;
 import io.varve.cli.Units;
 import io.varve.cli.schema.AdoptionNote;
+import io.varve.client.internal.messages.RemotePolling;
 import io.varve.proto.v1.RestoreProgress;
 import io.varve.proto.v1.RestoreState;
 import io.varve.proto.v1.RestoreTopicsRequest;
@@ -91,7 +94,7 @@ final class RemoteRestore extends ReportCommand {
                 .setExecute(execute)
                 .build();
         AdminCalls calls = connect();
-        RestoreTopicsResponse plan = calls.remote("the plan", remote -> remote.restore(request));
+        RestoreTopicsResponse plan = calls.longCall("the plan", getRestoreTopicsMethod(), request);
         if (!execute) {
             print(plan, () -> render(plan) + "This is only the plan. Add --execute to restore.\n");
             return ExitStatus.OK.code();
@@ -101,9 +104,7 @@ final class RemoteRestore extends ReportCommand {
         }
         List<RestoreProgress> results;
         try (ProgressLine line = new ProgressLine(console(), output.json())) {
-            results = calls.messages()
-                    .remoteMessages()
-                    .await(plan, progress -> show(line, plan, progress))
+            results = RemotePolling.awaitRestores(calls.messages(), plan, progress -> show(line, plan, progress))
                     .join();
         }
         int code = report(plan, results);

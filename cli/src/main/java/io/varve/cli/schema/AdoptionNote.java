@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.schema;
 
+import static io.varve.proto.v1.SchemaServiceGrpc.getDescribeSchemaRegistryMethod;
+
 import io.varve.cli.AdminCalls;
-import io.varve.proto.v1.DescribeSchemaRegistryRequest;
 import io.varve.proto.v1.DescribeSchemaRegistryResponse;
 import io.varve.proto.v1.SchemaRegistryDescription;
 import java.util.List;
@@ -19,8 +20,7 @@ public final class AdoptionNote {
     public static void print(AdminCalls calls, List<String> topics) {
         var unknown = DescribeSchemaRegistryResponse.getDefaultInstance();
         SchemaRegistryDescription registry = calls.messages()
-                .schemaMessages()
-                .describeRegistry(DescribeSchemaRegistryRequest.getDefaultInstance())
+                .call(getDescribeSchemaRegistryMethod())
                 .exceptionally(failure -> unknown)
                 .completeOnTimeout(unknown, TIMEOUT_SECONDS, TimeUnit.SECONDS)
                 .join()

@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.schema;
 
+import static io.varve.proto.v1.SchemaServiceGrpc.getDescribeSchemaRegistryMethod;
+import static io.varve.proto.v1.SchemaServiceGrpc.getSetSchemaTopicMethod;
+
 import io.varve.cli.Confirmation;
 import io.varve.cli.ExitStatus;
 import io.varve.cli.ReportCommand;
 import io.varve.cli.Table;
 import io.varve.cli.Units;
-import io.varve.proto.v1.DescribeSchemaRegistryRequest;
 import io.varve.proto.v1.SchemaRegistryDescription;
 import io.varve.proto.v1.SetSchemaTopicRequest;
 import java.io.IOException;
@@ -18,7 +20,7 @@ import picocli.CommandLine.Parameters;
 /** The commands that show or choose the topic of the registry. Confined to one thread. */
 abstract class RegistryCommand extends ReportCommand {
     final int choose(SetSchemaTopicRequest.Builder request) {
-        var answer = connect().schemas(schemas -> schemas.setTopic(request.build()));
+        var answer = connect().call(getSetSchemaTopicMethod(), request.build());
         print(answer, () -> render(answer.getRegistry()));
         return ExitStatus.OK.code();
     }
@@ -50,8 +52,7 @@ abstract class RegistryCommand extends ReportCommand {
     static final class Status extends RegistryCommand {
         @Override
         protected int run() {
-            var answer = connect()
-                    .schemas(schemas -> schemas.describeRegistry(DescribeSchemaRegistryRequest.getDefaultInstance()));
+            var answer = connect().call(getDescribeSchemaRegistryMethod());
             print(answer, () -> render(answer.getRegistry()));
             return ExitStatus.OK.code();
         }

@@ -1,15 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.schema;
 
+import static io.varve.proto.v1.SchemaServiceGrpc.getAlterSchemaConfigMethod;
+import static io.varve.proto.v1.SchemaServiceGrpc.getDeleteSchemasMethod;
+import static io.varve.proto.v1.SchemaServiceGrpc.getDescribeSchemaRegistryMethod;
+import static io.varve.proto.v1.SchemaServiceGrpc.getGetSchemaMethod;
+import static io.varve.proto.v1.SchemaServiceGrpc.getGetSchemaVersionMethod;
+import static io.varve.proto.v1.SchemaServiceGrpc.getRegisterSchemaMethod;
+
 import io.varve.cli.CommandFailure;
 import io.varve.cli.ExitStatus;
 import io.varve.cli.Failures;
 import io.varve.cli.ProgressLine;
 import io.varve.cli.Units;
-import io.varve.client.internal.messages.SchemaMessages;
+import io.varve.client.internal.messages.AdminMessages;
 import io.varve.proto.v1.AlterSchemaConfigRequest;
 import io.varve.proto.v1.DeleteSchemasRequest;
-import io.varve.proto.v1.DescribeSchemaRegistryRequest;
 import io.varve.proto.v1.GetSchemaRequest;
 import io.varve.proto.v1.RegisterSchemaRequest;
 import io.varve.proto.v1.Schema;
@@ -35,7 +41,7 @@ final class RegistryCopy {
                     + " the copy as it is with varve schema mode --set READWRITE";
 
     private final SourceRegistry source;
-    private final SchemaMessages target;
+    private final AdminMessages target;
     private final ProgressLine progress;
     private final Map<VersionName, String> refusals = new HashMap<>();
     private final List<String> problems = new ArrayList<>();
@@ -44,16 +50,14 @@ final class RegistryCopy {
     record Result(
             int subjects, int versions, int imported, int verified, List<String> warnings, List<String> problems) {}
 
-    RegistryCopy(SourceRegistry source, SchemaMessages target, ProgressLine progress) {
+    RegistryCopy(SourceRegistry source, AdminMessages target, ProgressLine progress) {
         this.source = source;
         this.target = target;
         this.progress = progress;
     }
 
     Result run(boolean force) throws InterruptedException {
-        var registry = target.describeRegistry(DescribeSchemaRegistryRequest.getDefaultInstance())
-                .join()
-                .getRegistry();
+        var registry = target.call(getDescribeSchemaRegistryMethod()).join().getRegistry();
         int existing = registry.getVersions();
         Map<VersionName, Boolean> listed = source.list();
         List<SchemaVersion> versions = source.read(listed);
@@ -113,8 +117,8 @@ final class RegistryCopy {
         each("comparing", versions, version -> {
             SchemaVersion stored = stored(version);
             if (stored == null) {
-                var holder = found(target.getSchema(
-                        GetSchemaRequest.newBuilder().setId(version.getId()).build()));
+                var request = GetSchemaRequest.newBuilder().setId(version.getId());
+                var holder = found(target.call(getGetSchemaMethod(), request.build()));
                 if (holder != null && !isSame(holder.getSchema(), version.getSchema())) {
                     throw conflict(
                             "id " + version.getId() + " of " + VersionName.of(version)
@@ -133,12 +137,12 @@ final class RegistryCopy {
     }
 
     private CompletableFuture<?> register(SchemaVersion version) {
-        return target.register(RegisterSchemaRequest.newBuilder()
+        var request = RegisterSchemaRequest.newBuilder()
                 .setSubject(version.getSubject())
                 .setVersion(version.getVersion())
                 .setId(version.getId())
-                .setSchema(version.getSchema())
-                .build());
+                .setSchema(version.getSchema());
+        return target.call(getRegisterSchemaMethod(), request.build());
     }
 
     /** R8: records may carry an id that the source has deleted. Importing and deleting this version retires it here too. */
@@ -153,23 +157,20 @@ final class RegistryCopy {
 
     private void purge(SchemaVersion version) {
         softDelete(version);
-        target.delete(DeleteSchemasRequest.newBuilder()
-                        .setSubject(version.getSubject())
-                        .setVersion(version.getVersion())
-                        .setPermanent(true)
-                        .build())
-                .join();
+        var request = DeleteSchemasRequest.newBuilder()
+                .setSubject(version.getSubject())
+                .setVersion(version.getVersion())
+                .setPermanent(true);
+        target.call(getDeleteSchemasMethod(), request.build()).join();
     }
 
     private void softDelete(SchemaVersion version) {
         SchemaVersion stored = stored(version);
         if (stored != null && !stored.getDeleted()) {
-            await(
-                    version,
-                    target.delete(DeleteSchemasRequest.newBuilder()
-                            .setSubject(version.getSubject())
-                            .setVersion(version.getVersion())
-                            .build()));
+            var request = DeleteSchemasRequest.newBuilder()
+                    .setSubject(version.getSubject())
+                    .setVersion(version.getVersion());
+            await(version, target.call(getDeleteSchemasMethod(), request.build()));
         }
     }
 
@@ -190,11 +191,9 @@ final class RegistryCopy {
     private void configure(String subject, SchemaConfig config) {
         if (!config.equals(SchemaConfig.getDefaultInstance())) {
             progress.show("setting the compatibility level of " + (subject.isEmpty() ? "the registry" : subject));
-            target.alterConfig(AlterSchemaConfigRequest.newBuilder()
-                            .setSubject(subject)
-                            .setSet(config)
-                            .build())
-                    .join();
+            var request =
+                    AlterSchemaConfigRequest.newBuilder().setSubject(subject).setSet(config);
+            target.call(getAlterSchemaConfigMethod(), request.build()).join();
         }
     }
 
@@ -214,11 +213,15 @@ final class RegistryCopy {
         var request = AlterSchemaConfigRequest.newBuilder()
                 .setSet(SchemaConfig.newBuilder().setMode(mode))
                 .setForce(true);
-        return target.alterConfig(request.build()).join().getPrevious().getMode();
+        return target.call(getAlterSchemaConfigMethod(), request.build())
+                .join()
+                .getPrevious()
+                .getMode();
     }
 
     private @Nullable SchemaVersion stored(SchemaVersion version) {
-        var answer = found(target.getVersion(
+        var answer = found(target.call(
+                getGetSchemaVersionMethod(),
                 VersionName.of(version).request().setIncludeDeleted(true).build()));
         return answer == null ? null : answer.getVersion();
     }

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.schema;
 
+import static io.varve.proto.v1.SchemaServiceGrpc.getDeleteSchemasMethod;
+import static io.varve.proto.v1.SchemaServiceGrpc.getDescribeSubjectMethod;
+
 import io.varve.cli.Confirmation;
 import io.varve.cli.ExitStatus;
 import io.varve.cli.ReportCommand;
@@ -46,9 +49,8 @@ final class SchemaDelete extends ReportCommand {
                 saysAll ? new VersionName(target.substring(0, target.lastIndexOf(':')), 0) : VersionName.parse(target);
         var lookup =
                 DescribeSubjectRequest.newBuilder().setSubject(name.subject()).setIncludeDeleted(permanent);
-        List<SchemaVersion> versions = connect()
-                .schemas(schemas -> schemas.describeSubject(lookup.build()))
-                .getVersionsList();
+        List<SchemaVersion> versions =
+                connect().call(getDescribeSubjectMethod(), lookup.build()).getVersionsList();
         var request = DeleteSchemasRequest.newBuilder().setSubject(name.subject());
         if (!saysAll && !name.subject().equals(target)) {
             // The latest version may be another one after the confirmation.
@@ -71,11 +73,10 @@ final class SchemaDelete extends ReportCommand {
                 && versions.stream()
                         .anyMatch(one -> !one.getDeleted()
                                 && (!request.hasVersion() || one.getVersion() == request.getVersion()))) {
-            connect().schemas(schemas -> schemas.delete(request.build()));
+            connect().call(getDeleteSchemasMethod(), request.build());
         }
         var answer = connect()
-                .schemas(schemas ->
-                        schemas.delete(request.setPermanent(permanent).build()));
+                .call(getDeleteSchemasMethod(), request.setPermanent(permanent).build());
         print(answer, () -> (permanent ? "permanently deleted " : "soft-deleted ") + what + "\n");
         return ExitStatus.OK.code();
     }

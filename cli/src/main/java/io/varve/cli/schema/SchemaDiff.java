@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.schema;
 
+import static io.varve.proto.v1.SchemaServiceGrpc.getDiffSchemaVersionsMethod;
+
 import io.varve.cli.CommandFailure;
 import io.varve.cli.ExitStatus;
 import io.varve.cli.ReportCommand;
@@ -37,7 +39,7 @@ final class SchemaDiff extends ReportCommand {
                 .setSubject(subject)
                 .setFromVersion(from == null ? 0 : VersionName.number(from))
                 .setToVersion(VersionName.number(to));
-        var answer = connect().schemas(schemas -> schemas.diff(request.build()));
+        var answer = connect().call(getDiffSchemaVersionsMethod(), request.build());
         String older = Table.printable(subject) + ":" + answer.getFromVersion();
         String newer = Table.printable(subject) + ":" + answer.getToVersion();
         print(

@@ -2,6 +2,9 @@
 package io.varve.cli.schema;
 
 import static io.varve.cli.schema.SchemaCommand.word;
+import static io.varve.proto.v1.SchemaServiceGrpc.getCheckSchemaMethod;
+import static io.varve.proto.v1.SchemaServiceGrpc.getListSubjectsMethod;
+import static io.varve.proto.v1.SchemaServiceGrpc.getRegisterSchemaMethod;
 
 import io.varve.cli.CommandFailure;
 import io.varve.cli.ExitStatus;
@@ -102,7 +105,7 @@ abstract class SchemaFileCommand extends ReportCommand {
                     .setSubject(subject)
                     .setSchema(schema())
                     .setNormalize(normalize);
-            var answer = connect().schemas(schemas -> schemas.register(request.build()));
+            var answer = connect().call(getRegisterSchemaMethod(), request.build());
             print(
                     answer,
                     () -> (answer.getCreated() ? "created " : "already registered as ")
@@ -131,7 +134,7 @@ abstract class SchemaFileCommand extends ReportCommand {
             if (!name.subject().equals(subject)) {
                 request.setVersion(name.version());
             }
-            var answer = connect().schemas(schemas -> schemas.check(request.build()));
+            var answer = connect().call(getCheckSchemaMethod(), request.build());
             boolean isCompatible = answer.getProblemsCount() == 0;
             StringBuilder text = new StringBuilder(isCompatible ? "compatible" : "incompatible");
             text.append(" with " + Table.printable(subject) + " (" + word(answer.getCompatibility()) + ")\n");
@@ -146,7 +149,7 @@ abstract class SchemaFileCommand extends ReportCommand {
         /** A misspelled subject would otherwise pass unnoticed. */
         private boolean exists(String name) {
             var request = ListSubjectsRequest.newBuilder().setPrefix(name).setLimit(1);
-            return connect().schemas(schemas -> schemas.listSubjects(request.build())).getSubjectsList().stream()
+            return connect().call(getListSubjectsMethod(), request.build()).getSubjectsList().stream()
                     .anyMatch(one -> one.getSubject().equals(name));
         }
     }

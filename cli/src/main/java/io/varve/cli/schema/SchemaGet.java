@@ -2,6 +2,8 @@
 package io.varve.cli.schema;
 
 import static io.varve.cli.schema.SchemaCommand.word;
+import static io.varve.proto.v1.SchemaServiceGrpc.getGetSchemaMethod;
+import static io.varve.proto.v1.SchemaServiceGrpc.getGetSchemaVersionMethod;
 
 import com.google.protobuf.MessageOrBuilder;
 import io.varve.cli.CommandFailure;
@@ -51,7 +53,7 @@ final class SchemaGet extends ReportCommand {
         if (name != null && id == null) {
             var request =
                     VersionName.parse(name).request().setIncludeDeleted(deleted).setFormat(format);
-            var answer = connect().schemas(schemas -> schemas.getVersion(request.build()));
+            var answer = connect().call(getGetSchemaVersionMethod(), request.build());
             SchemaVersion found = answer.getVersion();
             show(answer, found.getId(), found.getSchema(), List.of(found));
         } else if (id != null && name == null) {
@@ -59,7 +61,7 @@ final class SchemaGet extends ReportCommand {
                     .setId(id)
                     .setIncludeVersions(true)
                     .setFormat(format);
-            var answer = connect().schemas(schemas -> schemas.getSchema(request.build()));
+            var answer = connect().call(getGetSchemaMethod(), request.build());
             show(answer, id, answer.getSchema(), answer.getVersionsList());
         } else {
             throw CommandFailure.usage("give either a subject or --id", "varve schema list shows the subjects");

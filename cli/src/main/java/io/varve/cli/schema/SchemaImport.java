@@ -78,9 +78,7 @@ final class SchemaImport extends ReportCommand {
         RegistryCopy.Result result;
         try (ProgressLine progress = new ProgressLine(console(), output.json())) {
             result = new RegistryCopy(
-                            new SourceRegistry(http, progress),
-                            connect().messages().schemaMessages(),
-                            progress)
+                            new SourceRegistry(http, progress), connect().messages(), progress)
                     .run(force);
         }
         if (output.json()) {

@@ -2,6 +2,8 @@
 package io.varve.cli.schema;
 
 import static io.varve.cli.schema.SchemaCommand.word;
+import static io.varve.proto.v1.SchemaServiceGrpc.getDescribeSubjectMethod;
+import static io.varve.proto.v1.SchemaServiceGrpc.getListSubjectsMethod;
 
 import io.varve.cli.ExitStatus;
 import io.varve.cli.ReportCommand;
@@ -48,9 +50,7 @@ final class SchemaList extends ReportCommand {
         Table table = new Table("SUBJECT", "TYPE", ">VERSIONS", ">LATEST", ">ID", "COMPATIBILITY", "MODE", "STATE");
         List<SubjectListing> page;
         do {
-            page = connect()
-                    .schemas(schemas -> schemas.listSubjects(request.build()))
-                    .getSubjectsList();
+            page = connect().call(getListSubjectsMethod(), request.build()).getSubjectsList();
             all.addAllSubjects(page);
             for (SubjectListing one : page) {
                 request.setAfter(one.getSubject());
@@ -73,7 +73,7 @@ final class SchemaList extends ReportCommand {
 
     private void listVersions(String name) {
         var request = DescribeSubjectRequest.newBuilder().setSubject(name).setIncludeDeleted(deleted);
-        var answer = connect().schemas(schemas -> schemas.describeSubject(request.build()));
+        var answer = connect().call(getDescribeSubjectMethod(), request.build());
         Table table = new Table(">VERSION", ">ID", "TYPE", "STATE");
         for (SchemaVersion one : answer.getVersionsList()) {
             table.row(

@@ -2,6 +2,8 @@
 package io.varve.cli.schema;
 
 import static io.varve.cli.schema.SchemaCommand.word;
+import static io.varve.proto.v1.SchemaServiceGrpc.getAlterSchemaConfigMethod;
+import static io.varve.proto.v1.SchemaServiceGrpc.getDescribeSchemaConfigMethod;
 
 import io.varve.cli.CommandFailure;
 import io.varve.cli.ExitStatus;
@@ -40,14 +42,13 @@ abstract class SchemaSetting extends ReportCommand {
         String scope = subject == null ? "" : subject;
         if (unset || change.hasSet()) {
             connect()
-                    .schemas(schemas ->
-                            schemas.alterConfig(change.setSubject(scope).build()));
+                    .call(getAlterSchemaConfigMethod(), change.setSubject(scope).build());
         } else if (scope.matches("(?i)read-?(only|write)|import|none|(backward|forward|full)(.transitive)?")) {
             note("'" + scope + "' was taken as a subject, and nothing was changed; see " + spec().qualifiedName()
                     + " --help");
         }
         var request = DescribeSchemaConfigRequest.newBuilder().setSubject(scope);
-        var answer = connect().schemas(schemas -> schemas.describeConfig(request.build()));
+        var answer = connect().call(getDescribeSchemaConfigMethod(), request.build());
         Enum<?> value = setting.apply(answer.getEffective());
         Table table = new Table("SUBJECT", title, "SOURCE");
         table.row(

@@ -2,6 +2,8 @@
 package io.varve.cli.schema;
 
 import static io.varve.cli.schema.SchemaCommand.word;
+import static io.varve.proto.v1.SchemaServiceGrpc.getEncodeValuesMethod;
+import static io.varve.proto.v1.SchemaServiceGrpc.getGetSchemaVersionMethod;
 
 import io.varve.cli.AdminCalls;
 import io.varve.cli.CommandFailure;
@@ -41,7 +43,7 @@ public final class ValueEncoder {
     }
 
     private static SchemaVersion get(AdminCalls calls, GetSchemaVersionRequest.Builder request) {
-        return calls.schemas(schemas -> schemas.getVersion(request.build())).getVersion();
+        return calls.call(getGetSchemaVersionMethod(), request.build()).getVersion();
     }
 
     /** Returns one result for each value. */
@@ -54,7 +56,7 @@ public final class ValueEncoder {
                     .setMessageType(messageType)
                     .addAllValues(values.subList(results.size(), values.size()));
             for (EncodedValue result :
-                    calls.schemas(schemas -> schemas.encode(request.build())).getValuesList()) {
+                    calls.call(getEncodeValuesMethod(), request.build()).getValuesList()) {
                 String problem =
                         result.hasError() || validation == null ? "" : validation.problems(values.get(results.size()));
                 EncodedValue.Builder checked = result.toBuilder();

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.topic;
 
+import static io.varve.proto.v1.TopicServiceGrpc.getCreatePartitionsMethod;
+
 import io.varve.cli.AdminCalls;
 import io.varve.cli.Console;
 import io.varve.cli.ItemFailures;
@@ -24,7 +26,7 @@ record MorePartitions(List<String> topics, int total, boolean dryRun) {
         topics.stream()
                 .distinct()
                 .forEach(topic -> request.addTopicsBuilder().setName(topic).setPartitions(total));
-        CreatePartitionsResponse answer = calls.topics(admin -> admin.createPartitions(request.build()));
+        CreatePartitionsResponse answer = calls.call(getCreatePartitionsMethod(), request.build());
         ItemFailures failures = new ItemFailures();
         int made = 0;
         for (CreatePartitionsResult result : answer.getResultsList()) {

@@ -1,11 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.topic;
 
+import static io.varve.proto.v1.TopicServiceGrpc.getDescribeTopicsMethod;
+
 import io.varve.cli.ItemFailures;
 import io.varve.cli.NodeIds;
 import io.varve.cli.ReportCommand;
 import io.varve.cli.Table;
 import io.varve.cli.Units;
+import io.varve.proto.v1.DescribeTopicsRequest;
 import io.varve.proto.v1.DescribeTopicsResponse;
 import io.varve.proto.v1.PartitionDescription;
 import io.varve.proto.v1.PartitionTiers;
@@ -31,7 +34,8 @@ final class TopicDescribe extends ReportCommand {
 
     @Override
     protected int run() {
-        DescribeTopicsResponse response = connect().topics(admin -> admin.describe(names));
+        var request = DescribeTopicsRequest.newBuilder().addAllNames(names);
+        DescribeTopicsResponse response = connect().call(getDescribeTopicsMethod(), request.build());
         ItemFailures failures = new ItemFailures();
         List<String> reports = new ArrayList<>();
         for (TopicDescription topic : response.getTopicsList()) {

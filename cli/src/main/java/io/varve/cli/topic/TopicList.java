@@ -1,10 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.topic;
 
+import static io.varve.proto.v1.TopicServiceGrpc.getListTopicsMethod;
+
 import io.varve.cli.CommandFailure;
 import io.varve.cli.ExitStatus;
 import io.varve.cli.ReportCommand;
 import io.varve.cli.Table;
+import io.varve.proto.v1.ListTopicsRequest;
 import io.varve.proto.v1.ListTopicsResponse;
 import io.varve.proto.v1.TopicListing;
 import io.varve.proto.v1.TopicMode;
@@ -34,8 +37,9 @@ final class TopicList extends ReportCommand {
     @Override
     protected int run() {
         Pattern pattern = pattern();
+        var request = ListTopicsRequest.newBuilder().setIncludeInternal(internal);
         List<TopicListing> topics =
-                connect().topics(admin -> admin.list(internal)).getTopicsList();
+                connect().call(getListTopicsMethod(), request.build()).getTopicsList();
         List<TopicListing> chosen = topics.stream()
                 .filter(topic -> pattern.matcher(topic.getName()).find())
                 .toList();

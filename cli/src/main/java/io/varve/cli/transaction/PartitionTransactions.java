@@ -6,7 +6,8 @@ import io.varve.cli.ExitStatus;
 import io.varve.cli.Table;
 import io.varve.cli.Units;
 import io.varve.client.TopicPartition;
-import io.varve.client.internal.messages.TransactionMessages;
+import io.varve.client.internal.messages.AdminMessages;
+import io.varve.client.internal.messages.Pages;
 import io.varve.proto.v1.ListOpenTransactionsResponse;
 import io.varve.proto.v1.ListTransactionsRequest;
 import io.varve.proto.v1.ListTransactionsResponse;
@@ -27,7 +28,7 @@ record PartitionTransactions(
 
     /** Asks the coordinators, and blocks until they have answered. */
     static PartitionTransactions withIds(
-            TransactionMessages calls, TopicPartition partition, ListOpenTransactionsResponse open) {
+            AdminMessages calls, TopicPartition partition, ListOpenTransactionsResponse open) {
         ListTransactionsRequest.Builder request = ListTransactionsRequest.newBuilder();
         open.getTransactionsList().forEach(one -> request.addProducerIds(one.getProducerId()));
         return new PartitionTransactions(
@@ -35,7 +36,7 @@ record PartitionTransactions(
                 open,
                 open.getTransactionsCount() == 0
                         ? ListTransactionsResponse.getDefaultInstance()
-                        : calls.listAll(request.build()).join());
+                        : Pages.transactions(calls, request.build()).join());
     }
 
     /** Returns the partition as commands take it. */

@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.transaction;
 
+import static io.varve.proto.v1.TransactionServiceGrpc.getAbortHangingTransactionMethod;
+import static io.varve.proto.v1.TransactionServiceGrpc.getAbortTransactionMethod;
+import static io.varve.proto.v1.TransactionServiceGrpc.getListOpenTransactionsMethod;
+
 import io.varve.cli.AdminCalls;
 import io.varve.cli.ClientCommand;
 import io.varve.cli.CommandFailure;
@@ -9,8 +13,11 @@ import io.varve.cli.ExitStatus;
 import io.varve.cli.PartitionName;
 import io.varve.cli.Units;
 import io.varve.client.TopicPartition;
-import io.varve.client.internal.messages.TransactionMessages;
+import io.varve.client.internal.messages.AdminMessages;
+import io.varve.client.internal.messages.Requests;
 import io.varve.proto.AclWords;
+import io.varve.proto.v1.AbortTransactionRequest;
+import io.varve.proto.v1.ListOpenTransactionsResponse;
 import io.varve.proto.v1.OpenTransaction;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
@@ -82,16 +89,17 @@ final class TransactionAbort extends ClientCommand {
                 console(), "This aborts the open transaction of " + shown + " and discards its records and offsets.")) {
             return "nothing was done";
         }
-        connect().transactions(admin -> admin.abort(transactionalId));
+        var request = AbortTransactionRequest.newBuilder().setTransactionalId(transactionalId);
+        connect().call(getAbortTransactionMethod(), request.build());
         return "aborted the transaction of " + shown;
     }
 
     /** T14. */
     private String abortHanging(TopicPartition in, long firstOffset) throws IOException {
         AdminCalls calls = connect();
-        TransactionMessages messages = calls.messages().transactionMessages();
-        PartitionTransactions found = calls.await(() -> PartitionTransactions.withIds(
-                messages, in, messages.listOpen(in).join()));
+        AdminMessages messages = calls.messages();
+        PartitionTransactions found =
+                calls.await(() -> PartitionTransactions.withIds(messages, in, listOpen(messages, in)));
         OpenTransaction hanging = found.at(firstOffset);
         found.warning(hanging).ifPresent(warning -> printlnToErr("warning: " + warning));
         String subject = "the transaction of producer " + hanging.getProducerId() + " (epoch "
@@ -102,11 +110,17 @@ final class TransactionAbort extends ClientCommand {
         calls.await(() -> {
             // The request names only the producer, whose next transaction may have begun while the command waited
             // for confirmation.
-            OpenTransaction still =
-                    new PartitionTransactions(in, messages.listOpen(in).join(), found.ids()).at(firstOffset);
-            return messages.abortHanging(in, still.getProducerId(), still.getProducerEpoch())
+            OpenTransaction still = new PartitionTransactions(in, listOpen(messages, in), found.ids()).at(firstOffset);
+            return messages.call(
+                            getAbortHangingTransactionMethod(),
+                            Requests.abortHangingTransaction(in, still.getProducerId(), still.getProducerEpoch()))
                     .join();
         });
         return "aborted " + subject;
+    }
+
+    private static ListOpenTransactionsResponse listOpen(AdminMessages messages, TopicPartition partition) {
+        return messages.call(getListOpenTransactionsMethod(), Requests.listOpenTransactions(partition))
+                .join();
     }
 }

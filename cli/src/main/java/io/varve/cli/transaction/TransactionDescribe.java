@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.transaction;
 
+import static io.varve.proto.v1.TransactionServiceGrpc.getDescribeTransactionsMethod;
+
 import io.varve.cli.ItemFailures;
 import io.varve.cli.ReportCommand;
+import io.varve.proto.v1.DescribeTransactionsRequest;
 import io.varve.proto.v1.DescribeTransactionsResponse;
 import io.varve.proto.v1.TransactionDescription;
 import java.util.ArrayList;
@@ -24,7 +27,8 @@ final class TransactionDescribe extends ReportCommand {
 
     @Override
     protected int run() {
-        DescribeTransactionsResponse answer = connect().transactions(admin -> admin.describe(ids));
+        var request = DescribeTransactionsRequest.newBuilder().addAllTransactionalIds(ids);
+        DescribeTransactionsResponse answer = connect().call(getDescribeTransactionsMethod(), request.build());
         ItemFailures failures = new ItemFailures();
         List<String> reports = new ArrayList<>();
         for (TransactionDescription one : answer.getTransactionsList()) {

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.transaction;
 
+import static io.varve.proto.v1.TransactionServiceGrpc.getListOpenTransactionsMethod;
+
 import io.varve.cli.AdminCalls;
 import io.varve.cli.ExitStatus;
 import io.varve.cli.ItemFailures;
@@ -8,6 +10,8 @@ import io.varve.cli.PartitionName;
 import io.varve.cli.ProtoJson;
 import io.varve.cli.ReportCommand;
 import io.varve.client.TopicPartition;
+import io.varve.client.internal.messages.Pages;
+import io.varve.client.internal.messages.Requests;
 import io.varve.proto.v1.ListOpenTransactionsResponse;
 import io.varve.proto.v1.ListTransactionsRequest;
 import io.varve.proto.v1.ListTransactionsResponse;
@@ -54,18 +58,19 @@ final class TransactionList extends ReportCommand {
         ListTransactionsRequest request = ListTransactionsRequest.newBuilder()
                 .addAllStates(open ? TransactionReport.OPEN : List.of())
                 .build();
-        ListTransactionsResponse answer = calls.transactions(admin -> admin.listAll(request));
+        ListTransactionsResponse answer = calls.fetch(admin -> Pages.transactions(admin, request));
         print(answer, () -> TransactionReport.list(answer.getTransactionsList(), System.currentTimeMillis()));
         return ItemFailures.ofPartialList(answer.getErrorsList()).finish(output.json(), console());
     }
 
     private int listPartition(AdminCalls calls, TopicPartition only) {
-        ListOpenTransactionsResponse answer = calls.transactions(admin -> admin.listOpen(only));
+        ListOpenTransactionsResponse answer =
+                calls.call(getListOpenTransactionsMethod(), Requests.listOpenTransactions(only));
         if (output.json()) {
             println(ProtoJson.of(answer));
         } else {
-            PartitionTransactions found = calls.await(
-                    () -> PartitionTransactions.withIds(calls.messages().transactionMessages(), only, answer));
+            PartitionTransactions found =
+                    calls.await(() -> PartitionTransactions.withIds(calls.messages(), only, answer));
             console().print(found.table(System.currentTimeMillis()));
         }
         return ExitStatus.OK.code();

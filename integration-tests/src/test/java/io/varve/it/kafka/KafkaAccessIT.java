@@ -1,13 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.it.kafka;
 
+import static io.varve.proto.v1.SecurityServiceGrpc.getChangeRulesMethod;
+import static io.varve.proto.v1.SecurityServiceGrpc.getSetAccessModeMethod;
+import static io.varve.proto.v1.SecurityServiceGrpc.getSetUserMethod;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.varve.client.Credentials;
 import io.varve.client.VarveClient;
-import io.varve.client.internal.messages.AccessMessages;
 import io.varve.client.internal.messages.AdminMessages;
+import io.varve.client.internal.messages.PasswordVerifiers;
 import io.varve.it.process.NodeFiles;
 import io.varve.it.process.NodeProcess;
 import io.varve.proto.Ports;
@@ -16,6 +19,7 @@ import io.varve.proto.v1.AccessRule;
 import io.varve.proto.v1.ChangeRulesRequest;
 import io.varve.proto.v1.Operation;
 import io.varve.proto.v1.Resource;
+import io.varve.proto.v1.SetAccessModeRequest;
 import io.varve.proto.v1.SetUserRequest;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -97,7 +101,7 @@ class KafkaAccessIT {
     private static SetUserRequest user(String name, String password) {
         return SetUserRequest.newBuilder()
                 .setName(name)
-                .addAllVerifiers(AccessMessages.verifiers(password.toCharArray()))
+                .addAllVerifiers(PasswordVerifiers.of(password.toCharArray()))
                 .build();
     }
 
@@ -113,19 +117,28 @@ class KafkaAccessIT {
                 .bootstrap(files.bootstrap())
                 .credentials(Credentials.owner(files.ownerToken()))
                 .build()) {
-            AccessMessages security = AdminMessages.of(owner).securityMessages();
-            security.setUser(user("billing", "pw")).join();
-            security.setUser(user("root", rootPassword).toBuilder()
-                            .setSuperUser(true)
-                            .build())
+            AdminMessages security = AdminMessages.of(owner);
+            security.call(getSetUserMethod(), user("billing", "pw")).join();
+            security.call(
+                            getSetUserMethod(),
+                            user("root", rootPassword).toBuilder()
+                                    .setSuperUser(true)
+                                    .build())
                     .join();
-            security.changeRules(ChangeRulesRequest.newBuilder()
-                            .addAllAdded(List.of(more))
-                            .addAdded(allow(Operation.OPERATION_READ, Resource.RESOURCE_TOPIC, "orders"))
-                            .addAdded(allow(Operation.OPERATION_READ, Resource.RESOURCE_GROUP, "billing"))
-                            .build())
+            security.call(
+                            getChangeRulesMethod(),
+                            ChangeRulesRequest.newBuilder()
+                                    .addAllAdded(List.of(more))
+                                    .addAdded(allow(Operation.OPERATION_READ, Resource.RESOURCE_TOPIC, "orders"))
+                                    .addAdded(allow(Operation.OPERATION_READ, Resource.RESOURCE_GROUP, "billing"))
+                                    .build())
                     .join();
-            security.setMode(AccessMode.ACCESS_MODE_ENFORCE).join();
+            security.call(
+                            getSetAccessModeMethod(),
+                            SetAccessModeRequest.newBuilder()
+                                    .setMode(AccessMode.ACCESS_MODE_ENFORCE)
+                                    .build())
+                    .join();
             return node;
         } catch (IOException | RuntimeException e) {
             node.close();

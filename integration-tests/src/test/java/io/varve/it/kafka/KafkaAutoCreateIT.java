@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.it.kafka;
 
+import static io.varve.proto.v1.SecurityServiceGrpc.getChangeRulesMethod;
+import static io.varve.proto.v1.SecurityServiceGrpc.getSetAccessModeMethod;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.varve.client.Credentials;
 import io.varve.client.VarveClient;
-import io.varve.client.internal.messages.AccessMessages;
 import io.varve.client.internal.messages.AdminMessages;
 import io.varve.it.process.RunningNode;
 import io.varve.kafka.fixture.TestConnection;
@@ -15,6 +16,7 @@ import io.varve.proto.v1.AccessRule;
 import io.varve.proto.v1.ChangeRulesRequest;
 import io.varve.proto.v1.Operation;
 import io.varve.proto.v1.Resource;
+import io.varve.proto.v1.SetAccessModeRequest;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -78,10 +80,15 @@ class KafkaAutoCreateIT {
     @Test
     void shouldRequireDescribeAndCreateOnTheTopicOrCreateOnTheCluster() throws IOException {
         try (VarveClient owner = owner()) {
-            AccessMessages security = AdminMessages.of(owner).securityMessages();
+            AdminMessages security = AdminMessages.of(owner);
             allow(security, Operation.OPERATION_CREATE, Resource.RESOURCE_TOPIC, "granted", "hidden");
             allow(security, Operation.OPERATION_WRITE, Resource.RESOURCE_TOPIC, "granted", "write-only");
-            security.setMode(AccessMode.ACCESS_MODE_ENFORCE).join();
+            security.call(
+                            getSetAccessModeMethod(),
+                            SetAccessModeRequest.newBuilder()
+                                    .setMode(AccessMode.ACCESS_MODE_ENFORCE)
+                                    .build())
+                    .join();
             try {
                 assertThat(finalError(NEWEST, "granted")).isEqualTo(Errors.NONE);
                 assertThat(finalError(NEWEST, "write-only")).isEqualTo(Errors.TOPIC_AUTHORIZATION_FAILED);
@@ -90,7 +97,12 @@ class KafkaAutoCreateIT {
                 allow(security, Operation.OPERATION_CREATE, Resource.RESOURCE_CLUSTER, "kafka-cluster");
                 assertThat(finalError(NEWEST, "write-only")).isEqualTo(Errors.NONE);
             } finally {
-                security.setMode(AccessMode.ACCESS_MODE_OFF).join();
+                security.call(
+                                getSetAccessModeMethod(),
+                                SetAccessModeRequest.newBuilder()
+                                        .setMode(AccessMode.ACCESS_MODE_OFF)
+                                        .build())
+                        .join();
             }
         }
         assertThat(error(NEWEST, "hidden", false)).isEqualTo(Errors.UNKNOWN_TOPIC_OR_PARTITION);
@@ -104,18 +116,20 @@ class KafkaAutoCreateIT {
                 .build();
     }
 
-    private static void allow(AccessMessages security, Operation operation, Resource resource, String... names) {
-        security.changeRules(ChangeRulesRequest.newBuilder()
-                        .addAllAdded(Stream.of(names)
-                                .map(name -> AccessRule.newBuilder()
-                                        .setPrincipal("User:ANONYMOUS")
-                                        .setOperation(operation)
-                                        .setResource(resource)
-                                        .setName(name)
-                                        .setAllows(true)
-                                        .build())
-                                .toList())
-                        .build())
+    private static void allow(AdminMessages security, Operation operation, Resource resource, String... names) {
+        security.call(
+                        getChangeRulesMethod(),
+                        ChangeRulesRequest.newBuilder()
+                                .addAllAdded(Stream.of(names)
+                                        .map(name -> AccessRule.newBuilder()
+                                                .setPrincipal("User:ANONYMOUS")
+                                                .setOperation(operation)
+                                                .setResource(resource)
+                                                .setName(name)
+                                                .setAllows(true)
+                                                .build())
+                                        .toList())
+                                .build())
                 .join();
     }
 

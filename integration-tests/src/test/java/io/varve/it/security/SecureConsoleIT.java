@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.it.security;
 
+import static io.varve.proto.v1.RoleServiceGrpc.getChangeRoleMembersMethod;
+import static io.varve.proto.v1.SecurityServiceGrpc.getSetQuotaMethod;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -10,6 +12,7 @@ import io.varve.it.console.Browser;
 import io.varve.it.process.Commands;
 import io.varve.proto.v1.ChangeRoleMembersRequest;
 import io.varve.proto.v1.Quota;
+import io.varve.proto.v1.SetQuotaRequest;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -107,11 +110,12 @@ class SecureConsoleIT {
     private static void showsRolesAndQuotasAsText(Browser browser, SecureNode node) throws IOException {
         Map.of("analysts", List.of("User:ann", "Group:<b>ü</b>"), "operators", List.of("Group:platform-team"))
                 .forEach((role, members) -> node.security
-                        .roles()
-                        .changeMembers(ChangeRoleMembersRequest.newBuilder()
-                                .setName(role)
-                                .addAllAdded(members)
-                                .build())
+                        .call(
+                                getChangeRoleMembersMethod(),
+                                ChangeRoleMembersRequest.newBuilder()
+                                        .setName(role)
+                                        .addAllAdded(members)
+                                        .build())
                         .join());
         Stream.of(
                         Quota.newBuilder().setPrincipal("User:*").setConsumeBytesPerSecond(50 << 20),
@@ -120,7 +124,11 @@ class SecureConsoleIT {
                                 .setProduceBytesPerSecond(10 << 20)
                                 .setControllerMutationRate(5),
                         Quota.newBuilder().setClientId("<b>ü</b>").setRequestPercentage(25))
-                .forEach(quota -> node.security.setQuota(quota.build()).join());
+                .forEach(quota -> node.security
+                        .call(
+                                getSetQuotaMethod(),
+                                SetQuotaRequest.newBuilder().setQuota(quota).build())
+                        .join());
 
         browser.click("Roles").sees("analysts Group:<b>ü</b> User:ann", "operators Group:platform-team");
         assertThat(browser.script("return document.querySelectorAll('main b').length"))

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.it.security;
 
+import static io.varve.proto.v1.SecurityServiceGrpc.getChangeRulesMethod;
+import static io.varve.proto.v1.SecurityServiceGrpc.getRevokeCertificateMethod;
+import static io.varve.proto.v1.SecurityServiceGrpc.getSetUserMethod;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -9,8 +12,8 @@ import io.varve.client.NewTopic;
 import io.varve.client.Secret;
 import io.varve.client.Tls;
 import io.varve.client.VarveClient;
-import io.varve.client.internal.messages.AccessMessages;
 import io.varve.client.internal.messages.AdminMessages;
+import io.varve.client.internal.messages.PasswordVerifiers;
 import io.varve.it.process.NodeFiles;
 import io.varve.it.process.NodeProcess;
 import io.varve.proto.Ports;
@@ -18,6 +21,7 @@ import io.varve.proto.v1.AccessRule;
 import io.varve.proto.v1.ChangeRulesRequest;
 import io.varve.proto.v1.Operation;
 import io.varve.proto.v1.Resource;
+import io.varve.proto.v1.RevokeCertificateRequest;
 import io.varve.proto.v1.SetUserRequest;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -44,7 +48,7 @@ final class SecureNode implements AutoCloseable {
     final int mqttPort = peerPort + 3;
     final int mqttWebSocketPort = peerPort + 4;
     final VarveClient admin;
-    final AccessMessages security;
+    final AdminMessages security;
     private NodeProcess process;
 
     SecureNode(Path directory) throws Exception {
@@ -71,7 +75,7 @@ final class SecureNode implements AutoCloseable {
         NodeProcess.format(files);
         process = NodeProcess.start(files);
         admin = as("admin");
-        security = AdminMessages.of(admin).securityMessages();
+        security = AdminMessages.of(admin);
     }
 
     NodeProcess process() {
@@ -102,10 +106,12 @@ final class SecureNode implements AutoCloseable {
     }
 
     void password(String user, String password) {
-        security.setUser(SetUserRequest.newBuilder()
-                        .setName(user)
-                        .addAllVerifiers(AccessMessages.verifiers(password.toCharArray()))
-                        .build())
+        security.call(
+                        getSetUserMethod(),
+                        SetUserRequest.newBuilder()
+                                .setName(user)
+                                .addAllVerifiers(PasswordVerifiers.of(password.toCharArray()))
+                                .build())
                 .join();
     }
 
@@ -136,9 +142,12 @@ final class SecureNode implements AutoCloseable {
                         .setName(words[1].equals("CLUSTER") ? "kafka-cluster" : words[2])
                         .build())
                 .toList();
-        security.changeRules(ChangeRulesRequest.newBuilder().addAllAdded(rules).build())
+        security.call(
+                        getChangeRulesMethod(),
+                        ChangeRulesRequest.newBuilder().addAllAdded(rules).build())
                 .join();
-        return () -> security.changeRules(
+        return () -> security.call(
+                        getChangeRulesMethod(),
                         ChangeRulesRequest.newBuilder().addAllRemoved(rules).build())
                 .join();
     }
@@ -153,6 +162,13 @@ final class SecureNode implements AutoCloseable {
 
     static String basic(String user) {
         return "Basic " + Base64.getEncoder().encodeToString((user + ":" + PASSWORD).getBytes(UTF_8));
+    }
+
+    void revoke(String serial) {
+        security.call(
+                        getRevokeCertificateMethod(),
+                        RevokeCertificateRequest.newBuilder().setSerial(serial).build())
+                .join();
     }
 
     /** Whatever a test did, no secret has come out, and no call went unchecked. */

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.it.security;
 
+import static io.varve.proto.v1.SecurityServiceGrpc.getDescribeCertificatesMethod;
+import static io.varve.proto.v1.SecurityServiceGrpc.getSetQuotaMethod;
+import static io.varve.proto.v1.SecurityServiceGrpc.getWhoAmIMethod;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -26,6 +29,7 @@ import io.varve.proto.v1.NewRecord;
 import io.varve.proto.v1.NodeCertificate;
 import io.varve.proto.v1.Quota;
 import io.varve.proto.v1.ReadRequest;
+import io.varve.proto.v1.SetQuotaRequest;
 import io.varve.transport.ClientTrust;
 import java.io.DataOutputStream;
 import java.io.IOException;
@@ -75,7 +79,7 @@ class SecureNodeIT {
     }
 
     private static String whoIs(VarveClient client) {
-        return AdminMessages.of(client).securityMessages().whoAmI().join().getPrincipal();
+        return AdminMessages.of(client).call(getWhoAmIMethod()).join().getPrincipal();
     }
 
     private static ProducerRecord<byte[], byte[]> record(String topic) {
@@ -194,7 +198,7 @@ class SecureNodeIT {
                 Admin kafka = Admin.create(KafkaLogin.certificate(
                         "127.0.0.1:" + node.kafkaPort, node.certificates.ca(), own.certificate(), own.key()))) {
             assertThat(kafka.listTopics().names().get()).containsExactly("certified");
-            node.security.revoke(own.serial()).join();
+            node.revoke(own.serial());
             assertThatThrownBy(() -> pollUntil(consumer, () -> false))
                     .isInstanceOf(AuthenticationException.class)
                     .hasMessageContaining(own.serial() + " of User:CN=billing is revoked");
@@ -244,10 +248,12 @@ class SecureNodeIT {
         awaitProblem("does not match the certificate");
         Files.writeString(next.certificate(), whole);
         await().atMost(DEADLINE)
-                .untilAsserted(
-                        () -> assertThat(node.security.certificates().join().getNodes(0))
-                                .extracting(NodeCertificate::getSerial, NodeCertificate::getProblem)
-                                .containsExactly(next.serial(), ""));
+                .untilAsserted(() -> assertThat(node.security
+                                .call(getDescribeCertificatesMethod())
+                                .join()
+                                .getNodes(0))
+                        .extracting(NodeCertificate::getSerial, NodeCertificate::getProblem)
+                        .containsExactly(next.serial(), ""));
     }
 
     private static void awaitProblem(String words) {
@@ -307,10 +313,14 @@ class SecureNodeIT {
         node.userWithTopic("greedy");
         node.userWithTopic("hasty");
         node.security
-                .setQuota(Quota.newBuilder()
-                        .setPrincipal("User:hasty")
-                        .setProduceBytesPerSecond(1)
-                        .build())
+                .call(
+                        getSetQuotaMethod(),
+                        SetQuotaRequest.newBuilder()
+                                .setQuota(Quota.newBuilder()
+                                        .setPrincipal("User:hasty")
+                                        .setProduceBytesPerSecond(1)
+                                        .build())
+                                .build())
                 .join();
         var entity = new ClientQuotaEntity(Map.of("user", "greedy"));
         try (Admin admin = Admin.create(kafkaAs("admin"))) {

@@ -1,7 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.client.internal.admin;
 
-import io.grpc.MethodDescriptor;
+import static io.varve.proto.v1.MetadataServiceGrpc.getGetServerInfoMethod;
+import static io.varve.proto.v1.TopicServiceGrpc.getCreatePartitionsMethod;
+import static io.varve.proto.v1.TopicServiceGrpc.getCreateTopicsMethod;
+import static io.varve.proto.v1.TopicServiceGrpc.getDeleteRecordsMethod;
+import static io.varve.proto.v1.TopicServiceGrpc.getDeleteTopicsMethod;
+import static io.varve.proto.v1.TopicServiceGrpc.getDescribeTopicsMethod;
+import static io.varve.proto.v1.TopicServiceGrpc.getListTopicsMethod;
+
 import io.varve.client.Admin;
 import io.varve.client.AdminBackups;
 import io.varve.client.AdminCluster;
@@ -26,19 +33,7 @@ import io.varve.client.TopicListing;
 import io.varve.client.TopicPartition;
 import io.varve.client.internal.ClientContext;
 import io.varve.client.internal.OffsetLookup;
-import io.varve.client.internal.messages.AccessMessages;
 import io.varve.client.internal.messages.AdminMessages;
-import io.varve.client.internal.messages.ClusterMessages;
-import io.varve.client.internal.messages.ConfigMessages;
-import io.varve.client.internal.messages.GroupMessages;
-import io.varve.client.internal.messages.MirrorMessages;
-import io.varve.client.internal.messages.MqttMessages;
-import io.varve.client.internal.messages.PlacementMessages;
-import io.varve.client.internal.messages.QueueMessages;
-import io.varve.client.internal.messages.RemoteMessages;
-import io.varve.client.internal.messages.SchemaMessages;
-import io.varve.client.internal.messages.TopicMessages;
-import io.varve.client.internal.messages.TransactionMessages;
 import io.varve.proto.v1.CreatePartitionsRequest;
 import io.varve.proto.v1.CreatePartitionsResult;
 import io.varve.proto.v1.CreateTopicsRequest;
@@ -47,19 +42,24 @@ import io.varve.proto.v1.DeleteTopicsRequest;
 import io.varve.proto.v1.DescribeTopicsRequest;
 import io.varve.proto.v1.GetServerInfoRequest;
 import io.varve.proto.v1.ListTopicsRequest;
-import io.varve.proto.v1.MetadataServiceGrpc;
-import io.varve.proto.v1.TopicServiceGrpc;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
 /** {@link Admin} over the topic and metadata services. <i>Thread-safe.</i> */
-public final class GrpcAdmin implements Admin, AdminMessages {
+public final class GrpcAdmin implements Admin, AdminMessages.Provider {
     private final ClientContext context;
+    private final AdminMessages messages;
 
     public GrpcAdmin(ClientContext context) {
         this.context = context;
+        this.messages = new AdminMessages(context);
+    }
+
+    @Override
+    public AdminMessages messages() {
+        return messages;
     }
 
     @Override
@@ -93,16 +93,6 @@ public final class GrpcAdmin implements Admin, AdminMessages {
     }
 
     @Override
-    public SchemaMessages schemaMessages() {
-        return new SchemaMessages(context);
-    }
-
-    @Override
-    public MqttMessages mqttMessages() {
-        return new MqttMessages(context);
-    }
-
-    @Override
     public AdminMirrors mirrors() {
         return new GrpcMirrors(context);
     }
@@ -113,58 +103,8 @@ public final class GrpcAdmin implements Admin, AdminMessages {
     }
 
     @Override
-    public RemoteMessages remoteMessages() {
-        return new RemoteMessages(context);
-    }
-
-    @Override
-    public MirrorMessages mirrorMessages() {
-        return new MirrorMessages(context, context.settings().requestTimeout());
-    }
-
-    @Override
     public AdminQueues queues() {
         return new GrpcQueues(context);
-    }
-
-    @Override
-    public QueueMessages queueMessages() {
-        return new QueueMessages(context);
-    }
-
-    @Override
-    public TransactionMessages transactionMessages() {
-        return new TransactionMessages(context);
-    }
-
-    @Override
-    public PlacementMessages placementMessages() {
-        return new PlacementMessages(context);
-    }
-
-    @Override
-    public AccessMessages securityMessages() {
-        return new AccessMessages(context);
-    }
-
-    @Override
-    public TopicMessages topicMessages() {
-        return new TopicMessages(context);
-    }
-
-    @Override
-    public ClusterMessages clusterMessages() {
-        return new ClusterMessages(context);
-    }
-
-    @Override
-    public ConfigMessages configMessages() {
-        return new ConfigMessages(context);
-    }
-
-    @Override
-    public GroupMessages groupMessages() {
-        return new GroupMessages(context);
     }
 
     @Override
@@ -187,7 +127,7 @@ public final class GrpcAdmin implements Admin, AdminMessages {
     public CompletableFuture<Void> createPartitions(String topic, int total) {
         CreatePartitionsRequest.Builder request = CreatePartitionsRequest.newBuilder();
         request.addTopicsBuilder().setName(topic).setPartitions(total);
-        return context.toUser(topicMessages().createPartitions(request.build()), answer -> {
+        return messages.call(getCreatePartitionsMethod(), request.build(), answer -> {
             CreatePartitionsResult result = Answers.sized(answer.getResultsList(), 1, "CreatePartitions")
                     .get(0);
             Answers.error(result.hasError(), result.getError()).ifPresent(Answers::raise);
@@ -221,9 +161,9 @@ public final class GrpcAdmin implements Admin, AdminMessages {
                     .setPartition(partition.partition())
                     .setBeforeOffset(offset);
         });
-        // Deleting before the same offset once more does no harm.
-        return context.toUser(
-                ask(TopicServiceGrpc.getDeleteRecordsMethod(), request.build(), true),
+        return messages.call(
+                getDeleteRecordsMethod(),
+                request.build(),
                 answer -> Answers.sized(answer.getResultsList(), beforeOffsets.size(), "DeleteRecords").stream()
                         .map(Answers::trimmed)
                         .toList());
@@ -239,8 +179,9 @@ public final class GrpcAdmin implements Admin, AdminMessages {
         ListTopicsRequest request = ListTopicsRequest.newBuilder()
                 .setIncludeInternal(includeInternal)
                 .build();
-        return context.toUser(
-                ask(TopicServiceGrpc.getListTopicsMethod(), request, true),
+        return messages.call(
+                getListTopicsMethod(),
+                request,
                 answer -> answer.getTopicsList().stream().map(Answers::listing).toList());
     }
 
@@ -261,9 +202,7 @@ public final class GrpcAdmin implements Admin, AdminMessages {
 
     @Override
     public CompletableFuture<ServerInfo> serverInfo() {
-        return context.toUser(
-                ask(MetadataServiceGrpc.getGetServerInfoMethod(), GetServerInfoRequest.getDefaultInstance(), true),
-                Answers::serverInfo);
+        return messages.call(getGetServerInfoMethod(), GetServerInfoRequest.getDefaultInstance(), Answers::serverInfo);
     }
 
     @Override
@@ -289,7 +228,7 @@ public final class GrpcAdmin implements Admin, AdminMessages {
                     .putAllConfigs(topic.configs());
             topic.assignments().forEach(replicas -> item.addAssignmentsBuilder().addAllReplicas(replicas));
         }
-        return ask(TopicServiceGrpc.getCreateTopicsMethod(), request.build(), validateOnly)
+        return messages.send(getCreateTopicsMethod(), request.build())
                 .thenApply(answer -> Answers.sized(answer.getResultsList(), topics.size(), "CreateTopics").stream()
                         .map(Answers::created)
                         .toList());
@@ -298,7 +237,7 @@ public final class GrpcAdmin implements Admin, AdminMessages {
     private CompletableFuture<List<DeleteTopicResult>> delete(List<String> names) {
         DeleteTopicsRequest request =
                 DeleteTopicsRequest.newBuilder().addAllNames(names).build();
-        return ask(TopicServiceGrpc.getDeleteTopicsMethod(), request, false)
+        return messages.send(getDeleteTopicsMethod(), request)
                 .thenApply(answer -> Answers.sized(answer.getResultsList(), names.size(), "DeleteTopics").stream()
                         .map(Answers::deleted)
                         .toList());
@@ -307,13 +246,9 @@ public final class GrpcAdmin implements Admin, AdminMessages {
     private CompletableFuture<List<TopicDescription>> describe(Collection<String> names) {
         DescribeTopicsRequest request =
                 DescribeTopicsRequest.newBuilder().addAllNames(names).build();
-        return ask(TopicServiceGrpc.getDescribeTopicsMethod(), request, true)
+        return messages.send(getDescribeTopicsMethod(), request)
                 .thenApply(answer -> Answers.sized(answer.getTopicsList(), names.size(), "DescribeTopics").stream()
                         .map(Answers::description)
                         .toList());
-    }
-
-    private <Q, R> CompletableFuture<R> ask(MethodDescriptor<Q, R> method, Q question, boolean repeatable) {
-        return context.cluster().askAny(method, question, repeatable);
     }
 }

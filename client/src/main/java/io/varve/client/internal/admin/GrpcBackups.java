@@ -1,11 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.client.internal.admin;
 
+import static io.varve.proto.v1.RemoteServiceGrpc.getListRemotePrefixesMethod;
+import static io.varve.proto.v1.RemoteServiceGrpc.getRestoreTopicsMethod;
+
 import io.varve.client.AdminBackups;
 import io.varve.client.internal.ClientContext;
 import io.varve.client.internal.Errors;
 import io.varve.client.internal.Exceptions;
-import io.varve.client.internal.messages.RemoteMessages;
+import io.varve.client.internal.messages.AdminMessages;
+import io.varve.client.internal.messages.RemotePolling;
+import io.varve.proto.v1.ListRemotePrefixesRequest;
 import io.varve.proto.v1.PurgeRemotePrefixRequest;
 import io.varve.proto.v1.RestoreProgress;
 import io.varve.proto.v1.RestoreTopicsRequest;
@@ -23,17 +28,18 @@ import java.util.stream.Collectors;
 /** {@link AdminBackups} over the remote service. <i>Thread-safe.</i> */
 final class GrpcBackups implements AdminBackups {
     private final ClientContext context;
-    private final RemoteMessages messages;
+    private final AdminMessages messages;
 
     GrpcBackups(ClientContext context) {
         this.context = context;
-        this.messages = new RemoteMessages(context);
+        this.messages = new AdminMessages(context);
     }
 
     @Override
     public CompletableFuture<List<Prefix>> list() {
-        return context.toUser(
-                messages.list(""),
+        return messages.call(
+                getListRemotePrefixesMethod(),
+                ListRemotePrefixesRequest.getDefaultInstance(),
                 answer -> answer.getPrefixesList().stream()
                         .map(one -> new Prefix(
                                 one.getId(),
@@ -48,14 +54,14 @@ final class GrpcBackups implements AdminBackups {
 
     @Override
     public CompletableFuture<Plan> plan(Restore restore) {
-        return context.toUser(messages.restore(request(restore, false)), GrpcBackups::plan);
+        return messages.call(getRestoreTopicsMethod(), request(restore, false), GrpcBackups::plan);
     }
 
     @Override
     public CompletableFuture<Restored> restore(Restore restore) {
-        return context.toUser(messages.restore(request(restore, true))
-                .thenCompose(
-                        plan -> messages.await(plan, progress -> {}).thenApply(results -> restored(plan, results))));
+        return context.toUser(messages.call(getRestoreTopicsMethod(), request(restore, true))
+                .thenCompose(plan -> RemotePolling.awaitRestores(messages, plan, progress -> {})
+                        .thenApply(results -> restored(plan, results))));
     }
 
     private static Restored restored(RestoreTopicsResponse plan, List<RestoreProgress> results) {
@@ -71,9 +77,8 @@ final class GrpcBackups implements AdminBackups {
 
     @Override
     public CompletableFuture<Void> purge(String id) {
-        return context.toUser(
-                messages.purge(PurgeRemotePrefixRequest.newBuilder().setId(id).build(), progress -> {}),
-                answer -> null);
+        var request = PurgeRemotePrefixRequest.newBuilder().setId(id);
+        return context.toUser(RemotePolling.purge(messages, request.build(), progress -> {}), answer -> null);
     }
 
     private static RestoreTopicsRequest request(Restore restore, boolean execute) {

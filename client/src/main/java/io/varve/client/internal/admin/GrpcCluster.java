@@ -1,6 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.client.internal.admin;
 
+import static io.varve.proto.v1.ClusterServiceGrpc.getDescribeClusterMethod;
+import static io.varve.proto.v1.ClusterServiceGrpc.getDescribePartitionMethod;
+import static io.varve.proto.v1.ClusterServiceGrpc.getDescribeQuorumMethod;
+import static io.varve.proto.v1.ClusterServiceGrpc.getElectLeadersMethod;
+import static io.varve.proto.v1.ClusterServiceGrpc.getExplainMethod;
+import static io.varve.proto.v1.ClusterServiceGrpc.getListNodesMethod;
+import static io.varve.proto.v1.ClusterServiceGrpc.getRaiseFeatureLevelMethod;
+import static io.varve.proto.v1.QuorumServiceGrpc.getChangeVotersMethod;
+import static io.varve.proto.v1.RecoveryServiceGrpc.getAcknowledgeDataLossMethod;
+import static io.varve.proto.v1.RecoveryServiceGrpc.getListDataLossMethod;
+import static io.varve.proto.v1.RecoveryServiceGrpc.getPlanRecoveryMethod;
+import static io.varve.proto.v1.RecoveryServiceGrpc.getRecoverPartitionsMethod;
+
 import io.varve.client.AdminCluster;
 import io.varve.client.ClusterHealth;
 import io.varve.client.DataLossNotice;
@@ -15,21 +28,29 @@ import io.varve.client.RecoveryPlan;
 import io.varve.client.ReplicationDescription;
 import io.varve.client.TopicPartition;
 import io.varve.client.internal.ClientContext;
-import io.varve.client.internal.messages.ClusterMessages;
+import io.varve.client.internal.messages.AdminMessages;
+import io.varve.client.internal.messages.Pages;
+import io.varve.client.internal.messages.Requests;
 import io.varve.proto.v1.AcknowledgeDataLossRequest;
 import io.varve.proto.v1.ChangeVotersRequest;
+import io.varve.proto.v1.DescribeClusterRequest;
 import io.varve.proto.v1.DescribeClusterResponse;
 import io.varve.proto.v1.DescribePartitionResponse;
+import io.varve.proto.v1.DescribeQuorumRequest;
 import io.varve.proto.v1.DescribeQuorumResponse;
 import io.varve.proto.v1.ElectLeadersRequest;
 import io.varve.proto.v1.ElectLeadersResponse;
 import io.varve.proto.v1.ElectionType;
 import io.varve.proto.v1.ExplainRequest;
+import io.varve.proto.v1.ListDataLossRequest;
+import io.varve.proto.v1.ListNodesRequest;
 import io.varve.proto.v1.ListNodesResponse;
 import io.varve.proto.v1.ListPartitionsRequest;
 import io.varve.proto.v1.ListPartitionsResponse;
 import io.varve.proto.v1.PartitionFilter;
+import io.varve.proto.v1.RaiseFeatureLevelRequest;
 import io.varve.proto.v1.RaiseFeatureLevelResponse;
+import io.varve.proto.v1.RecoverPartitionsRequest;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -39,26 +60,28 @@ import java.util.function.Consumer;
 /** {@link AdminCluster} over the cluster service. <i>Thread-safe.</i> */
 final class GrpcCluster implements AdminCluster {
     private final ClientContext context;
-    private final ClusterMessages messages;
+    private final AdminMessages messages;
 
     GrpcCluster(ClientContext context) {
         this.context = context;
-        this.messages = new ClusterMessages(context);
+        this.messages = new AdminMessages(context);
     }
 
     @Override
     public CompletableFuture<ClusterHealth> describeHealth() {
-        return context.toUser(messages.describe(), ClusterAnswers::health);
+        return messages.call(
+                getDescribeClusterMethod(), DescribeClusterRequest.getDefaultInstance(), ClusterAnswers::health);
     }
 
     @Override
     public CompletableFuture<QuorumDescription> describeMetadataQuorum() {
-        return context.toUser(messages.describeQuorum(), ClusterAnswers::quorum);
+        return messages.call(
+                getDescribeQuorumMethod(), DescribeQuorumRequest.getDefaultInstance(), ClusterAnswers::quorum);
     }
 
     @Override
     public CompletableFuture<List<NodeDescription>> describeNodes() {
-        return context.toUser(messages.listNodes(), ClusterAnswers::nodes);
+        return messages.call(getListNodesMethod(), ListNodesRequest.getDefaultInstance(), ClusterAnswers::nodes);
     }
 
     @Override
@@ -72,12 +95,13 @@ final class GrpcCluster implements AdminCluster {
                 .setNodeId(query.replica())
                 .setIncludeInternal(query.includeInternal())
                 .build();
-        return context.toUser(messages.listPartitions(request), ClusterAnswers::partitions);
+        return context.toUser(Pages.partitions(messages, request), ClusterAnswers::partitions);
     }
 
     @Override
     public CompletableFuture<ReplicationDescription> describeReplication(TopicPartition partition) {
-        return context.toUser(messages.describePartition(partition), ClusterAnswers::replication);
+        return messages.call(
+                getDescribePartitionMethod(), Requests.describePartition(partition), ClusterAnswers::replication);
     }
 
     @Override
@@ -111,24 +135,30 @@ final class GrpcCluster implements AdminCluster {
     }
 
     private CompletableFuture<List<ElectionResult>> elect(ElectLeadersRequest.Builder request) {
-        return context.toUser(messages.electLeaders(request.build()), ClusterAnswers::elections);
+        return messages.call(getElectLeadersMethod(), request.build(), ClusterAnswers::elections);
     }
 
     @Override
     public CompletableFuture<RecoveryPlan> planRecovery(TopicPartition partition) {
-        return context.toUser(
-                messages.planRecovery(List.of(partition)), answer -> RecoveryAnswers.plan(answer.getPlans(0)));
+        return messages.call(
+                getPlanRecoveryMethod(),
+                Requests.planRecovery(List.of(partition)),
+                answer -> RecoveryAnswers.plan(answer.getPlans(0)));
     }
 
     @Override
     public CompletableFuture<Void> recoverPartition(RecoveryPlan plan, int nodeId) {
-        return context.toUser(messages.recoverPartitions(List.of(RecoveryAnswers.request(plan, nodeId)))
+        var request = RecoverPartitionsRequest.newBuilder().addPartitions(RecoveryAnswers.request(plan, nodeId));
+        return context.toUser(messages.send(getRecoverPartitionsMethod(), request.build())
                 .thenAccept(answer -> RecoveryAnswers.requireElected(answer.getResults(0))));
     }
 
     @Override
     public CompletableFuture<List<DataLossNotice>> listDataLoss() {
-        return context.toUser(messages.listDataLoss(), answer -> RecoveryAnswers.notices(answer.getNoticesList()));
+        return messages.call(
+                getListDataLossMethod(),
+                ListDataLossRequest.getDefaultInstance(),
+                answer -> RecoveryAnswers.notices(answer.getNoticesList()));
     }
 
     @Override
@@ -139,8 +169,9 @@ final class GrpcCluster implements AdminCluster {
         var request = AcknowledgeDataLossRequest.newBuilder();
         partitions.forEach(
                 one -> request.addSelectorsBuilder().setTopic(one.topic()).setPartition(one.partition()));
-        return context.toUser(
-                messages.acknowledgeDataLoss(request.build()),
+        return messages.call(
+                getAcknowledgeDataLossMethod(),
+                request.build(),
                 answer -> RecoveryAnswers.notices(answer.getNoticesList()));
     }
 
@@ -165,12 +196,15 @@ final class GrpcCluster implements AdminCluster {
     }
 
     private CompletableFuture<Explanation> explain(ExplainRequest.Builder request) {
-        return context.toUser(messages.explain(request.build()), ClusterAnswers::explanation);
+        return messages.call(getExplainMethod(), request.build(), ClusterAnswers::explanation);
     }
 
     @Override
     public CompletableFuture<Integer> raiseFeatureLevel() {
-        return context.toUser(messages.raiseFeatureLevel(), RaiseFeatureLevelResponse::getLevel);
+        return messages.call(
+                getRaiseFeatureLevelMethod(),
+                RaiseFeatureLevelRequest.getDefaultInstance(),
+                RaiseFeatureLevelResponse::getLevel);
     }
 
     @Override
@@ -194,7 +228,7 @@ final class GrpcCluster implements AdminCluster {
     }
 
     private CompletableFuture<Void> changeVoters(ChangeVotersRequest request, Consumer<String> waitsFor) {
-        return context.toUser(messages.changeVoters(request).thenCompose(answer -> {
+        return context.toUser(messages.call(getChangeVotersMethod(), request).thenCompose(answer -> {
             if (answer.getDone()) {
                 return CompletableFuture.<Void>completedFuture(null);
             }
@@ -206,36 +240,36 @@ final class GrpcCluster implements AdminCluster {
     @Override
     @Deprecated
     public CompletableFuture<DescribeClusterResponse> describe() {
-        return messages.describe();
+        return messages.call(getDescribeClusterMethod());
     }
 
     @Override
     @Deprecated
     public CompletableFuture<DescribeQuorumResponse> describeQuorum() {
-        return messages.describeQuorum();
+        return messages.call(getDescribeQuorumMethod());
     }
 
     @Override
     @Deprecated
     public CompletableFuture<ListNodesResponse> listNodes() {
-        return messages.listNodes();
+        return messages.call(getListNodesMethod());
     }
 
     @Override
     @Deprecated
     public CompletableFuture<ListPartitionsResponse> listPartitions(ListPartitionsRequest request) {
-        return messages.listPartitions(request);
+        return Pages.partitions(messages, request);
     }
 
     @Override
     @Deprecated
     public CompletableFuture<DescribePartitionResponse> describePartition(TopicPartition partition) {
-        return messages.describePartition(partition);
+        return messages.call(getDescribePartitionMethod(), Requests.describePartition(partition));
     }
 
     @Override
     @Deprecated
     public CompletableFuture<ElectLeadersResponse> electLeaders(ElectLeadersRequest request) {
-        return messages.electLeaders(request);
+        return messages.call(getElectLeadersMethod(), request);
     }
 }

@@ -1,6 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.client.internal.admin;
 
+import static io.varve.proto.v1.ConfigServiceGrpc.getAlterClusterConfigsMethod;
+import static io.varve.proto.v1.ConfigServiceGrpc.getAlterTopicConfigsMethod;
+import static io.varve.proto.v1.ConfigServiceGrpc.getDescribeClusterConfigsMethod;
+import static io.varve.proto.v1.ConfigServiceGrpc.getDescribeNodeConfigsMethod;
+import static io.varve.proto.v1.ConfigServiceGrpc.getDescribeTopicConfigsMethod;
+import static io.varve.proto.v1.ConfigServiceGrpc.getListConfigKeysMethod;
+
 import io.varve.client.AdminConfigs;
 import io.varve.client.ConfigKey;
 import io.varve.client.ConfigValue;
@@ -8,12 +15,15 @@ import io.varve.client.TopicConfigChange;
 import io.varve.client.TopicConfigResult;
 import io.varve.client.TopicConfigs;
 import io.varve.client.internal.ClientContext;
-import io.varve.client.internal.messages.ConfigMessages;
+import io.varve.client.internal.messages.AdminMessages;
+import io.varve.client.internal.messages.Requests;
 import io.varve.proto.v1.AlterClusterConfigsRequest;
 import io.varve.proto.v1.AlterTopicConfigsRequest;
 import io.varve.proto.v1.AlterTopicConfigsResponse;
+import io.varve.proto.v1.DescribeClusterConfigsRequest;
 import io.varve.proto.v1.DescribeNodeConfigsResponse;
 import io.varve.proto.v1.DescribeTopicConfigsResponse;
+import io.varve.proto.v1.ListConfigKeysRequest;
 import io.varve.proto.v1.ListConfigKeysResponse;
 import java.util.Collection;
 import java.util.List;
@@ -23,11 +33,11 @@ import java.util.concurrent.CompletableFuture;
 /** {@link AdminConfigs} over the config service. <i>Thread-safe.</i> */
 final class GrpcConfigs implements AdminConfigs {
     private final ClientContext context;
-    private final ConfigMessages messages;
+    private final AdminMessages messages;
 
     GrpcConfigs(ClientContext context) {
         this.context = context;
-        this.messages = new ConfigMessages(context);
+        this.messages = new AdminMessages(context);
     }
 
     @Override
@@ -38,7 +48,10 @@ final class GrpcConfigs implements AdminConfigs {
 
     @Override
     public CompletableFuture<List<TopicConfigs>> describeTopicConfigs(Collection<String> topics) {
-        return context.toUser(messages.describeTopics(topics), answer -> ConfigAnswers.topics(answer, topics.size()));
+        return messages.call(
+                getDescribeTopicConfigsMethod(),
+                Requests.describeTopicConfigs(topics),
+                answer -> ConfigAnswers.topics(answer, topics.size()));
     }
 
     @Override
@@ -64,13 +77,16 @@ final class GrpcConfigs implements AdminConfigs {
                 .setTopic(change.topic())
                 .putAllSet(change.set())
                 .addAllUnset(change.unset()));
-        return context.toUser(
-                messages.alterTopics(request.build()), answer -> ConfigAnswers.changes(answer, changes.size()));
+        return messages.call(
+                getAlterTopicConfigsMethod(), request.build(), answer -> ConfigAnswers.changes(answer, changes.size()));
     }
 
     @Override
     public CompletableFuture<Map<String, ConfigValue>> describeClusterConfigs() {
-        return context.toUser(messages.describeCluster(), answer -> ConfigAnswers.values(answer.getConfigsList()));
+        return messages.call(
+                getDescribeClusterConfigsMethod(),
+                DescribeClusterConfigsRequest.getDefaultInstance(),
+                answer -> ConfigAnswers.values(answer.getConfigsList()));
     }
 
     @Override
@@ -91,45 +107,54 @@ final class GrpcConfigs implements AdminConfigs {
                 .setNodeId(nodeId)
                 .putAllSet(set)
                 .addAllUnset(unset);
-        return context.toUser(messages.alterCluster(request.build()).thenAccept(answer -> {}));
+        return messages.call(getAlterClusterConfigsMethod(), request.build(), answer -> null);
     }
 
     @Override
     public CompletableFuture<Map<String, ConfigValue>> describeNodeConfigs(int nodeId) {
-        return context.toUser(messages.describeNode(nodeId), answer -> ConfigAnswers.values(answer.getConfigsList()));
+        return messages.call(
+                getDescribeNodeConfigsMethod(),
+                Requests.describeNodeConfigs(nodeId),
+                answer -> ConfigAnswers.values(answer.getConfigsList()));
     }
 
     @Override
     public CompletableFuture<List<ConfigKey>> listTopicConfigKeys() {
-        return context.toUser(messages.keys(), answer -> ConfigAnswers.keys(answer.getTopicKeysList()));
+        return messages.call(
+                getListConfigKeysMethod(),
+                ListConfigKeysRequest.getDefaultInstance(),
+                answer -> ConfigAnswers.keys(answer.getTopicKeysList()));
     }
 
     @Override
     public CompletableFuture<List<ConfigKey>> listNodeConfigKeys() {
-        return context.toUser(messages.keys(), answer -> ConfigAnswers.keys(answer.getNodeKeysList()));
+        return messages.call(
+                getListConfigKeysMethod(),
+                ListConfigKeysRequest.getDefaultInstance(),
+                answer -> ConfigAnswers.keys(answer.getNodeKeysList()));
     }
 
     @Override
     @Deprecated
     public CompletableFuture<DescribeTopicConfigsResponse> describeTopics(Collection<String> topics) {
-        return messages.describeTopics(topics);
+        return messages.call(getDescribeTopicConfigsMethod(), Requests.describeTopicConfigs(topics));
     }
 
     @Override
     @Deprecated
     public CompletableFuture<AlterTopicConfigsResponse> alterTopics(AlterTopicConfigsRequest request) {
-        return messages.alterTopics(request);
+        return messages.call(getAlterTopicConfigsMethod(), request);
     }
 
     @Override
     @Deprecated
     public CompletableFuture<DescribeNodeConfigsResponse> describeNode(int nodeId) {
-        return messages.describeNode(nodeId);
+        return messages.call(getDescribeNodeConfigsMethod(), Requests.describeNodeConfigs(nodeId));
     }
 
     @Override
     @Deprecated
     public CompletableFuture<ListConfigKeysResponse> keys() {
-        return messages.keys();
+        return messages.call(getListConfigKeysMethod());
     }
 }

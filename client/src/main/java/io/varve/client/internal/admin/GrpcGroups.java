@@ -1,6 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.client.internal.admin;
 
+import static io.varve.proto.v1.GroupServiceGrpc.getCommitOffsetsMethod;
+import static io.varve.proto.v1.GroupServiceGrpc.getDeleteGroupsMethod;
+import static io.varve.proto.v1.GroupServiceGrpc.getDeleteOffsetsMethod;
+import static io.varve.proto.v1.GroupServiceGrpc.getDescribeGroupsMethod;
+import static io.varve.proto.v1.GroupServiceGrpc.getFetchOffsetsMethod;
+import static io.varve.proto.v1.GroupServiceGrpc.getListGroupsMethod;
+import static io.varve.proto.v1.GroupServiceGrpc.getRemoveMembersMethod;
+import static io.varve.proto.v1.GroupServiceGrpc.getResetOffsetsMethod;
+
 import io.varve.client.AdminGroups;
 import io.varve.client.GroupDescription;
 import io.varve.client.GroupListing;
@@ -12,9 +21,13 @@ import io.varve.client.OffsetResetResult;
 import io.varve.client.Start;
 import io.varve.client.TopicPartition;
 import io.varve.client.internal.ClientContext;
-import io.varve.client.internal.messages.GroupMessages;
+import io.varve.client.internal.messages.AdminMessages;
+import io.varve.client.internal.messages.Requests;
 import io.varve.proto.v1.CommitOffsetsRequest;
+import io.varve.proto.v1.DeleteGroupsRequest;
+import io.varve.proto.v1.DeleteOffsetsRequest;
 import io.varve.proto.v1.DescribeGroupsRequest;
+import io.varve.proto.v1.FetchOffsetsRequest;
 import io.varve.proto.v1.ListGroupsRequest;
 import io.varve.proto.v1.OffsetReset;
 import io.varve.proto.v1.ResetOffsetsRequest;
@@ -26,11 +39,11 @@ import java.util.concurrent.CompletableFuture;
 /** {@link AdminGroups} over the group service. <i>Thread-safe.</i> */
 final class GrpcGroups implements AdminGroups {
     private final ClientContext context;
-    private final GroupMessages messages;
+    private final AdminMessages messages;
 
     GrpcGroups(ClientContext context) {
         this.context = context;
-        this.messages = new GroupMessages(context);
+        this.messages = new AdminMessages(context);
     }
 
     @Override
@@ -48,7 +61,7 @@ final class GrpcGroups implements AdminGroups {
                         .map(state -> io.varve.proto.v1.GroupState.valueOf("GROUP_STATE_" + state.name()))
                         .toList())
                 .build();
-        return context.toUser(messages.list(request), GroupAnswers::groups);
+        return messages.call(getListGroupsMethod(), request, GroupAnswers::groups);
     }
 
     @Override
@@ -67,12 +80,14 @@ final class GrpcGroups implements AdminGroups {
                 .addAllGroups(groups)
                 .setIncludeLag(includeLag)
                 .build();
-        return context.toUser(messages.describe(request), answer -> GroupAnswers.descriptions(answer, groups.size()));
+        return messages.call(
+                getDescribeGroupsMethod(), request, answer -> GroupAnswers.descriptions(answer, groups.size()));
     }
 
     @Override
     public CompletableFuture<Map<TopicPartition, OffsetAndMetadata>> listOffsets(String group) {
-        return context.toUser(messages.fetchOffsets(group, List.of()), GroupAnswers::offsets);
+        var request = FetchOffsetsRequest.newBuilder().setGroup(group);
+        return messages.call(getFetchOffsetsMethod(), request.build(), GroupAnswers::offsets);
     }
 
     @Override
@@ -85,8 +100,9 @@ final class GrpcGroups implements AdminGroups {
                 .setOffset(offset.offset())
                 .setLeaderEpoch(offset.leaderEpoch())
                 .setMetadata(offset.metadata()));
-        return context.toUser(
-                messages.commitOffsets(request.build()),
+        return messages.call(
+                getCommitOffsetsMethod(),
+                request.build(),
                 answer -> GroupAnswers.partitions(
                         Answers.sized(answer.getResultsList(), offsets.size(), "CommitOffsets")));
     }
@@ -107,8 +123,8 @@ final class GrpcGroups implements AdminGroups {
         ResetOffsetsRequest.Builder request =
                 ResetOffsetsRequest.newBuilder().setGroup(group).setDryRun(dryRun);
         positions.forEach((partition, start) -> request.addResets(reset(partition, start)));
-        return context.toUser(
-                messages.resetOffsets(request.build()), answer -> GroupAnswers.resets(answer.getResultsList()));
+        return messages.call(
+                getResetOffsetsMethod(), request.build(), answer -> GroupAnswers.resets(answer.getResultsList()));
     }
 
     static OffsetReset reset(TopicPartition partition, Start start) {
@@ -131,8 +147,12 @@ final class GrpcGroups implements AdminGroups {
     @Override
     public CompletableFuture<List<ItemResult<TopicPartition>>> deleteOffsets(
             String group, Collection<TopicPartition> partitions) {
-        return context.toUser(
-                messages.deleteOffsets(group, partitions),
+        var request = DeleteOffsetsRequest.newBuilder().setGroup(group);
+        partitions.forEach(
+                one -> request.addPartitionsBuilder().setTopic(one.topic()).setPartition(one.partition()));
+        return messages.call(
+                getDeleteOffsetsMethod(),
+                request.build(),
                 answer -> GroupAnswers.partitions(
                         Answers.sized(answer.getResultsList(), partitions.size(), "DeleteOffsets")));
     }
@@ -147,8 +167,10 @@ final class GrpcGroups implements AdminGroups {
 
     @Override
     public CompletableFuture<List<ItemResult<String>>> delete(Collection<String> groups) {
-        return context.toUser(
-                messages.delete(groups),
+        var request = DeleteGroupsRequest.newBuilder().addAllGroups(groups);
+        return messages.call(
+                getDeleteGroupsMethod(),
+                request.build(),
                 answer -> Answers.sized(answer.getResultsList(), groups.size(), "DeleteGroups").stream()
                         .map(result -> new ItemResult<>(
                                 result.getGroup(), Answers.error(result.hasError(), result.getError())))
@@ -167,8 +189,9 @@ final class GrpcGroups implements AdminGroups {
     }
 
     private CompletableFuture<List<ItemResult<String>>> remove(String group, Collection<String> members) {
-        return context.toUser(
-                messages.removeMembers(group, members),
+        return messages.call(
+                getRemoveMembersMethod(),
+                Requests.removeMembers(group, members),
                 answer -> answer.getResultsList().stream()
                         .map(result -> new ItemResult<>(
                                 result.getMember(), Answers.error(result.hasError(), result.getError())))

@@ -1,6 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.client.internal.admin;
 
+import static io.varve.proto.v1.MirrorServiceGrpc.getAlterMirrorMethod;
+import static io.varve.proto.v1.MirrorServiceGrpc.getCheckMirrorMethod;
+import static io.varve.proto.v1.MirrorServiceGrpc.getCreateMirrorMethod;
+import static io.varve.proto.v1.MirrorServiceGrpc.getDeleteMirrorMethod;
+import static io.varve.proto.v1.MirrorServiceGrpc.getDemoteTopicsMethod;
+import static io.varve.proto.v1.MirrorServiceGrpc.getDescribeMirrorsMethod;
+import static io.varve.proto.v1.MirrorServiceGrpc.getPauseMirrorMethod;
+import static io.varve.proto.v1.MirrorServiceGrpc.getPromoteMirrorMethod;
+import static io.varve.proto.v1.MirrorServiceGrpc.getResumeMirrorMethod;
+
 import io.varve.client.AdminMirrors;
 import io.varve.client.ErrorCode;
 import io.varve.client.MirrorFinding;
@@ -9,7 +19,9 @@ import io.varve.client.MirrorSettings;
 import io.varve.client.internal.ClientContext;
 import io.varve.client.internal.Errors;
 import io.varve.client.internal.Exceptions;
-import io.varve.client.internal.messages.MirrorMessages;
+import io.varve.client.internal.messages.AdminMessages;
+import io.varve.client.internal.messages.MirrorVerification;
+import io.varve.client.internal.messages.Requests;
 import io.varve.proto.v1.AlterMirrorRequest;
 import io.varve.proto.v1.CheckMirrorRequest;
 import io.varve.proto.v1.CheckMirrorResponse;
@@ -23,7 +35,6 @@ import io.varve.proto.v1.PauseMirrorRequest;
 import io.varve.proto.v1.PromoteMirrorRequest;
 import io.varve.proto.v1.ResumeMirrorRequest;
 import io.varve.proto.v1.VerifyMirrorRequest;
-import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -31,28 +42,24 @@ import java.util.stream.Collectors;
 
 /** {@link AdminMirrors} over the mirror service. <i>Thread-safe.</i> */
 final class GrpcMirrors implements AdminMirrors {
-    /** A node waits for up to a minute, and then needs time to name the blocker. */
-    private static final Duration LONG_TIMEOUT = Duration.ofSeconds(70);
-
     private final ClientContext context;
-    private final MirrorMessages messages;
+    private final AdminMessages messages;
 
     GrpcMirrors(ClientContext context) {
         this.context = context;
-        Duration requested = context.settings().requestTimeout();
-        this.messages = new MirrorMessages(context, requested.compareTo(LONG_TIMEOUT) > 0 ? requested : LONG_TIMEOUT);
+        this.messages = new AdminMessages(context);
     }
 
     @Override
     public CompletableFuture<Report> check(String link, MirrorSettings settings) {
         var request = CheckMirrorRequest.newBuilder().setName(link).setSettings(message(settings));
-        return context.toUser(messages.check(request.build()), GrpcMirrors::report);
+        return messages.call(getCheckMirrorMethod(), request.build(), GrpcMirrors::report);
     }
 
     @Override
     public CompletableFuture<Report> create(String link, MirrorSettings settings) {
         var request = CreateMirrorRequest.newBuilder().setName(link).setSettings(message(settings));
-        return context.toUser(messages.create(request.build()), answer -> {
+        return messages.call(getCreateMirrorMethod(), request.build(), answer -> {
             Report report = report(answer.getCheck());
             if (!report.problems().isEmpty()) {
                 MirrorFinding first = report.problems().get(0);
@@ -66,13 +73,13 @@ final class GrpcMirrors implements AdminMirrors {
     @Override
     public CompletableFuture<Void> alter(String link, MirrorSettings settings) {
         var request = AlterMirrorRequest.newBuilder().setName(link).setSettings(message(settings));
-        return context.toUser(messages.alter(request.build()), answer -> null);
+        return messages.call(getAlterMirrorMethod(), request.build(), answer -> null);
     }
 
     @Override
     public CompletableFuture<Void> pause(String link, List<String> topics) {
         var request = PauseMirrorRequest.newBuilder().setName(link).addAllTopics(topics);
-        return context.toUser(messages.pause(request.build()), answer -> null);
+        return messages.call(getPauseMirrorMethod(), request.build(), answer -> null);
     }
 
     @Override
@@ -81,26 +88,28 @@ final class GrpcMirrors implements AdminMirrors {
                 .setName(link)
                 .addAllTopics(topics)
                 .setAcceptLoss(acceptLoss);
-        return context.toUser(messages.resume(request.build()), answer -> null);
+        return messages.call(getResumeMirrorMethod(), request.build(), answer -> null);
     }
 
     @Override
     public CompletableFuture<Void> delete(String link) {
-        return context.toUser(
-                messages.delete(DeleteMirrorRequest.newBuilder().setName(link).build()), answer -> null);
+        var request = DeleteMirrorRequest.newBuilder().setName(link);
+        return messages.call(getDeleteMirrorMethod(), request.build(), answer -> null);
     }
 
     @Override
     public CompletableFuture<List<MirrorLink>> list() {
-        return context.toUser(
-                messages.describe("", true),
+        return messages.call(
+                getDescribeMirrorsMethod(),
+                Requests.describeMirrors("", true),
                 answer -> answer.getLinksList().stream().map(GrpcMirrors::link).toList());
     }
 
     @Override
     public CompletableFuture<MirrorLink> describe(String link) {
-        return context.toUser(
-                messages.describe(required(link, "link"), true),
+        return messages.call(
+                getDescribeMirrorsMethod(),
+                Requests.describeMirrors(required(link, "link"), true),
                 answer -> link(Answers.sized(answer.getLinksList(), 1, "DescribeMirrors")
                         .get(0)));
     }
@@ -112,7 +121,7 @@ final class GrpcMirrors implements AdminMirrors {
                 .addAllTopics(topics)
                 .setFull(full);
         return context.toUser(
-                messages.verify(request.build(), progress -> {}),
+                MirrorVerification.run(messages, request.build(), progress -> {}),
                 answer -> new Report(findings(answer.getDifferencesList()), findings(answer.getWarningsList())));
     }
 
@@ -148,8 +157,9 @@ final class GrpcMirrors implements AdminMirrors {
     }
 
     private CompletableFuture<Promotion> promote(String link, PromoteMirrorRequest.Builder request) {
-        return context.toUser(
-                messages.promote(request.setName(link).build()),
+        return messages.call(
+                getPromoteMirrorMethod(),
+                request.setName(link).build(),
                 answer -> new Promotion(
                         topics(answer.getTopicsList()), answer.getGroupsList(), findings(answer.getWarningsList())));
     }
@@ -166,7 +176,7 @@ final class GrpcMirrors implements AdminMirrors {
 
     private CompletableFuture<List<String>> demote(List<String> topics, boolean undo) {
         var request = DemoteTopicsRequest.newBuilder().addAllTopics(topics).setUndo(undo);
-        return context.toUser(messages.demote(request.build()), answer -> List.copyOf(answer.getTopicsList()));
+        return messages.call(getDemoteTopicsMethod(), request.build(), answer -> List.copyOf(answer.getTopicsList()));
     }
 
     /** In a request, an empty name would select every link or every topic. */

@@ -1,6 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.client.internal.admin;
 
+import static io.varve.proto.v1.MqttServiceGrpc.getAddMqttRouteMethod;
+import static io.varve.proto.v1.MqttServiceGrpc.getDeleteMqttRetainedMethod;
+import static io.varve.proto.v1.MqttServiceGrpc.getDeleteMqttSessionsMethod;
+import static io.varve.proto.v1.MqttServiceGrpc.getDescribeMqttSessionMethod;
+import static io.varve.proto.v1.MqttServiceGrpc.getDescribeMqttShardsMethod;
+import static io.varve.proto.v1.MqttServiceGrpc.getListMqttRoutesMethod;
+import static io.varve.proto.v1.MqttServiceGrpc.getRemoveMqttRouteMethod;
+
 import io.varve.client.AdminMqtt;
 import io.varve.client.ItemResult;
 import io.varve.client.Listed;
@@ -11,7 +19,8 @@ import io.varve.client.MqttSessionDescription;
 import io.varve.client.MqttShard;
 import io.varve.client.TopicPartition;
 import io.varve.client.internal.ClientContext;
-import io.varve.client.internal.messages.MqttMessages;
+import io.varve.client.internal.messages.AdminMessages;
+import io.varve.client.internal.messages.Pages;
 import io.varve.proto.v1.AddMqttRouteRequest;
 import io.varve.proto.v1.DeleteMqttRetainedRequest;
 import io.varve.proto.v1.DeleteMqttSessionsRequest;
@@ -41,11 +50,11 @@ import java.util.stream.Collectors;
 /** {@link AdminMqtt} over the MQTT service. <i>Thread-safe.</i> */
 final class GrpcMqtt implements AdminMqtt {
     private final ClientContext context;
-    private final MqttMessages messages;
+    private final AdminMessages messages;
 
     GrpcMqtt(ClientContext context) {
         this.context = context;
-        this.messages = new MqttMessages(context);
+        this.messages = new AdminMessages(context);
     }
 
     @Override
@@ -64,26 +73,27 @@ final class GrpcMqtt implements AdminMqtt {
                 .setTopic(topic)
                 .setDirection(MqttDirection.valueOf("MQTT_DIRECTION_" + direction))
                 .setForce(force);
-        return context.toUser(messages.addRoute(request.build()), answer -> null);
+        return messages.call(getAddMqttRouteMethod(), request.build(), answer -> null);
     }
 
     @Override
     public CompletableFuture<List<MqttRoute>> listRoutes() {
-        return context.toUser(
-                messages.listRoutes(ListMqttRoutesRequest.getDefaultInstance()),
+        return messages.call(
+                getListMqttRoutesMethod(),
+                ListMqttRoutesRequest.getDefaultInstance(),
                 answer -> answer.getRoutesList().stream().map(GrpcMqtt::route).toList());
     }
 
     @Override
     public CompletableFuture<Void> removeRoute(String filter) {
         var request = RemoveMqttRouteRequest.newBuilder().setFilter(filter);
-        return context.toUser(messages.removeRoute(request.build()), answer -> null);
+        return messages.call(getRemoveMqttRouteMethod(), request.build(), answer -> null);
     }
 
     @Override
     public CompletableFuture<Listed<MqttSession>> listSessions(String prefix) {
         return context.toUser(
-                messages.listSessions(prefix, Integer.MAX_VALUE),
+                Pages.mqttSessions(messages, prefix, Integer.MAX_VALUE),
                 answer -> new Listed<>(
                         answer.getSessionsList().stream().map(GrpcMqtt::session).toList(),
                         Answers.errors(answer.getErrorsList())));
@@ -92,19 +102,20 @@ final class GrpcMqtt implements AdminMqtt {
     @Override
     public CompletableFuture<MqttSessionDescription> describeSession(String clientId) {
         var request = DescribeMqttSessionRequest.newBuilder().setClientId(clientId);
-        return context.toUser(messages.describeSession(request.build()), GrpcMqtt::description);
+        return messages.call(getDescribeMqttSessionMethod(), request.build(), GrpcMqtt::description);
     }
 
     @Override
     public CompletableFuture<List<ItemResult<String>>> deleteSessions(Collection<String> clientIds) {
         var request = DeleteMqttSessionsRequest.newBuilder().addAllClientIds(clientIds);
-        return context.toUser(messages.deleteSessions(request.build()), answer -> results(answer.getResultsList()));
+        return messages.call(
+                getDeleteMqttSessionsMethod(), request.build(), answer -> results(answer.getResultsList()));
     }
 
     @Override
     public CompletableFuture<Listed<MqttRetainedMessage>> listRetained(String filter) {
         return context.toUser(
-                messages.listRetained(filter, Integer.MAX_VALUE),
+                Pages.mqttRetained(messages, filter, Integer.MAX_VALUE),
                 answer -> new Listed<>(
                         answer.getMessagesList().stream()
                                 .map(GrpcMqtt::retained)
@@ -115,13 +126,15 @@ final class GrpcMqtt implements AdminMqtt {
     @Override
     public CompletableFuture<List<ItemResult<String>>> deleteRetained(Collection<String> topics) {
         var request = DeleteMqttRetainedRequest.newBuilder().addAllTopics(topics);
-        return context.toUser(messages.deleteRetained(request.build()), answer -> results(answer.getResultsList()));
+        return messages.call(
+                getDeleteMqttRetainedMethod(), request.build(), answer -> results(answer.getResultsList()));
     }
 
     @Override
     public CompletableFuture<List<MqttShard>> describeShards() {
-        return context.toUser(
-                messages.describeShards(DescribeMqttShardsRequest.getDefaultInstance()),
+        return messages.call(
+                getDescribeMqttShardsMethod(),
+                DescribeMqttShardsRequest.getDefaultInstance(),
                 answer -> answer.getShardsList().stream().map(GrpcMqtt::shard).toList());
     }
 

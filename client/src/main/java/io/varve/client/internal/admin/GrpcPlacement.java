@@ -1,6 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.client.internal.admin;
 
+import static io.varve.proto.v1.PlacementServiceGrpc.getAlterReassignmentsMethod;
+import static io.varve.proto.v1.PlacementServiceGrpc.getListReassignmentsMethod;
+import static io.varve.proto.v1.PlacementServiceGrpc.getPlanReassignmentsMethod;
+import static io.varve.proto.v1.PlacementServiceGrpc.getRemoveNodeMethod;
+import static io.varve.proto.v1.PlacementServiceGrpc.getSetNodeDutyMethod;
+
 import io.varve.client.AdminPlacement;
 import io.varve.client.ItemResult;
 import io.varve.client.NodeDuty;
@@ -9,11 +15,14 @@ import io.varve.client.Reassignment;
 import io.varve.client.ReassignmentPlan;
 import io.varve.client.TopicPartition;
 import io.varve.client.internal.ClientContext;
-import io.varve.client.internal.messages.PlacementMessages;
+import io.varve.client.internal.messages.AdminMessages;
+import io.varve.client.internal.messages.Requests;
 import io.varve.proto.v1.AlterReassignmentsRequest;
+import io.varve.proto.v1.ListReassignmentsRequest;
 import io.varve.proto.v1.PlanReassignmentsRequest;
 import io.varve.proto.v1.PlanReassignmentsResponse;
 import io.varve.proto.v1.ReassignmentListing;
+import io.varve.proto.v1.RemoveNodeRequest;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -22,12 +31,10 @@ import java.util.concurrent.CompletableFuture;
 
 /** {@link AdminPlacement} over the placement service. <i>Thread-safe.</i> */
 final class GrpcPlacement implements AdminPlacement {
-    private final ClientContext context;
-    private final PlacementMessages messages;
+    private final AdminMessages messages;
 
     GrpcPlacement(ClientContext context) {
-        this.context = context;
-        this.messages = new PlacementMessages(context);
+        this.messages = new AdminMessages(context);
     }
 
     @Override
@@ -63,8 +70,9 @@ final class GrpcPlacement implements AdminPlacement {
         if (request.getPartitionsCount() == 0) {
             return CompletableFuture.completedFuture(List.of());
         }
-        return context.toUser(
-                messages.alter(request),
+        return messages.call(
+                getAlterReassignmentsMethod(),
+                request,
                 answer ->
                         Answers.sized(answer.getResultsList(), request.getPartitionsCount(), "AlterReassignments")
                                 .stream()
@@ -76,8 +84,9 @@ final class GrpcPlacement implements AdminPlacement {
 
     @Override
     public CompletableFuture<List<Reassignment>> list() {
-        return context.toUser(
-                messages.list(List.of()),
+        return messages.call(
+                getListReassignmentsMethod(),
+                ListReassignmentsRequest.getDefaultInstance(),
                 answer -> answer.getReassignmentsList().stream()
                         .map(GrpcPlacement::reassignment)
                         .toList());
@@ -109,7 +118,7 @@ final class GrpcPlacement implements AdminPlacement {
                 .setOnlyLeaving(goal.onlyLeaving())
                 .setReplicationFactor(goal.replicationFactor())
                 .build();
-        return context.toUser(messages.plan(request), GrpcPlacement::plan);
+        return messages.call(getPlanReassignmentsMethod(), request, GrpcPlacement::plan);
     }
 
     private static ReassignmentPlan plan(PlanReassignmentsResponse plan) {
@@ -134,12 +143,15 @@ final class GrpcPlacement implements AdminPlacement {
 
     @Override
     public CompletableFuture<Void> setDuty(int nodeId, NodeDuty duty) {
-        return context.toUser(
-                messages.setDuty(nodeId, io.varve.proto.v1.NodeDuty.valueOf("NODE_DUTY_" + duty.name())), done -> null);
+        return messages.call(
+                getSetNodeDutyMethod(),
+                Requests.setNodeDuty(nodeId, io.varve.proto.v1.NodeDuty.valueOf("NODE_DUTY_" + duty.name())),
+                done -> null);
     }
 
     @Override
     public CompletableFuture<Void> removeNode(int nodeId) {
-        return context.toUser(messages.removeNode(nodeId), done -> null);
+        var request = RemoveNodeRequest.newBuilder().setNodeId(nodeId);
+        return messages.call(getRemoveNodeMethod(), request.build(), done -> null);
     }
 }

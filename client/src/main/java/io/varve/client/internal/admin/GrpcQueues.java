@@ -1,6 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.client.internal.admin;
 
+import static io.varve.proto.v1.QueueServiceGrpc.getAlterQueueMethod;
+import static io.varve.proto.v1.QueueServiceGrpc.getCreateQueueMethod;
+import static io.varve.proto.v1.QueueServiceGrpc.getDeleteQueuesMethod;
+import static io.varve.proto.v1.QueueServiceGrpc.getDescribeQueuesMethod;
+import static io.varve.proto.v1.QueueServiceGrpc.getListQueuesMethod;
+import static io.varve.proto.v1.QueueServiceGrpc.getRedriveMethod;
+import static io.varve.proto.v1.QueueServiceGrpc.getResetQueueMethod;
+
 import io.varve.client.AdminQueues;
 import io.varve.client.ConfigEntry;
 import io.varve.client.ItemResult;
@@ -14,7 +22,7 @@ import io.varve.client.RedriveResult;
 import io.varve.client.Start;
 import io.varve.client.TopicPartition;
 import io.varve.client.internal.ClientContext;
-import io.varve.client.internal.messages.QueueMessages;
+import io.varve.client.internal.messages.AdminMessages;
 import io.varve.proto.v1.AlterQueueRequest;
 import io.varve.proto.v1.CreateQueueRequest;
 import io.varve.proto.v1.DeleteQueuesRequest;
@@ -34,11 +42,11 @@ import java.util.concurrent.CompletableFuture;
 /** {@link AdminQueues} over the queue service. <i>Thread-safe.</i> */
 final class GrpcQueues implements AdminQueues {
     private final ClientContext context;
-    private final QueueMessages messages;
+    private final AdminMessages messages;
 
     GrpcQueues(ClientContext context) {
         this.context = context;
-        this.messages = new QueueMessages(context);
+        this.messages = new AdminMessages(context);
     }
 
     @Override
@@ -49,7 +57,7 @@ final class GrpcQueues implements AdminQueues {
                 .putAllConfigs(queue.configs())
                 .setNoDeadLetterTopic(!queue.hasDeadLetterTopic())
                 .build();
-        return context.toUser(messages.create(request), answer -> configs(answer.getConfigsList()));
+        return messages.call(getCreateQueueMethod(), request, answer -> configs(answer.getConfigsList()));
     }
 
     @Override
@@ -59,13 +67,14 @@ final class GrpcQueues implements AdminQueues {
                 .putAllSet(set)
                 .addAllUnset(unset)
                 .build();
-        return context.toUser(messages.alter(request), answer -> configs(answer.getConfigsList()));
+        return messages.call(getAlterQueueMethod(), request, answer -> configs(answer.getConfigsList()));
     }
 
     @Override
     public CompletableFuture<Listed<QueueListing>> list() {
-        return context.toUser(
-                messages.list(ListQueuesRequest.getDefaultInstance()),
+        return messages.call(
+                getListQueuesMethod(),
+                ListQueuesRequest.getDefaultInstance(),
                 answer -> new Listed<>(
                         answer.getQueuesList().stream()
                                 .map(queue -> new QueueListing(
@@ -83,8 +92,9 @@ final class GrpcQueues implements AdminQueues {
     public CompletableFuture<List<QueueDescription>> describe(Collection<String> queues) {
         DescribeQueuesRequest request =
                 DescribeQueuesRequest.newBuilder().addAllQueues(queues).build();
-        return context.toUser(
-                messages.describe(request),
+        return messages.call(
+                getDescribeQueuesMethod(),
+                request,
                 answer -> Answers.sized(answer.getQueuesList(), request.getQueuesCount(), "DescribeQueues").stream()
                         .map(GrpcQueues::description)
                         .toList());
@@ -105,7 +115,8 @@ final class GrpcQueues implements AdminQueues {
         ResetQueueRequest.Builder request =
                 ResetQueueRequest.newBuilder().setQueue(queue).setDryRun(dryRun);
         positions.forEach((partition, start) -> request.addResets(GrpcGroups.reset(partition, start)));
-        return context.toUser(messages.reset(request.build()), answer -> GroupAnswers.resets(answer.getResultsList()));
+        return messages.call(
+                getResetQueueMethod(), request.build(), answer -> GroupAnswers.resets(answer.getResultsList()));
     }
 
     @Override
@@ -120,8 +131,9 @@ final class GrpcQueues implements AdminQueues {
     public CompletableFuture<List<ItemResult<String>>> delete(Collection<String> queues) {
         DeleteQueuesRequest request =
                 DeleteQueuesRequest.newBuilder().addAllQueues(queues).build();
-        return context.toUser(
-                messages.delete(request),
+        return messages.call(
+                getDeleteQueuesMethod(),
+                request,
                 answer -> Answers.sized(answer.getResultsList(), request.getQueuesCount(), "DeleteQueues").stream()
                         .map(result -> new ItemResult<>(
                                 result.getQueue(), Answers.error(result.hasError(), result.getError())))
@@ -140,7 +152,7 @@ final class GrpcQueues implements AdminQueues {
     }
 
     private CompletableFuture<RedriveResult> redrive(RedriveRequest request, RedriveResult before) {
-        return messages.redrive(request).thenCompose(answer -> {
+        return messages.call(getRedriveMethod(), request).thenCompose(answer -> {
             RedriveResult sum = new RedriveResult(
                     before.redriven() + answer.getRedriven(),
                     before.produced() + answer.getProduced(),

@@ -1,6 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.client.internal.admin;
 
+import static io.varve.proto.v1.TransactionServiceGrpc.getAbortHangingTransactionMethod;
+import static io.varve.proto.v1.TransactionServiceGrpc.getAbortTransactionMethod;
+import static io.varve.proto.v1.TransactionServiceGrpc.getDescribeTransactionsMethod;
+import static io.varve.proto.v1.TransactionServiceGrpc.getListOpenTransactionsMethod;
+
 import io.varve.client.AdminTransactions;
 import io.varve.client.Listed;
 import io.varve.client.OpenTransactions;
@@ -8,7 +13,11 @@ import io.varve.client.TopicPartition;
 import io.varve.client.TransactionDescription;
 import io.varve.client.TransactionState;
 import io.varve.client.internal.ClientContext;
-import io.varve.client.internal.messages.TransactionMessages;
+import io.varve.client.internal.messages.AdminMessages;
+import io.varve.client.internal.messages.Pages;
+import io.varve.client.internal.messages.Requests;
+import io.varve.proto.v1.AbortTransactionRequest;
+import io.varve.proto.v1.DescribeTransactionsRequest;
 import io.varve.proto.v1.EndCause;
 import io.varve.proto.v1.ListTransactionsRequest;
 import java.time.Duration;
@@ -23,11 +32,11 @@ final class GrpcTransactions implements AdminTransactions {
     private static final String STATE_PREFIX = "TRANSACTION_STATE_";
 
     private final ClientContext context;
-    private final TransactionMessages messages;
+    private final AdminMessages messages;
 
     GrpcTransactions(ClientContext context) {
         this.context = context;
-        this.messages = new TransactionMessages(context);
+        this.messages = new AdminMessages(context);
     }
 
     @Override
@@ -55,7 +64,7 @@ final class GrpcTransactions implements AdminTransactions {
 
     private CompletableFuture<Listed<TransactionDescription>> listAll(ListTransactionsRequest.Builder request) {
         return context.toUser(
-                messages.listAll(request.build()),
+                Pages.transactions(messages, request.build()),
                 answer -> new Listed<>(
                         answer.getTransactionsList().stream()
                                 .map(GrpcTransactions::description)
@@ -65,8 +74,10 @@ final class GrpcTransactions implements AdminTransactions {
 
     @Override
     public CompletableFuture<TransactionDescription> describe(String transactionalId) {
-        return context.toUser(
-                messages.describe(List.of(transactionalId)),
+        var request = DescribeTransactionsRequest.newBuilder().addTransactionalIds(transactionalId);
+        return messages.call(
+                getDescribeTransactionsMethod(),
+                request.build(),
                 answer -> description(Answers.single(
                         Answers.sized(answer.getTransactionsList(), 1, "DescribeTransactions"),
                         found -> Answers.error(found.hasError(), found.getError()))));
@@ -74,13 +85,15 @@ final class GrpcTransactions implements AdminTransactions {
 
     @Override
     public CompletableFuture<Void> abort(String transactionalId) {
-        return context.toUser(messages.abort(transactionalId), answer -> null);
+        var request = AbortTransactionRequest.newBuilder().setTransactionalId(transactionalId);
+        return messages.call(getAbortTransactionMethod(), request.build(), answer -> null);
     }
 
     @Override
     public CompletableFuture<OpenTransactions> listOpen(TopicPartition partition) {
-        return context.toUser(
-                messages.listOpen(partition),
+        return messages.call(
+                getListOpenTransactionsMethod(),
+                Requests.listOpenTransactions(partition),
                 answer -> new OpenTransactions(
                         answer.getTransactionsList().stream()
                                 .map(open -> new OpenTransactions.Entry(
@@ -95,7 +108,10 @@ final class GrpcTransactions implements AdminTransactions {
 
     @Override
     public CompletableFuture<Void> abortHanging(TopicPartition partition, long producerId, int producerEpoch) {
-        return context.toUser(messages.abortHanging(partition, producerId, producerEpoch), answer -> null);
+        return messages.call(
+                getAbortHangingTransactionMethod(),
+                Requests.abortHangingTransaction(partition, producerId, producerEpoch),
+                answer -> null);
     }
 
     private static TransactionDescription description(io.varve.proto.v1.TransactionDescription found) {

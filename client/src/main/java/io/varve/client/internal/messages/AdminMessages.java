@@ -1,38 +1,94 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.client.internal.messages;
 
+import com.google.protobuf.Message;
+import io.grpc.MethodDescriptor;
+import io.grpc.protobuf.ProtoMethodDescriptorSupplier;
 import io.varve.client.VarveClient;
+import io.varve.client.VarveException;
+import io.varve.client.internal.ClientContext;
+import io.varve.client.internal.Errors;
+import io.varve.client.internal.Exceptions;
+import io.varve.proto.v1.CallProperties;
+import io.varve.proto.v1.Error;
+import io.varve.proto.v1.Options;
+import java.io.InputStream;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 
 /**
- * Gives access to a client's admin operations in terms of protobuf messages, for the {@code varve} command. This is not
- * public API. <i>Thread-safe.</i>
+ * Calls any unary RPC of {@code varve.v1}, with the retries and the timeout that its options declare. The public admin classes and the
+ * {@code varve} command share it. This is not public API. <i>Thread-safe.</i>
  */
-public interface AdminMessages {
-    static AdminMessages of(VarveClient client) {
-        return (AdminMessages) client.admin();
+public final class AdminMessages {
+    private final ClientContext context;
+    private final boolean extendsTimeout;
+
+    /** The client's implementation of {@code Admin} provides the instance. */
+    public interface Provider {
+        AdminMessages messages();
     }
 
-    ClusterMessages clusterMessages();
+    public AdminMessages(ClientContext context) {
+        this(context, true);
+    }
 
-    ConfigMessages configMessages();
+    private AdminMessages(ClientContext context, boolean extendsTimeout) {
+        this.context = context;
+        this.extendsTimeout = extendsTimeout;
+    }
 
-    GroupMessages groupMessages();
+    public static AdminMessages of(VarveClient client) {
+        return ((Provider) client.admin()).messages();
+    }
 
-    MirrorMessages mirrorMessages();
+    /** Returns the exception that the public API would report for an error in a response. */
+    public static VarveException exception(Error error) {
+        return Exceptions.of(Errors.of(error));
+    }
 
-    MqttMessages mqttMessages();
+    /** Returns an instance whose calls end at the request timeout, even if the RPC declares a longer minimum. */
+    public AdminMessages withinRequestTimeout() {
+        return new AdminMessages(context, false);
+    }
 
-    PlacementMessages placementMessages();
+    /** Calls the RPC with an empty request. */
+    public <Q extends Message, R> CompletableFuture<R> call(MethodDescriptor<Q, R> method) {
+        return call(method, method.parseRequest(InputStream.nullInputStream()));
+    }
 
-    RemoteMessages remoteMessages();
+    /** The future completes on the client's callback thread, and fails with a {@link VarveException}. */
+    public <Q extends Message, R> CompletableFuture<R> call(MethodDescriptor<Q, R> method, Q request) {
+        return toUser(send(method, request));
+    }
 
-    QueueMessages queueMessages();
+    /** As {@link #call(MethodDescriptor, Message)}, with a conversion that must not block. If it throws, the future fails. */
+    public <Q extends Message, R, T> CompletableFuture<T> call(
+            MethodDescriptor<Q, R> method, Q request, Function<R, T> convert) {
+        return toUser(send(method, request).thenApply(convert));
+    }
 
-    SchemaMessages schemaMessages();
+    /** The future completes on an event loop, so it must not reach the user's code. */
+    public <Q extends Message, R> CompletableFuture<R> send(MethodDescriptor<Q, R> method, Q request) {
+        if (method.isIdempotent()) {
+            // This flag is in the generated code. Other options need protobuf's descriptors, which are slow to load.
+            return context.cluster().askAny(method, request, true);
+        }
+        var schema = (ProtoMethodDescriptorSupplier) Objects.requireNonNull(method.getSchemaDescriptor());
+        CallProperties declared = schema.getMethodDescriptor().getOptions().getExtension(Options.call);
+        boolean isPreview = !declared.getIdempotentIf().isEmpty()
+                && (boolean)
+                        request.getField(request.getDescriptorForType().findFieldByName(declared.getIdempotentIf()));
+        Duration minimum = Duration.ofSeconds(extendsTimeout ? declared.getMinTimeoutSeconds() : 0);
+        Duration timeout = Collections.max(List.of(minimum, context.settings().requestTimeout()));
+        return context.cluster().askAny(method, request, isPreview, timeout);
+    }
 
-    AccessMessages securityMessages();
-
-    TopicMessages topicMessages();
-
-    TransactionMessages transactionMessages();
+    <T> CompletableFuture<T> toUser(CompletableFuture<T> answer) {
+        return context.toUser(answer);
+    }
 }
