@@ -3,6 +3,7 @@ package io.varve.cli;
 
 import com.google.protobuf.MessageOrBuilder;
 import io.varve.client.VarveException;
+import io.varve.client.internal.messages.AdminMessages;
 import io.varve.proto.v1.Error;
 import java.util.ArrayList;
 import java.util.List;
@@ -27,6 +28,11 @@ public final class ItemFailures {
             failures.add(Failures.of(error));
         }
         return !failed;
+    }
+
+    /** As {@link #note(boolean, Error)}, but a failure also says whether the change may have been applied. */
+    public boolean noteWithOutcome(boolean failed, Error error) {
+        return note(failed ? Optional.of(AdminMessages.exception(error)) : Optional.empty());
     }
 
     /** Returns the outcome of a list that was printed without the parts that these errors stand for. */

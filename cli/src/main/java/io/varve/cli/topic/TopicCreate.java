@@ -1,17 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.topic;
 
+import static io.varve.client.NewTopic.DEFAULT_PARTITIONS;
+import static io.varve.proto.v1.TopicServiceGrpc.getCreateTopicsMethod;
+
 import io.varve.cli.CommandFailure;
 import io.varve.cli.ItemFailures;
 import io.varve.cli.ReportCommand;
 import io.varve.cli.Table;
-import io.varve.client.CreateTopicResult;
-import io.varve.client.NewTopic;
-import io.varve.client.VarveException;
+import io.varve.proto.v1.CreateTopicResult;
+import io.varve.proto.v1.CreateTopicsRequest;
+import io.varve.proto.v1.CreateTopicsResponse;
+import io.varve.proto.v1.ErrorReason;
+import io.varve.proto.v1.NewTopic;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -64,13 +68,14 @@ final class TopicCreate extends ReportCommand {
     private boolean dryRun;
 
     private NewTopic topic(String name) {
-        return assignment.isEmpty()
-                ? new NewTopic(
-                        name,
-                        partitions == null ? NewTopic.DEFAULT_PARTITIONS : partitions,
-                        replicas == null ? 0 : replicas,
-                        configs)
-                : new NewTopic(name, 0, 0, configs, assignment);
+        NewTopic.Builder topic = NewTopic.newBuilder().setName(name).putAllConfigs(configs);
+        assignment.forEach(nodes -> topic.addAssignmentsBuilder().addAllReplicas(nodes));
+        if (partitions != null && partitions != DEFAULT_PARTITIONS) {
+            topic.setPartitions(partitions);
+        } else if (assignment.isEmpty()) {
+            topic.setPartitions(1).setPreferClusterPartitions(true); // An older node reads only the number.
+        }
+        return topic.setReplicationFactor(replicas == null ? 0 : replicas).build();
     }
 
     @Override
@@ -79,26 +84,23 @@ final class TopicCreate extends ReportCommand {
             throw CommandFailure.usage(
                     "--assignment already sets the number of partitions and the replication factor", "omit -p and -r");
         }
-        List<NewTopic> topics = names.stream().map(this::topic).toList();
-        List<CreateTopicResult> results =
-                connect().admin(admin -> dryRun ? admin.validateTopics(topics) : admin.createTopics(topics));
+        var request = CreateTopicsRequest.newBuilder().setValidateOnly(dryRun);
+        names.forEach(name -> request.addTopics(topic(name)));
+        CreateTopicsResponse answer = connect().call(getCreateTopicsMethod(), request.build());
         ItemFailures failures = new ItemFailures();
         Table table = new Table("TOPIC", ">PARTITIONS", ">REPLICAS", "STATUS");
-        for (CreateTopicResult result : results) {
-            boolean existed = ifNotExists && exists(result.error());
-            if (failures.note(existed ? Optional.empty() : result.error())) {
+        for (CreateTopicResult result : answer.getResultsList()) {
+            boolean existed =
+                    ifNotExists && result.getError().getReason() == ErrorReason.ERROR_REASON_TOPIC_ALREADY_EXISTS;
+            if (failures.noteWithOutcome(result.hasError() && !existed, result.getError())) {
                 String status = existed ? "exists" : dryRun ? "would be created" : "created";
                 table.row(
-                        result.name(),
-                        existed ? "-" : result.partitions(),
-                        existed ? "-" : result.replicationFactor(),
+                        result.getName(),
+                        existed ? "-" : result.getPartitions(),
+                        existed ? "-" : result.getReplicationFactor(),
                         status);
             }
         }
-        return finish(failures, TopicAnswers.create(results), table.render());
-    }
-
-    private static boolean exists(Optional<VarveException> error) {
-        return error.isPresent() && error.get().reason().equals("TOPIC_ALREADY_EXISTS");
+        return finish(failures, answer, table.render());
     }
 }

@@ -1,10 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.topic;
 
+import static io.varve.proto.v1.TopicServiceGrpc.getDeleteTopicsMethod;
+
 import io.varve.cli.Confirmation;
 import io.varve.cli.ItemFailures;
 import io.varve.cli.ReportCommand;
-import io.varve.client.DeleteTopicResult;
+import io.varve.proto.v1.DeleteTopicResult;
+import io.varve.proto.v1.DeleteTopicsRequest;
+import io.varve.proto.v1.DeleteTopicsResponse;
 import java.io.IOException;
 import java.util.List;
 import picocli.CommandLine.Command;
@@ -30,14 +34,15 @@ final class TopicDelete extends ReportCommand {
         if (!confirmation.given(console(), plan)) {
             return declined();
         }
-        List<DeleteTopicResult> results = connect().admin(admin -> admin.deleteTopics(names));
+        var request = DeleteTopicsRequest.newBuilder().addAllNames(names);
+        DeleteTopicsResponse answer = connect().call(getDeleteTopicsMethod(), request.build());
         ItemFailures failures = new ItemFailures();
         StringBuilder text = new StringBuilder();
-        for (DeleteTopicResult result : results) {
-            if (failures.note(result.error())) {
-                text.append("deleted " + result.name() + "\n");
+        for (DeleteTopicResult result : answer.getResultsList()) {
+            if (failures.noteWithOutcome(result.hasError(), result.getError())) {
+                text.append("deleted " + result.getName() + "\n");
             }
         }
-        return finish(failures, TopicAnswers.delete(results), text);
+        return finish(failures, answer, text);
     }
 }

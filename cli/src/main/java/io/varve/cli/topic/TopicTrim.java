@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.topic;
 
+import static io.varve.proto.v1.TopicServiceGrpc.getDeleteRecordsMethod;
+
 import io.varve.cli.AdminCalls;
 import io.varve.cli.CommandFailure;
 import io.varve.cli.Confirmation;
@@ -11,13 +13,13 @@ import io.varve.cli.ReportCommand;
 import io.varve.cli.Table;
 import io.varve.cli.Units;
 import io.varve.cli.records.Position;
-import io.varve.client.DeleteRecordsResult;
 import io.varve.client.TopicPartition;
+import io.varve.proto.v1.DeleteRecordsRequest;
+import io.varve.proto.v1.DeleteRecordsResponse;
+import io.varve.proto.v1.DeleteRecordsResult;
 import java.io.IOException;
 import java.time.Instant;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -81,27 +83,31 @@ final class TopicTrim extends ReportCommand {
         plan.cuts()
                 .forEach((partition, cut) ->
                         table.row(name(partition), cut.start(), cut.before(), Units.grouped(cut.records())));
-        print(TopicAnswers.deleteRecords(plan.unchanged()), table::render);
+        print(plan.unchanged(), table::render);
         return ExitStatus.OK.code();
     }
 
     private int trim(AdminCalls calls, TrimPlan plan) {
-        Map<TopicPartition, Long> before = new LinkedHashMap<>();
+        var request = DeleteRecordsRequest.newBuilder();
         plan.cuts().forEach((partition, cut) -> {
             if (cut.records() > 0) {
-                before.put(partition, cut.before());
+                request.addPartitionsBuilder()
+                        .setTopic(partition.topic())
+                        .setPartition(partition.partition())
+                        .setBeforeOffset(cut.before());
             }
         });
-        List<DeleteRecordsResult> results = calls.admin(admin -> admin.deleteRecords(before));
+        DeleteRecordsResponse answer = calls.call(getDeleteRecordsMethod(), request.build());
         ItemFailures failures = new ItemFailures();
         Table table = new Table("PARTITION", ">STARTED AT", ">STARTS AT");
-        for (DeleteRecordsResult result : results) {
-            TrimPlan.Cut cut = Objects.requireNonNull(plan.cuts().get(result.partition()));
-            if (failures.note(result.error())) {
-                table.row(name(result.partition()), cut.start(), result.logStartOffset());
+        for (DeleteRecordsResult result : answer.getResultsList()) {
+            TopicPartition partition = TopicPartition.of(result.getTopic(), result.getPartition());
+            TrimPlan.Cut cut = Objects.requireNonNull(plan.cuts().get(partition));
+            if (failures.noteWithOutcome(result.hasError(), result.getError())) {
+                table.row(name(partition), cut.start(), result.getLogStartOffset());
             }
         }
-        return finish(failures, TopicAnswers.deleteRecords(results), table.render());
+        return finish(failures, answer, table.render());
     }
 
     private static String name(TopicPartition partition) {

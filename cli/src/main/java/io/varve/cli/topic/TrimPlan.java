@@ -5,14 +5,13 @@ import io.varve.cli.PartitionName;
 import io.varve.cli.records.LogBounds;
 import io.varve.cli.records.Position;
 import io.varve.cli.records.TopicLookup;
-import io.varve.client.DeleteRecordsResult;
 import io.varve.client.TopicPartition;
 import io.varve.client.VarveClient;
+import io.varve.proto.v1.DeleteRecordsResponse;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 
 /**
  * What a trim would delete, in offsets: positions are resolved once, so that what is shown is what is done. Immutable.
@@ -51,10 +50,13 @@ record TrimPlan(Map<TopicPartition, Cut> cuts) {
     }
 
     /** Where each log starts when nothing is done. */
-    List<DeleteRecordsResult> unchanged() {
-        return cuts.entrySet().stream()
-                .map(cut -> new DeleteRecordsResult(cut.getKey(), cut.getValue().start(), Optional.empty()))
-                .toList();
+    DeleteRecordsResponse unchanged() {
+        var answer = DeleteRecordsResponse.newBuilder();
+        cuts.forEach((partition, cut) -> answer.addResultsBuilder()
+                .setTopic(partition.topic())
+                .setPartition(partition.partition())
+                .setLogStartOffset(cut.start()));
+        return answer.build();
     }
 
     private static List<TopicPartition> partitions(VarveClient client, List<PartitionName> names) {
