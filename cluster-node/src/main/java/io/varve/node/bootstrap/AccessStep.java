@@ -24,7 +24,7 @@ import io.varve.node.bootstrap.PartitionsStep.ChangeBell;
 import io.varve.node.bootstrap.StartFailure.Reason;
 import io.varve.node.config.CertificateKeys;
 import io.varve.node.config.ListenerConfig;
-import io.varve.node.config.NetworkConfig;
+import io.varve.node.config.NodeConfig;
 import io.varve.node.health.NodeHealth;
 import java.io.IOException;
 import java.time.Duration;
@@ -48,7 +48,7 @@ final class AccessStep implements NodeStep {
     private static final Duration DATES_LOOK = Duration.ofSeconds(1);
     private static final long FOUNDING_PAUSE_MILLIS = 100;
 
-    private final NetworkConfig network;
+    private final NodeConfig config;
     private final MetadataStep metadata;
     private final ControllerStep controller;
     private final CertificateStep certificate;
@@ -64,14 +64,14 @@ final class AccessStep implements NodeStep {
     private @Nullable Authentication authentication;
 
     AccessStep(
-            NetworkConfig network,
+            NodeConfig config,
             MetadataStep metadata,
             ControllerStep controller,
             CertificateStep certificate,
             ChangeBell changes,
             NodeHealth health,
             TaskWatch tasks) {
-        this.network = network;
+        this.config = config;
         this.metadata = metadata;
         this.controller = controller;
         this.certificate = certificate;
@@ -90,7 +90,7 @@ final class AccessStep implements NodeStep {
         var source = metadata.source();
         InitialSecurity founding;
         try {
-            founding = new InitialSecurity(network, source.image());
+            founding = new InitialSecurity(config, source.image());
         } catch (IllegalArgumentException e) {
             throw new StartFailure(
                     Reason.INVALID_CONFIG,
@@ -109,10 +109,10 @@ final class AccessStep implements NodeStep {
                 owner,
                 control,
                 provider,
-                CertificateKeys.names(network.security()));
+                CertificateKeys.names(config.security()));
         changes.listen(this::imageChanged);
         imageChanged();
-        if (provider != null || network.listeners().stream().anyMatch(ListenerConfig::tls)) {
+        if (provider != null || config.network().listeners().stream().anyMatch(ListenerConfig::tls)) {
             timer.every("closing streams with expired certificates or tokens", DATES_LOOK, this::endWhatIsVoid);
         }
         if (founding.isBornSecure()) {
@@ -124,7 +124,7 @@ final class AccessStep implements NodeStep {
 
     /** The node starts while the provider is down, because passwords and certificates still work. */
     private @Nullable OidcProvider startProvider() throws StartFailure {
-        OidcSettings settings = network.security().oidc();
+        OidcSettings settings = config.security().oidc();
         if (settings == null) {
             return null;
         }

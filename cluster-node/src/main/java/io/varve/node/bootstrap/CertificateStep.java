@@ -63,7 +63,7 @@ final class CertificateStep implements NodeStep {
 
     CertificateStep(NodeConfig config, NodeHealth health, TaskWatch tasks) {
         this.config = config;
-        this.security = config.network().security();
+        this.security = config.security();
         this.health = health;
         this.ofClients = new ClientCertificates(security.tlsDirectory());
         this.timer = new SteadyTimer("certificates", tasks);

@@ -67,7 +67,7 @@ public final class ClusterNode implements AutoCloseable {
         this.config = loaded.config();
         this.metrics = new NodeMetrics(config.identity().id(), Release.VERSION);
         var certificate = new CertificateStep(config, health, tasks);
-        this.http = new HttpStep(config.network(), certificate, health, metrics);
+        this.http = new HttpStep(config, certificate, health, metrics);
         var addresses = new AddressesStep(config);
         var threads = new ThreadsStep(config, tasks);
         threads.stateMemory().limitLoading(StoredStateCheck.ceilingBytes(), this::stateTooLarge);
@@ -91,14 +91,14 @@ public final class ClusterNode implements AutoCloseable {
                 this::fail);
         broker.onOffline(disk::failed);
         broker.askDisk(disk::isNearlyFull);
-        var access = new AccessStep(config.network(), metadata, controller, certificate, changes, health, tasks);
+        var access = new AccessStep(config, metadata, controller, certificate, changes, health, tasks);
         this.base = new CoreSteps(config, threads, data, peers, metadata, controller, broker, access);
         var push = new PushStep(base);
         var features = new Features(new FeatureContext(base, disk, metrics, health), furtherFeatures);
         this.partitions = new PartitionsStep(base, push, features, changes, () -> stopWanted, this::metadataLost);
         var upkeep = new UpkeepStep(base, partitions, disk, health, metrics);
         var scrub = new ScrubStep(base, metrics);
-        var logLevel = new LiveLogLevel(config.identity());
+        var logLevel = new LiveLogLevel(config);
         changes.listen(() -> logLevel.follow(base.image()));
         var services = new ServicesStep(partitions, features, changes, disk, loaded.settings());
         this.listeners = new ListenersStep(base, addresses, services, calls);
@@ -109,7 +109,7 @@ public final class ClusterNode implements AutoCloseable {
         var progress = new ProgressStep(base, push, latency, health, listeners::progressChanged);
         sequence.addAll(List.of(partitions, upkeep, scrub, latency, progress));
         sequence.addAll(List.of(access, services, listeners));
-        sequence.add(new ConsoleStep(config.network(), http, services, access, calls));
+        sequence.add(new ConsoleStep(config, http, services, access, calls));
         this.steps = new StepSequence(
                 sequence, step -> health.report(COMPONENT, "STARTING", "the node is starting: " + step));
     }

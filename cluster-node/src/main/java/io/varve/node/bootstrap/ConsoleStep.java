@@ -5,7 +5,7 @@ import io.varve.broker.listener.CallObserver;
 import io.varve.broker.listener.ListenerPolicy;
 import io.varve.broker.security.SingleSignOn;
 import io.varve.node.config.ListenerConfig;
-import io.varve.node.config.NetworkConfig;
+import io.varve.node.config.NodeConfig;
 import io.varve.node.console.ConsoleActions;
 import io.varve.node.console.ConsoleCalls;
 import io.varve.node.console.ConsoleHandler;
@@ -16,15 +16,15 @@ import org.jspecify.annotations.Nullable;
 
 /** Adds the console to the HTTP port. The console calls the public services, so it starts after them. */
 final class ConsoleStep implements NodeStep {
-    private final NetworkConfig network;
+    private final NodeConfig config;
     private final HttpStep http;
     private final ServicesStep services;
     private final AccessStep access;
     private final CallObserver observer;
     private @Nullable ConsoleHandler console;
 
-    ConsoleStep(NetworkConfig network, HttpStep http, ServicesStep services, AccessStep access, CallObserver observer) {
-        this.network = network;
+    ConsoleStep(NodeConfig config, HttpStep http, ServicesStep services, AccessStep access, CallObserver observer) {
+        this.config = config;
         this.http = http;
         this.services = services;
         this.access = access;
@@ -40,16 +40,16 @@ final class ConsoleStep implements NodeStep {
     public void start() {
         ServerCertificate shown = access.certificate().forHttp();
         // Under the name of a listener, whose addresses answers then have.
-        String name = network.listeners().stream()
+        String name = config.network().listeners().stream()
                 .filter(listener -> listener.protocol() == ListenerConfig.Protocol.GRPC)
                 .findFirst()
                 .orElseThrow()
                 .name();
-        var policy = new ListenerPolicy(name, shown != null, network.consoleMustLogIn());
+        var policy = new ListenerPolicy(name, shown != null, config.consoleMustLogIn());
         var actions = new ConsoleActions(
-                network.security().consoleActions(), access.control().audit());
+                config.security().consoleActions(), access.control().audit());
         console = new ConsoleHandler(
-                new SameSite(shown == null ? null : shown::covers, network.isConsoleRemote()),
+                new SameSite(shown == null ? null : shown::covers, config.isConsoleRemote()),
                 new ConsoleCalls(
                         name,
                         services.set(),

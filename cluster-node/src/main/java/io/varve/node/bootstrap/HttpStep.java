@@ -2,7 +2,7 @@
 package io.varve.node.bootstrap;
 
 import io.varve.node.config.HostPort;
-import io.varve.node.config.NetworkConfig;
+import io.varve.node.config.NodeConfig;
 import io.varve.node.health.NodeHealth;
 import io.varve.node.http.HttpEndpoint;
 import io.varve.node.http.HttpSecurity;
@@ -26,9 +26,9 @@ final class HttpStep implements NodeStep {
     private final NodeMetrics metrics;
     private @Nullable HttpEndpoint endpoint;
 
-    HttpStep(NetworkConfig network, CertificateStep certificate, NodeHealth health, NodeMetrics metrics) {
-        this.bind = network.httpBind();
-        this.tokenFile = network.security().httpTokenFile();
+    HttpStep(NodeConfig config, CertificateStep certificate, NodeHealth health, NodeMetrics metrics) {
+        this.bind = config.network().httpBind();
+        this.tokenFile = config.security().httpTokenFile();
         this.certificate = certificate;
         this.health = health;
         this.metrics = metrics;

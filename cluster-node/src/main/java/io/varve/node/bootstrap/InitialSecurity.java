@@ -11,7 +11,7 @@ import io.varve.metadata.command.CommandBody.SetUser;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.machine.SecurityCommands;
 import io.varve.node.config.ListenerConfig;
-import io.varve.node.config.NetworkConfig;
+import io.varve.node.config.NodeConfig;
 import io.varve.proto.SecretFile;
 import java.nio.file.Path;
 import java.util.Optional;
@@ -32,13 +32,13 @@ public final class InitialSecurity {
      * @param image as it is when the node starts
      * @throws IllegalArgumentException if admin.file is needed, and unusable
      */
-    public InitialSecurity(NetworkConfig network, MetadataImage image) {
+    public InitialSecurity(NodeConfig config, MetadataImage image) {
         // An open listener, or a topic, is the sign of a cluster that has clients without rules.
-        this.isBornSecure = network.security().isOn()
-                && network.listeners().stream().allMatch(ListenerConfig::mustLogIn)
+        this.isBornSecure = config.security().isOn()
+                && config.network().listeners().stream().allMatch(ListenerConfig::mustLogIn)
                 && !image.security().isDecided()
                 && image.topics().byId().isEmpty();
-        Path file = network.security().adminFile();
+        Path file = config.security().adminFile();
         boolean hasUsers = !image.security().users().isEmpty();
         if (file != null && hasUsers) {
             LOG.info("ignoring admin.file {} because the cluster already has users", file);

@@ -56,7 +56,7 @@ final class ListenersStep implements NodeStep {
         this.services = services;
         this.certificate = base.access().certificate();
         this.access = base.access();
-        this.limit = new ConnectionLimit(config.network().security().connectionsPerAddress());
+        this.limit = new ConnectionLimit(config.security().connectionsPerAddress());
     }
 
     @Override
@@ -152,7 +152,7 @@ final class ListenersStep implements NodeStep {
     }
 
     private void warnOfOpenPorts() {
-        List<String> open = config.network().unprotected(access.control().isEnforcing());
+        List<String> open = config.unprotected(access.control().isEnforcing());
         if (!open.isEmpty()) {
             LOG.warn(
                     "UNPROTECTED: any client that can reach the {} has full access without authentication, and a"
@@ -160,11 +160,11 @@ final class ListenersStep implements NodeStep {
                             + " set security: on (docs/security.md)",
                     String.join(" or the ", open));
         }
-        if (config.network().security().isOn() && !access.control().isEnforcing()) {
+        if (config.security().isOn() && !access.control().isEnforcing()) {
             LOG.warn("UNPROTECTED: {}; enforce ACLs with varve acl mode enforce", NodeProblems.NO_ACLS);
         }
         for (ListenerConfig listener : listeners.keySet()) {
-            if (config.network().security().isOn() && !(listener.tls() && listener.mustLogIn())) {
+            if (config.security().isOn() && !(listener.tls() && listener.mustLogIn())) {
                 LOG.warn(
                         "security is on, but listener {} {}",
                         listener.name(),

@@ -230,10 +230,10 @@ final class NodeInspector implements LocalNodeState {
                 .filter(MemoryBudget.Usage::isExhausted)
                 .forEach(budget -> report.addProblems(NodeProblems.exhausted(nodeId, budget)));
         boolean enforcesAcls = base.access().control().isEnforcing();
-        if (config.network().security().isOn() && !enforcesAcls) {
+        if (config.security().isOn() && !enforcesAcls) {
             report.addProblems(NodeProblems.withoutAcls(nodeId));
         } else { // One unprotected port is enough to report.
-            config.network().unprotected(enforcesAcls).stream()
+            config.unprotected(enforcesAcls).stream()
                     .limit(1)
                     .forEach(port -> report.addProblems(NodeProblems.unprotected(nodeId, port)));
         }

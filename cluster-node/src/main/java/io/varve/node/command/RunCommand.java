@@ -39,7 +39,7 @@ public final class RunCommand implements Callable<Integer> {
     }
 
     public static int run(LoadedConfig loaded) throws Exception {
-        NodeLogging.apply(loaded.config().identity());
+        NodeLogging.apply(loaded.config().identity().id(), loaded.config().logging());
         Logger log = LoggerFactory.getLogger(RunCommand.class);
         loaded.effective().forEach((name, value) -> log.info("setting {}: {}", name, value));
 

@@ -29,7 +29,7 @@ public final class CertificateKeys {
 
     /** A node without single sign-on reserves the default prefix, so that enabling it changes no name. */
     public static CertificatePrincipals names(SecurityConfig security) {
-        String rules = security.logins().mappingRules();
+        String rules = security.mappingRules();
         OidcSettings oidc = security.oidc();
         return rules.equals(DEFAULT)
                 ? CertificatePrincipals.SUBJECTS

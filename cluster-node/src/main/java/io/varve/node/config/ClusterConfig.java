@@ -10,7 +10,6 @@ import java.util.Map;
  * Which cluster, and what the node does for it as controller. <i>Immutable.</i>
  *
  * @param clusterId that the directories must belong to, in base64; empty for any
- * @param quorum which nodes keep its metadata
  * @param membership how it knows that nodes live
  * @param topicDefaults configs of topics that are created without them
  * @param autoCreateTopics whether a Metadata request of a Kafka client creates the missing topics that it names
@@ -20,7 +19,6 @@ import java.util.Map;
  */
 public record ClusterConfig(
         String clusterId,
-        QuorumConfig quorum,
         MembershipConfig membership,
         Map<String, String> topicDefaults,
         boolean autoCreateTopics,

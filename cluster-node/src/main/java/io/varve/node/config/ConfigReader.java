@@ -83,9 +83,8 @@ public final class ConfigReader {
         var identity = new IdentityConfig(
                 values.take(SettingKeys.NODE_ID),
                 values.take(SettingKeys.RACK),
-                values.take(SettingKeys.REPLICA_SELECTOR),
-                values.take(SettingKeys.LOG_LEVEL),
-                values.take(SettingKeys.LOG_FORMAT));
+                values.take(SettingKeys.REPLICA_SELECTOR));
+        var logging = new LoggingConfig(values.take(SettingKeys.LOG_LEVEL), values.take(SettingKeys.LOG_FORMAT));
         var quorum = QuorumSettings.take(values, identity.id());
         var storage = storage(values);
         var security = security(values, storage);
@@ -94,8 +93,7 @@ public final class ConfigReader {
                 quorum.peerBind(),
                 quorum.peerAdvertised(),
                 quorum.raftBind(),
-                values.take(SettingKeys.HTTP_BIND),
-                security);
+                values.take(SettingKeys.HTTP_BIND));
         var threads = new ThreadsConfig(
                 values.take(SettingKeys.IO_THREADS),
                 values.take(SettingKeys.COLD_READ_THREADS),
@@ -126,7 +124,17 @@ public final class ConfigReader {
                         values.take(SettingKeys.COMPACTION_RATE),
                         values.take(SettingKeys.COMPACTION_KEY_MAP)));
         return new NodeConfig(
-                identity, storage, network, threads, memory, disk, timers, cluster(values, quorum.quorum(), memory));
+                identity,
+                logging,
+                storage,
+                network,
+                security,
+                threads,
+                memory,
+                disk,
+                timers,
+                quorum.quorum(),
+                cluster(values, memory));
     }
 
     private SecurityConfig security(SettingValues values, StorageConfig storage) {
@@ -135,10 +143,9 @@ public final class ConfigReader {
                 isOn,
                 within(storage.directory(), "tls", values, SettingKeys.TLS_DIRECTORY),
                 values.take(SettingKeys.PEER_TLS.orElse(isOn ? PeerTls.Mode.STRICT : PeerTls.Mode.PLAIN)),
-                new SecurityConfig.Logins(
-                        file(values, SettingKeys.ADMIN_FILE),
-                        OidcKeys.take(values, key -> file(values, key)),
-                        values.take(CertificateKeys.MAPPING_RULES)),
+                file(values, SettingKeys.ADMIN_FILE),
+                OidcKeys.take(values, key -> file(values, key)),
+                values.take(CertificateKeys.MAPPING_RULES),
                 file(values, SettingKeys.HTTP_TOKEN_FILE),
                 values.take(SettingKeys.CONNECTIONS_PER_ADDRESS.orElse(isOn ? 1_000 : 0)),
                 values.take(SettingKeys.CONSOLE_CLIENTS.orElse(isOn ? ConsoleClients.ANY : ConsoleClients.LOOPBACK)),
@@ -188,7 +195,7 @@ public final class ConfigReader {
         }
     }
 
-    private ClusterConfig cluster(SettingValues values, QuorumConfig quorum, MemoryConfig memory) {
+    private ClusterConfig cluster(SettingValues values, MemoryConfig memory) {
         var membership = new MembershipConfig(
                 millis(values, SettingKeys.HEARTBEAT),
                 millis(values, SettingKeys.SESSION),
@@ -218,7 +225,6 @@ public final class ConfigReader {
         });
         return new ClusterConfig(
                 values.take(SettingKeys.CLUSTER_ID),
-                quorum,
                 membership,
                 defaults,
                 values.take(SettingKeys.AUTO_CREATE_TOPICS),

@@ -9,23 +9,5 @@ import io.varve.broker.data.ReplicaSelector;
  * @param id unique in the cluster, at least 1
  * @param rack where it stands; empty for unknown
  * @param replicaSelector whether it sends consumers to followers in their racks
- * @param logLevel of the node's own loggers
  */
-public record IdentityConfig(
-        int id, String rack, ReplicaSelector replicaSelector, LogLevel logLevel, LogFormat logFormat) {
-
-    /** How the node writes its log. */
-    public enum LogFormat {
-        TEXT,
-        JSON
-    }
-
-    /** From few lines to many. */
-    public enum LogLevel {
-        ERROR,
-        WARN,
-        INFO,
-        DEBUG,
-        TRACE
-    }
-}
+public record IdentityConfig(int id, String rack, ReplicaSelector replicaSelector) {}

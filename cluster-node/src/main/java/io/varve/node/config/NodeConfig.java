@@ -3,22 +3,24 @@ package io.varve.node.config;
 
 import io.varve.broker.mqtt.MqttSettings;
 import io.varve.group.GroupSettings;
+import io.varve.transport.PeerTls;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
 
 /** The whole configuration; each component is handed its part only. <i>Immutable.</i> */
 public record NodeConfig(
         IdentityConfig identity,
+        LoggingConfig logging,
         StorageConfig storage,
         NetworkConfig network,
+        SecurityConfig security,
         ThreadsConfig threads,
         MemoryConfig memory,
         DiskConfig disk,
         TimersConfig timers,
+        QuorumConfig quorum,
         ClusterConfig cluster) {
-
-    /** Which nodes keep the cluster's metadata. */
-    public QuorumConfig quorum() {
-        return cluster.quorum();
-    }
 
     public MqttSettings mqtt() {
         return cluster.mqtt();
@@ -26,5 +28,39 @@ public record NodeConfig(
 
     public GroupSettings groups() {
         return cluster.groups();
+    }
+
+    /** Whether the console takes requests from other addresses than loopback. */
+    public boolean isConsoleRemote() {
+        return security.consoleClients() == SecurityConfig.ConsoleClients.ANY;
+    }
+
+    /** Whether the console requires authentication; it is never an easier way in than a listener. */
+    public boolean consoleMustLogIn() {
+        return security.isOn() || network.listeners().stream().anyMatch(ListenerConfig::mustLogIn);
+    }
+
+    /** Describes the ports that give a client on another machine full access. */
+    public List<String> unprotected(boolean enforcesAcls) {
+        List<String> ports = new ArrayList<>();
+        for (ListenerConfig listener : network.listeners()) {
+            boolean isReachable = !listener.bind().isLoopback()
+                    || !listener.admission().proxies().networks().isEmpty();
+            if (!enforcesAcls && !listener.mustLogIn() && isReachable) {
+                ports.add("listener " + listener.name() + " at " + listener.bind());
+            }
+        }
+        if (!enforcesAcls
+                && isConsoleRemote()
+                && !consoleMustLogIn()
+                && !network.httpBind().isLoopback()) {
+            ports.add("console at " + network.httpBind());
+        }
+        if (security.peerTls() != PeerTls.Mode.STRICT) {
+            Stream.of(network.peerBind(), network.raftBind())
+                    .filter(bind -> !bind.isLoopback())
+                    .forEach(bind -> ports.add("inter-node port at " + bind));
+        }
+        return ports;
     }
 }

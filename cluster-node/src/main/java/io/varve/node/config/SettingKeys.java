@@ -8,7 +8,7 @@ import static io.varve.node.config.SettingKey.millis;
 import static io.varve.node.config.SettingKey.whole;
 
 import io.varve.broker.data.ReplicaSelector;
-import io.varve.node.config.IdentityConfig.LogLevel;
+import io.varve.node.config.LoggingConfig.LogLevel;
 import io.varve.node.config.SecurityConfig.ConsoleClients;
 import io.varve.transport.PeerTls;
 import java.util.List;
@@ -64,10 +64,10 @@ final class SettingKeys {
             LogLevel.class,
             "The level of the node's own log messages, which go to standard output. Set it to DEBUG while"
                     + " you investigate a problem.");
-    static final SettingKey<IdentityConfig.LogFormat> LOG_FORMAT = choice(
+    static final SettingKey<LoggingConfig.LogFormat> LOG_FORMAT = choice(
             "log.format",
-            IdentityConfig.LogFormat.TEXT,
-            IdentityConfig.LogFormat.class,
+            LoggingConfig.LogFormat.TEXT,
+            LoggingConfig.LogFormat.class,
             "The format of the log. JSON writes one object per line, for log collectors.");
 
     static final SettingKey<String> RAFT_DIRECTORY = SettingKey.directory(

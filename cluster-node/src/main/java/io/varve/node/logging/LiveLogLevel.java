@@ -6,7 +6,7 @@ import ch.qos.logback.classic.LoggerContext;
 import io.varve.metadata.image.ClusterConfigCatalog;
 import io.varve.metadata.image.ClusterConfigs;
 import io.varve.metadata.image.MetadataImage;
-import io.varve.node.config.IdentityConfig;
+import io.varve.node.config.NodeConfig;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -15,18 +15,18 @@ public final class LiveLogLevel {
 
     private static final Logger LOG = LoggerFactory.getLogger(LiveLogLevel.class);
 
-    private final IdentityConfig node;
+    private final NodeConfig node;
     private String level; // guarded by this
 
-    public LiveLogLevel(IdentityConfig node) {
+    public LiveLogLevel(NodeConfig node) {
         this.node = node;
-        this.level = node.logLevel().name();
+        this.level = node.logging().level().name();
     }
 
     public synchronized void follow(MetadataImage image) {
         String wanted = ClusterConfigs.of(image)
-                .value(node.id(), ClusterConfigCatalog.LOG_LEVEL)
-                .orElse(node.logLevel().name());
+                .value(node.identity().id(), ClusterConfigCatalog.LOG_LEVEL)
+                .orElse(node.logging().level().name());
         if (!wanted.equals(level) && LoggerFactory.getILoggerFactory() instanceof LoggerContext context) {
             var own = context.getLogger("io.varve");
             own.setLevel(Level.INFO); // The change is logged whatever the two levels are.

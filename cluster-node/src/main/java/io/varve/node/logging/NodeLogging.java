@@ -12,7 +12,7 @@ import ch.qos.logback.core.ConsoleAppender;
 import ch.qos.logback.core.encoder.LayoutWrappingEncoder;
 import ch.qos.logback.core.spi.ContextAwareBase;
 import io.varve.broker.security.AuditLog;
-import io.varve.node.config.IdentityConfig;
+import io.varve.node.config.LoggingConfig;
 import java.nio.charset.StandardCharsets;
 import java.util.concurrent.atomic.LongAdder;
 import org.slf4j.Logger;
@@ -88,16 +88,15 @@ public final class NodeLogging extends ContextAwareBase implements Configurator 
 
     /** Names the node in every line from now on, sets the format and the level of the node's own loggers, and takes over gRPC's lines. */
     @SuppressWarnings("unchecked") // configure() stored the encoder
-    public static void apply(IdentityConfig identity) {
+    public static void apply(int nodeId, LoggingConfig logging) {
         JdkLogBridge.install();
         if (LoggerFactory.getILoggerFactory() instanceof LoggerContext context) {
-            context.putProperty(NODE_PROPERTY, Integer.toString(identity.id()));
-            if (identity.logFormat() == IdentityConfig.LogFormat.JSON
+            context.putProperty(NODE_PROPERTY, Integer.toString(nodeId));
+            if (logging.format() == LoggingConfig.LogFormat.JSON
                     && context.getObject(ENCODER) instanceof LayoutWrappingEncoder<?> encoder) {
-                ((LayoutWrappingEncoder<ILoggingEvent>) encoder).setLayout(new JsonLayout(identity.id()));
+                ((LayoutWrappingEncoder<ILoggingEvent>) encoder).setLayout(new JsonLayout(nodeId));
             }
-            context.getLogger("io.varve")
-                    .setLevel(Level.toLevel(identity.logLevel().name()));
+            context.getLogger("io.varve").setLevel(Level.toLevel(logging.level().name()));
         }
     }
 

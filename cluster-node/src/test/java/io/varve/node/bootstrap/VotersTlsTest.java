@@ -6,7 +6,6 @@ import static org.awaitility.Awaitility.await;
 
 import io.netty.pkitesting.CertificateBuilder;
 import io.netty.pkitesting.X509Bundle;
-import io.varve.node.config.NetworkConfig;
 import io.varve.node.config.NodeConfig;
 import io.varve.node.config.SecurityConfig;
 import io.varve.transport.PeerTls.Mode;
@@ -43,30 +42,29 @@ class VotersTlsTest {
     }
 
     private static NodeConfig with(NodeConfig config, Mode mode) {
-        NetworkConfig old = config.network();
-        NetworkConfig network = new NetworkConfig(
-                old.listeners(),
-                old.peerBind(),
-                old.peerAdvertised(),
-                old.raftBind(),
-                old.httpBind(),
-                new SecurityConfig(
-                        false,
-                        old.security().tlsDirectory(),
-                        mode,
-                        old.security().logins(),
-                        null,
-                        0,
-                        old.security().consoleClients(),
-                        old.security().consoleActions()));
+        SecurityConfig old = config.security();
+        var security = new SecurityConfig(
+                false,
+                old.tlsDirectory(),
+                mode,
+                old.adminFile(),
+                old.oidc(),
+                old.mappingRules(),
+                null,
+                0,
+                old.consoleClients(),
+                old.consoleActions());
         return new NodeConfig(
                 config.identity(),
+                config.logging(),
                 config.storage(),
-                network,
+                config.network(),
+                security,
                 config.threads(),
                 config.memory(),
                 config.disk(),
                 config.timers(),
+                config.quorum(),
                 config.cluster());
     }
 
@@ -76,7 +74,7 @@ class VotersTlsTest {
                 .addSanIpAddress("127.0.0.1")
                 .addSanUriName("varve:node:" + config.identity().id())
                 .buildIssuedBy(authority);
-        Path place = Files.createDirectories(config.network().security().tlsDirectory());
+        Path place = Files.createDirectories(config.security().tlsDirectory());
         Files.writeString(place.resolve("tls.crt"), made.getCertificatePathPEM());
         Files.writeString(place.resolve("tls.key"), made.getPrivateKeyPEM());
         Files.writeString(place.resolve("ca.crt"), authority.getCertificatePEM());

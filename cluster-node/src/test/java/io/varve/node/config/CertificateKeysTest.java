@@ -27,6 +27,6 @@ class CertificateKeysTest {
     }
 
     private static CertificatePrincipals names(String yaml) throws ConfigException {
-        return CertificateKeys.names(read(MINIMAL + yaml).network().security());
+        return CertificateKeys.names(read(MINIMAL + yaml).security());
     }
 }

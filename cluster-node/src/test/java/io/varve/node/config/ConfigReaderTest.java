@@ -46,28 +46,23 @@ class ConfigReaderTest {
         NodeConfig config = read("\uFEFFnode:\r\n  id: 7\r\n  rack: \"r 1\"\r\nstorage.directories:\r\n  - /d\r\n"
                 + "tail:\r\n  cache.bytes: 8MiB\r\nlog.level: debug\r\nlog.format: Json\r\n");
 
-        assertThat(config.identity())
-                .isEqualTo(new IdentityConfig(
-                        7,
-                        "r 1",
-                        ReplicaSelector.LEADER,
-                        IdentityConfig.LogLevel.DEBUG,
-                        IdentityConfig.LogFormat.JSON));
+        assertThat(config.identity()).isEqualTo(new IdentityConfig(7, "r 1", ReplicaSelector.LEADER));
+        assertThat(config.logging())
+                .isEqualTo(new LoggingConfig(LoggingConfig.LogLevel.DEBUG, LoggingConfig.LogFormat.JSON));
         assertThat(config.memory().tailCacheBytes()).isEqualTo(8 << 20);
     }
 
     @Test
     void shouldKeepAnOpenConsoleOnLoopbackUnlessItIsToldOtherwise() throws ConfigException {
         String published = MINIMAL + "http.bind: 0.0.0.0:7180\n";
-        NetworkConfig closed = read(published).network();
-        NetworkConfig opened = read(published + "console.clients: any\n").network();
+        NodeConfig closed = read(published);
+        NodeConfig opened = read(published + "console.clients: any\n");
 
         assertThat(closed.isConsoleRemote()).isFalse();
         assertThat(closed.unprotected(false)).isEmpty();
         assertThat(opened.isConsoleRemote()).isTrue();
         assertThat(opened.unprotected(false)).containsExactly("console at 0.0.0.0:7180");
-        assertThat(read(published + "security: on\n").network().isConsoleRemote())
-                .isTrue();
+        assertThat(read(published + "security: on\n").isConsoleRemote()).isTrue();
     }
 
     @Test
@@ -97,8 +92,8 @@ class ConfigReaderTest {
 
         assertThat(yaml.network().listeners()).extracting(ListenerConfig::tls).containsExactly(true, false);
         assertThat(yaml.network().listeners()).isEqualTo(text.network().listeners());
-        assertThat(yaml.network().security().tlsDirectory()).isEqualTo(Path.of("/etc/varve/tls"));
-        assertThat(text.network().security().tlsDirectory()).isEqualTo(Path.of("/var/lib/varve/tls"));
+        assertThat(yaml.security().tlsDirectory()).isEqualTo(Path.of("/etc/varve/tls"));
+        assertThat(text.security().tlsDirectory()).isEqualTo(Path.of("/var/lib/varve/tls"));
         assertThat(problems(MINIMAL + "listeners: \"a=127.0.0.1:1?ssl=on\"\n"))
                 .singleElement()
                 .asString()

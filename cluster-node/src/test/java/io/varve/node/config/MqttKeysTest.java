@@ -26,18 +26,18 @@ class MqttKeysTest {
 
     @Test
     void shouldReadMqttListenersWithoutAnAdvertisedAddress() throws ConfigException {
-        NetworkConfig network = read(LISTENERS).network();
+        NodeConfig config = read(LISTENERS);
         String text = "127.0.0.1:7171,mqtt:mqtt=0.0.0.0:1883?connections.per.address=50000,web:MQTT_WS=127.0.0.1:8083";
 
-        assertThat(network.listeners())
+        assertThat(config.network().listeners())
                 .extracting(ListenerConfig::protocol)
                 .containsExactly(Protocol.GRPC, Protocol.MQTT, Protocol.MQTT_WS);
-        assertThat(network.listeners())
+        assertThat(config.network().listeners())
                 .extracting(listener -> listener.admission().connectionsPerAddress())
                 .containsExactly(null, 50_000, null);
-        assertThat(network.unprotected(false)).containsExactly("listener mqtt at 0.0.0.0:1883");
+        assertThat(config.unprotected(false)).containsExactly("listener mqtt at 0.0.0.0:1883");
         assertThat(withEnvironment(Map.of("VARVE_NODE_LISTENERS", text)).network())
-                .isEqualTo(network);
+                .isEqualTo(config.network());
     }
 
     @Test
@@ -62,14 +62,13 @@ class MqttKeysTest {
     void shouldTrustOnlyTheProxiesThatAListenerNames() throws ConfigException {
         String text = "127.0.0.1:7171,mqtt:mqtt=127.0.0.1:1883?trusted.proxies=10.0.0.0/24&trusted.proxies=::1";
         String yaml = LISTENERS.replace("connections.per.address: 50_000", "trusted.proxies: [10.0.0.0/24, \"::1\"]");
-        NetworkConfig network =
-                withEnvironment(Map.of("VARVE_NODE_LISTENERS", text)).network();
+        NodeConfig config = withEnvironment(Map.of("VARVE_NODE_LISTENERS", text));
         List<String> named = List.of("10.0.0.0/24", "::1");
 
-        assertThat(network.listeners())
+        assertThat(config.network().listeners())
                 .extracting(listener -> listener.admission().proxies().networks())
                 .containsExactly(List.of(), named);
-        assertThat(network.unprotected(false)).contains("listener mqtt at 127.0.0.1:1883");
+        assertThat(config.unprotected(false)).contains("listener mqtt at 127.0.0.1:1883");
         assertThat(read(yaml).network().listeners())
                 .extracting(listener -> listener.admission().proxies().networks())
                 .containsExactly(List.of(), named, List.of());

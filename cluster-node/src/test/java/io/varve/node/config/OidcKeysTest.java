@@ -16,7 +16,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class OidcKeysTest {
     @Test
     void shouldHaveNoProviderByDefault() throws ConfigException {
-        assertThat(read(MINIMAL).network().security().oidc()).isNull();
+        assertThat(read(MINIMAL).security().oidc()).isNull();
     }
 
     @Test
@@ -61,6 +61,6 @@ class OidcKeysTest {
     }
 
     private static OidcSettings oidc(String yaml) throws ConfigException {
-        return read(MINIMAL + "oidc: " + yaml + "\n").network().security().oidc();
+        return read(MINIMAL + "oidc: " + yaml + "\n").security().oidc();
     }
 }
