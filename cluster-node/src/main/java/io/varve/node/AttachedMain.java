@@ -3,9 +3,9 @@ package io.varve.node;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.varve.node.bootstrap.InitialVoterSpec;
-import io.varve.node.bootstrap.NodeFormat;
 import io.varve.node.command.ConfigFileOption;
+import io.varve.node.command.InitialVoterSpec;
+import io.varve.node.command.NodeFormat;
 import io.varve.node.command.RunCommand;
 import io.varve.node.config.LoadedConfig;
 import io.varve.proto.Uuids;

@@ -52,7 +52,7 @@ public final class ClusterNode implements AutoCloseable {
     private final ChangeBell changes = new ChangeBell();
     private final DiskWatch disk;
     private final HttpStep http;
-    private final BrokerStep broker;
+    private final RegistrationStep registration;
     private final CoreSteps base;
 
     private final PartitionsStep partitions;
@@ -80,7 +80,7 @@ public final class ClusterNode implements AutoCloseable {
                 new QuorumStep(config, addresses, threads, data, peers, health, () -> stopWanted, this::quorumDied);
         var metadata = new MetadataStep(config.identity().id(), peers, quorum, tasks, this::metadataDiverged);
         var controller = new ControllerStep(config, threads, peers, metadata);
-        this.broker = new BrokerStep(
+        this.registration = new RegistrationStep(
                 config,
                 new AdvertisedAddresses(addresses, peers),
                 data,
@@ -89,10 +89,10 @@ public final class ClusterNode implements AutoCloseable {
                 tasks,
                 () -> stopWanted,
                 this::fail);
-        broker.onOffline(disk::failed);
-        broker.askDisk(disk::isNearlyFull);
+        registration.onOffline(disk::failed);
+        registration.askDisk(disk::isNearlyFull);
         var access = new AccessStep(config, metadata, controller, certificate, changes, health, tasks);
-        this.base = new CoreSteps(config, threads, data, peers, metadata, controller, broker, access);
+        this.base = new CoreSteps(config, threads, data, peers, metadata, controller, registration, access);
         var push = new PushStep(base);
         var features = new Features(new FeatureContext(base, disk, metrics, health), furtherFeatures);
         this.partitions = new PartitionsStep(base, push, features, changes, () -> stopWanted, this::metadataLost);
@@ -103,7 +103,7 @@ public final class ClusterNode implements AutoCloseable {
         var services = new ServicesStep(partitions, features, changes, disk, loaded.settings());
         this.listeners = new ListenersStep(base, addresses, services, calls);
         List<NodeStep> sequence = new ArrayList<>(List.of(certificate, http, addresses, threads, data, peers));
-        sequence.addAll(List.of(new StatusStep(base, push, health), quorum, metadata, controller, broker, push));
+        sequence.addAll(List.of(new StatusStep(base, push, health), quorum, metadata, controller, registration, push));
         sequence.addAll(features.all);
         var latency = new LatencyStep(base, push, tasks, health);
         var progress = new ProgressStep(base, push, latency, health, listeners::progressChanged);
@@ -203,7 +203,7 @@ public final class ClusterNode implements AutoCloseable {
         }
         serving = false;
         try {
-            broker.leave();
+            registration.leave();
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }

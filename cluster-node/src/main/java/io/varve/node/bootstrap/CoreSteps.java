@@ -13,7 +13,7 @@ record CoreSteps(
         PeerListenerStep peers,
         MetadataStep metadata,
         ControllerStep controller,
-        BrokerStep broker,
+        RegistrationStep registration,
         AccessStep access) {
 
     int nodeId() {

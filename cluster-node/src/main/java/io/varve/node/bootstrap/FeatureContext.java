@@ -67,7 +67,7 @@ public final class FeatureContext {
                 new GrpcPeerCalls(base.nodeId(), node -> base.peers().channels().channel(node, PeerChannels.Use.CALLS));
         this.router = new LeaderRouter(peers, base::image);
         this.producerIds = new ProducerIdBlocks(() -> {
-            BrokerRef self = base.broker().broker();
+            BrokerRef self = base.registration().broker();
             return base.controller().controller().allocateProducerIds(self.nodeId(), self.brokerEpoch());
         });
     }

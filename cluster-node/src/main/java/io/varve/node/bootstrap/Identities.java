@@ -1,17 +1,24 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.bootstrap;
 
+import io.varve.metadata.ratis.RaftDirectory;
+import io.varve.metadata.ratis.RaftFormat;
+import io.varve.metadata.ratis.RaftIdentity;
+import io.varve.metadata.ratis.RaftStartException;
 import io.varve.node.bootstrap.StartFailure.Reason;
+import io.varve.node.config.NodeConfig;
 import io.varve.proto.Uuids;
 import io.varve.storage.DirectoryIdentity;
+import java.io.IOException;
 import java.nio.file.Path;
+import java.util.Optional;
 
-/** Checks that a directory belongs to the node and the cluster that it is used for. */
-final class Identities {
+/** Reads the identity of a directory, and checks that it belongs to the node and the cluster that it is used for. */
+public final class Identities {
 
     private Identities() {}
 
-    static void requireNode(Path directory, DirectoryIdentity identity, int nodeId) throws StartFailure {
+    public static void requireNode(Path directory, DirectoryIdentity identity, int nodeId) throws StartFailure {
         if (identity.nodeId() != nodeId) {
             throw new StartFailure(
                     Reason.INCONSISTENT_NODE_ID,
@@ -23,7 +30,8 @@ final class Identities {
     }
 
     /** @param clusterId in base64; empty for any */
-    static void requireCluster(Path directory, DirectoryIdentity identity, String clusterId) throws StartFailure {
+    public static void requireCluster(Path directory, DirectoryIdentity identity, String clusterId)
+            throws StartFailure {
         String found = Uuids.toText(identity.clusterId());
         if (!clusterId.isEmpty() && !found.equals(clusterId)) {
             throw new StartFailure(
@@ -31,5 +39,25 @@ final class Identities {
                     "the directory %s belongs to cluster %s, not to cluster %s".formatted(directory, found, clusterId),
                     "use the cluster id of the directory, or set storage.directories to another directory");
         }
+    }
+
+    /** What the node's Raft directory was formatted as; empty if it never was. */
+    public static Optional<RaftFormat> raftFormat(NodeConfig config) throws StartFailure {
+        Path directory = config.storage().raftDirectory();
+        try {
+            return RaftDirectory.formatOf(directory);
+        } catch (RaftStartException e) {
+            throw RaftFailures.toStartFailure(directory, e);
+        } catch (IOException e) {
+            throw new StartFailure(
+                    Reason.DIRECTORY_UNUSABLE,
+                    "cannot read the raft directory %s: %s".formatted(directory, e.getMessage()),
+                    "make sure that it is a directory and that this user can read it",
+                    e);
+        }
+    }
+
+    public static RaftIdentity raftIdentity(DirectoryIdentity identity) {
+        return new RaftIdentity(identity.clusterId(), identity.nodeId(), identity.directoryId());
     }
 }

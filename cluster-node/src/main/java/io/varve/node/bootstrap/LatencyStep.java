@@ -65,7 +65,7 @@ final class LatencyStep implements NodeStep {
         LatencySampler sampler =
                 push.timedPeers().sampler(System::nanoTime, () -> CompletableFuture.runAsync(this::flush, diskThread));
         diskProbeNanos = sampler::diskProbeNanos;
-        base.broker().session().reportLatencies(sampler::report);
+        base.registration().session().reportLatencies(sampler::report);
         timer.every("measuring latencies", LatencySampler.INTERVAL, () -> {
             MetadataImage image = base.image();
             sampler.sample(image);

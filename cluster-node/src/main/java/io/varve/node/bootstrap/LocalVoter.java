@@ -89,7 +89,7 @@ final class LocalVoter {
         RaftSettings.Tuning tuning = RaftSettings.Tuning.DEFAULT;
         RaftDirectory directory = RaftDirectory.open(
                 config.storage().raftDirectory(),
-                NodeFormat.raftIdentity(data.directory().identity()),
+                Identities.raftIdentity(data.directory().identity()),
                 tuning.freeSpaceMinBytes());
         VoterStart asking;
         try {

@@ -98,9 +98,9 @@ final class PartitionsStep implements NodeStep {
 
     @Override
     public void start() throws Exception {
-        BrokerSession session = base.broker().session();
+        BrokerSession session = base.registration().session();
         DamagedReplicas damaged = new DamagedReplicas(
-                () -> base.broker().broker(), base.controller().controller()::report);
+                () -> base.registration().broker(), base.controller().controller()::report);
         Resignations resignations = new Resignations(base.threads().timer(), new ToController(), damaged::found);
         List<InternalTopic> coordinators = features.observeTopics();
         PartitionRuntime runtime = new PartitionRuntime(
@@ -129,17 +129,17 @@ final class PartitionsStep implements NodeStep {
         partitions = made;
         features.node.use(made.table());
         push.carry(made);
-        base.broker().onIsolated(isolated -> {
+        base.registration().onIsolated(isolated -> {
             base.threads().loops().isolated(isolated);
             features.onIsolated(isolated);
         });
         var reports = new ReplicaReports(
                 base.data().directory(),
                 made.table(),
-                () -> base.broker().broker().brokerEpoch());
+                () -> base.registration().broker().brokerEpoch());
         base.serve(new ReplicaGrpcService(reports::report));
         // What the image does not know is set aside: one that has this registration knows all that came before it.
-        awaited(base.controller().client().reached(base.broker().broker().brokerEpoch()), "send it the metadata");
+        awaited(base.controller().client().reached(base.registration().broker().brokerEpoch()), "send it the metadata");
         chargePartitions(session);
         logIsrRemovals();
         made.follow(base.metadata().source());
@@ -232,7 +232,7 @@ final class PartitionsStep implements NodeStep {
 
         @Override
         public long brokerEpoch() {
-            return base.broker().broker().brokerEpoch();
+            return base.registration().broker().brokerEpoch();
         }
 
         @Override
@@ -261,7 +261,7 @@ final class PartitionsStep implements NodeStep {
     private final class ToController implements Resignations.Controller {
         @Override
         public CompletableFuture<?> resign(LogId replica, Resignation resignation) {
-            BrokerRef self = base.broker().broker();
+            BrokerRef self = base.registration().broker();
             return base.controller()
                     .controller()
                     .resignLeadership(new ResignLeadership(

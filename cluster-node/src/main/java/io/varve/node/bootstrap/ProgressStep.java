@@ -59,7 +59,7 @@ final class ProgressStep implements NodeStep, ProgressLoop.Host {
                 LoopThread.factory(),
                 settings,
                 base.metadata().source(),
-                base.broker().session(),
+                base.registration().session(),
                 push.timedPeers(),
                 this,
                 base.threads().tasks());

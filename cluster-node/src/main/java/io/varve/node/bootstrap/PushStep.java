@@ -58,7 +58,7 @@ final class PushStep implements NodeStep {
                 new InSyncRequests(nodeId, base.controller().controller()::alterPartition),
                 timedPeers);
         push = made;
-        made.registered(base.broker().broker().brokerEpoch());
+        made.registered(base.registration().broker().brokerEpoch());
         base.serve(transport.service());
     }
 
@@ -77,7 +77,7 @@ final class PushStep implements NodeStep {
 
     /** The replicas have taken up this image. A registration that was sent twice may have given this node another epoch. */
     void imageApplied(MetadataImage image) {
-        push().registered(base.broker().broker().brokerEpoch());
+        push().registered(base.registration().broker().brokerEpoch());
         push().imageApplied(ReplicaMetadata.members(image), image.brokers().keySet());
     }
 

@@ -122,7 +122,7 @@ final class QuorumStep implements NodeStep {
                 .votersChanged(voters.voters().stream()
                         .filter(voter -> voter.peer().port() != 0)
                         .collect(Collectors.toMap(VoterAddress::nodeId, VoterAddress::peer, (a, b) -> a))));
-        Optional<RaftFormat> format = NodeFormat.raftFormat(config);
+        Optional<RaftFormat> format = Identities.raftFormat(config);
         try {
             voters.learn(VoterFile.read(path()));
             String clusterId = Uuids.toText(identity().clusterId());
@@ -197,7 +197,7 @@ final class QuorumStep implements NodeStep {
 
     /** Whether the quorum was there before this node's vote, which counts only when its log says so. */
     private boolean joins() throws StartFailure {
-        return NodeFormat.raftFormat(config).flatMap(RaftFormat::joinedAs).isPresent()
+        return Identities.raftFormat(config).flatMap(RaftFormat::joinedAs).isPresent()
                 && !RaftDirectory.hasStarted(path());
     }
 
@@ -264,7 +264,7 @@ final class QuorumStep implements NodeStep {
             present.get().noteVoters(voters);
         } else {
             VoteAddresses.requireReachable(config, addresses);
-            Optional<RaftFormat> former = NodeFormat.raftFormat(config).filter(RaftFormat::votes);
+            Optional<RaftFormat> former = Identities.raftFormat(config).filter(RaftFormat::votes);
             if (former.filter(format -> voters.contains(format.self().peerName()))
                     .isEmpty()) {
                 if (former.isPresent()) {
@@ -412,7 +412,7 @@ final class QuorumStep implements NodeStep {
     }
 
     private RaftIdentity identity() {
-        return NodeFormat.raftIdentity(data.directory().identity());
+        return Identities.raftIdentity(data.directory().identity());
     }
 
     private ExecutorService turns() {

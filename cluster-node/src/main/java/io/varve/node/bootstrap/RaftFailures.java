@@ -6,11 +6,11 @@ import io.varve.node.bootstrap.StartFailure.Reason;
 import java.nio.file.Path;
 
 /** Turns what can go wrong with the metadata quorum's voter into a sentence. */
-final class RaftFailures {
+public final class RaftFailures {
 
     private RaftFailures() {}
 
-    static StartFailure toStartFailure(Path directory, RaftStartException e) {
+    public static StartFailure toStartFailure(Path directory, RaftStartException e) {
         Reason reason = switch (e.kind()) {
             case NOT_FORMATTED -> Reason.NOT_FORMATTED;
             case FOREIGN -> Reason.DIRECTORY_FOREIGN;

@@ -64,7 +64,8 @@ final class SchemasFeature implements Feature {
     public void serve(Broker broker) {
         Controller controller = node.base.controller().controller();
         var started = new SchemaRegistry(
-                new BrokerLog(broker.data(), controller, node.base.broker().session()::hasLease),
+                new BrokerLog(
+                        broker.data(), controller, node.base.registration().session()::hasLease),
                 new TopicChoice(
                         node::image,
                         controller,

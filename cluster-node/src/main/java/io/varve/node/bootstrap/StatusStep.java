@@ -18,7 +18,7 @@ record StatusStep(CoreSteps base, PushStep push, NodeHealth health) implements N
     public void start() {
         MembershipConfig membership = base.config().cluster().membership();
         Duration lease = membership.sessionTimeout().multipliedBy(4).dividedBy(5);
-        base.broker().onIsolated(isolated -> {
+        base.registration().onIsolated(isolated -> {
             if (isolated) {
                 health.controllerLost(lease);
             } else {

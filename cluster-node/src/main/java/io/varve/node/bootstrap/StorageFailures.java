@@ -6,11 +6,11 @@ import io.varve.storage.LogException;
 import java.nio.file.Path;
 
 /** Turns what can go wrong with the data directory into a sentence. */
-final class StorageFailures {
+public final class StorageFailures {
 
     private StorageFailures() {}
 
-    static StartFailure toStartFailure(Path directory, LogException e) {
+    public static StartFailure toStartFailure(Path directory, LogException e) {
         String message = String.valueOf(e.getMessage());
         return switch (e.kind()) {
             case LOCKED ->

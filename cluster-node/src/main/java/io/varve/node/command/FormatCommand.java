@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.command;
 
-import io.varve.node.bootstrap.InitialVoterSpec;
-import io.varve.node.bootstrap.NodeFormat;
 import io.varve.node.bootstrap.StartFailure;
 import io.varve.node.bootstrap.StartFailure.Reason;
 import io.varve.node.config.NodeConfig;

@@ -2,7 +2,6 @@
 package io.varve.node.command;
 
 import io.varve.metadata.ratis.VoterId;
-import io.varve.node.bootstrap.InitialVoterSpec;
 import io.varve.node.bootstrap.StartFailure;
 import io.varve.node.bootstrap.StartFailure.Reason;
 import io.varve.node.config.HostPort;

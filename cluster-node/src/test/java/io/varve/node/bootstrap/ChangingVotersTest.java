@@ -7,6 +7,9 @@ import static org.awaitility.Awaitility.await;
 
 import io.grpc.StatusRuntimeException;
 import io.varve.metadata.image.FeatureRange;
+import io.varve.node.command.InitialVoterSpec;
+import io.varve.node.command.NodeFormat;
+import io.varve.node.command.QuorumRecovery;
 import io.varve.node.config.NodeConfig;
 import io.varve.node.config.VoterAddress;
 import io.varve.proto.Uuids;

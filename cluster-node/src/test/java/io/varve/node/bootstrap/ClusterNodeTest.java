@@ -9,6 +9,8 @@ import io.grpc.health.v1.HealthCheckRequest;
 import io.grpc.health.v1.HealthCheckResponse.ServingStatus;
 import io.grpc.health.v1.HealthGrpc;
 import io.varve.node.bootstrap.StartFailure.Reason;
+import io.varve.node.command.InitialVoterSpec;
+import io.varve.node.command.NodeFormat;
 import io.varve.node.config.NodeConfig;
 import io.varve.node.metrics.MetricNames;
 import io.varve.proto.ErrorReasons;

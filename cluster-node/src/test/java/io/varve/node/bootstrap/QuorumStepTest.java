@@ -7,6 +7,8 @@ import static org.awaitility.Awaitility.await;
 
 import io.varve.metadata.ratis.VoterId;
 import io.varve.node.bootstrap.StartFailure.Reason;
+import io.varve.node.command.InitialVoterSpec;
+import io.varve.node.command.NodeFormat;
 import io.varve.node.config.NodeConfig;
 import io.varve.proto.Uuids;
 import java.nio.file.Files;

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
+import io.varve.node.command.InitialVoterSpec;
+import io.varve.node.command.NodeFormat;
 import io.varve.node.config.ConfigException;
 import io.varve.node.config.ConfigReader;
 import io.varve.node.config.HostPort;

@@ -3,6 +3,8 @@ package io.varve.node.bootstrap;
 
 import io.varve.metadata.LeaderInfo;
 import io.varve.metadata.runtime.TaskWatch;
+import io.varve.node.command.InitialVoterSpec;
+import io.varve.node.command.NodeFormat;
 import io.varve.node.config.ConfigException;
 import io.varve.node.config.NodeConfig;
 import io.varve.node.health.NodeHealth;

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.netty.pkitesting.CertificateBuilder;
 import io.netty.pkitesting.X509Bundle;
+import io.varve.node.command.InitialVoterSpec;
 import io.varve.node.config.NodeConfig;
 import io.varve.node.config.SecurityConfig;
 import io.varve.transport.PeerTls.Mode;

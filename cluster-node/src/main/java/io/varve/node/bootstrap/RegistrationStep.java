@@ -30,9 +30,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Registers the node: it then has an epoch, and is fenced until it has caught up. */
-final class BrokerStep implements NodeStep {
+final class RegistrationStep implements NodeStep {
 
-    private static final Logger LOG = LoggerFactory.getLogger(BrokerStep.class);
+    private static final Logger LOG = LoggerFactory.getLogger(RegistrationStep.class);
     private static final long LOOK_MILLIS = 100;
     private static final long COMPLAIN_LOOKS = 50;
     private static final long LEAVE_SECONDS = 5;
@@ -55,7 +55,7 @@ final class BrokerStep implements NodeStep {
      * @param stopWanted asked while there is no controller
      * @param onEnd hears that the process must end, after the start
      */
-    BrokerStep(
+    RegistrationStep(
             NodeConfig config,
             AdvertisedAddresses reachable,
             DataDirectoryStep data,

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.varve.node.bootstrap;
+package io.varve.node.command;
 
 import io.varve.metadata.ratis.VoterId;
+import io.varve.node.bootstrap.StartFailure;
 import io.varve.node.bootstrap.StartFailure.Reason;
 import io.varve.node.config.NodeConfig;
 import io.varve.node.config.VoterAddress;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.varve.node.bootstrap;
+package io.varve.node.command;
 
 import io.varve.broker.admin.TopicCounts;
 import io.varve.metadata.VoterSet;
@@ -8,6 +8,8 @@ import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.ratis.RaftRecovery;
 import io.varve.metadata.ratis.RaftRecovery.Survivor;
 import io.varve.metadata.ratis.RaftStartException;
+import io.varve.node.bootstrap.RaftFailures;
+import io.varve.node.bootstrap.StartFailure;
 import io.varve.node.bootstrap.StartFailure.Reason;
 import io.varve.node.config.HostPort;
 import io.varve.node.config.NodeConfig;

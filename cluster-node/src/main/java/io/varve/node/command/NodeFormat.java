@@ -1,11 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.varve.node.bootstrap;
+package io.varve.node.command;
 
 import io.varve.metadata.ratis.RaftDirectory;
 import io.varve.metadata.ratis.RaftFormat;
-import io.varve.metadata.ratis.RaftIdentity;
 import io.varve.metadata.ratis.RaftStartException;
+import io.varve.node.bootstrap.Identities;
+import io.varve.node.bootstrap.RaftFailures;
+import io.varve.node.bootstrap.StartFailure;
 import io.varve.node.bootstrap.StartFailure.Reason;
+import io.varve.node.bootstrap.StorageFailures;
 import io.varve.node.config.NodeConfig;
 import io.varve.proto.Uuids;
 import io.varve.storage.DataDirectory;
@@ -100,37 +103,21 @@ public final class NodeFormat {
 
     /** Whether the node's Raft directory is that of a voter. */
     public static boolean votes(NodeConfig config) throws StartFailure {
-        return raftFormat(config).map(RaftFormat::votes).orElse(false);
-    }
-
-    /** What the node's Raft directory was formatted as; empty if it never was. */
-    static Optional<RaftFormat> raftFormat(NodeConfig config) throws StartFailure {
-        Path directory = config.storage().raftDirectory();
-        try {
-            return RaftDirectory.formatOf(directory);
-        } catch (RaftStartException e) {
-            throw RaftFailures.toStartFailure(directory, e);
-        } catch (IOException e) {
-            throw new StartFailure(
-                    Reason.DIRECTORY_UNUSABLE,
-                    "cannot read the raft directory %s: %s".formatted(directory, e.getMessage()),
-                    "make sure that it is a directory and that this user can read it",
-                    e);
-        }
+        return Identities.raftFormat(config).map(RaftFormat::votes).orElse(false);
     }
 
     /** A directory that was formatted for this node stays what it is, so that a vote once lost is not given again. */
     private static void formatRaft(NodeConfig config, DirectoryIdentity identity, InitialVoterSpec formation)
             throws StartFailure {
-        Optional<RaftFormat> present = raftFormat(config);
-        if (present.isPresent() && present.get().identity().equals(raftIdentity(identity))) {
+        Optional<RaftFormat> present = Identities.raftFormat(config);
+        if (present.isPresent() && present.get().identity().equals(Identities.raftIdentity(identity))) {
             return;
         }
         Path directory = config.storage().raftDirectory();
         try {
             RaftDirectory.format(
                     directory,
-                    raftIdentity(identity),
+                    Identities.raftIdentity(identity),
                     formation.voters(config, identity.clusterId(), identity.directoryId()));
         } catch (RaftStartException e) {
             throw RaftFailures.toStartFailure(directory, e);
@@ -141,9 +128,5 @@ public final class NodeFormat {
                     "make sure that it is a directory and that this user can write to it",
                     e);
         }
-    }
-
-    static RaftIdentity raftIdentity(DirectoryIdentity identity) {
-        return new RaftIdentity(identity.clusterId(), identity.nodeId(), identity.directoryId());
     }
 }
