@@ -5,7 +5,6 @@ import io.varve.broker.admin.AdminContext;
 import io.varve.broker.admin.AdminOperations;
 import io.varve.broker.admin.MetadataWatchers;
 import io.varve.broker.admin.NodeProfile;
-import io.varve.broker.backup.BackupAdmin;
 import io.varve.broker.coordinator.InternalTopicCreator;
 import io.varve.broker.data.DataPlane;
 import io.varve.broker.data.PartitionLookup;
@@ -13,7 +12,6 @@ import io.varve.broker.data.RecordDeletions;
 import io.varve.broker.diagnostics.Diagnostics;
 import io.varve.broker.group.GroupOperations;
 import io.varve.broker.group.LocalGroups;
-import io.varve.broker.mirror.MirrorAdmin;
 import io.varve.broker.mqtt.admin.MqttAdmin;
 import io.varve.broker.queue.NodeQueues;
 import io.varve.broker.queue.QueueOperations;
@@ -40,40 +38,11 @@ public record Broker(
         DataPlane data,
         AdminOperations admin,
         MetadataWatchers watchers,
-        Coordinators coordinators,
+        GroupOperations groups,
+        TransactionOperations transactions,
+        QueueOperations queues,
+        MqttAdmin mqtt,
         Diagnostics diagnostics) {
-    /** The operations that coordinators serve. */
-    public record Coordinators(
-            GroupOperations groups,
-            TransactionOperations transactions,
-            QueueOperations queues,
-            MqttAdmin mqtt,
-            MirrorAdmin mirrors,
-            BackupAdmin backups) {}
-
-    public GroupOperations groups() {
-        return coordinators.groups();
-    }
-
-    public TransactionOperations transactions() {
-        return coordinators.transactions();
-    }
-
-    public QueueOperations queues() {
-        return coordinators.queues();
-    }
-
-    public MqttAdmin mqtt() {
-        return coordinators.mqtt();
-    }
-
-    public MirrorAdmin mirrors() {
-        return coordinators.mirrors();
-    }
-
-    public BackupAdmin backups() {
-        return coordinators.backups();
-    }
 
     /** Assembles the control side around the data plane. Closing {@link #watchers} stops the one thread that this starts. */
     public static Broker create(
@@ -100,7 +69,6 @@ public record Broker(
         var queueAdmin = new QueueAdmin(context, queues.states(), queues.cores(), admin, groups, data);
         var watchers =
                 new MetadataWatchers(context.image(), () -> data.progress().isCutOff(), admin.metadata(), tasks);
-        var mirrors = new MirrorAdmin(access);
         return new Broker(
                 context.node(),
                 context.image(),
@@ -108,14 +76,11 @@ public record Broker(
                 data,
                 admin,
                 watchers,
-                new Coordinators(
-                        groups,
-                        transactions,
-                        new QueueOperations(queues, queueAdmin),
-                        mqtt,
-                        mirrors,
-                        new BackupAdmin(access)),
-                new Diagnostics(context, groups, transactions, queueAdmin, mqtt, mirrors, access, data.queries()));
+                groups,
+                transactions,
+                new QueueOperations(queues, queueAdmin),
+                mqtt,
+                new Diagnostics(context, groups, transactions, queueAdmin, mqtt, access, data.queries()));
     }
 
     /** The node calls this when its contact with the cluster changes (P69). It never blocks. */
@@ -129,6 +94,6 @@ public record Broker(
         data.router().imageChanged();
         watchers.imageChanged();
         diagnostics.imageChanged();
-        queues().imageChanged();
+        queues.imageChanged();
     }
 }

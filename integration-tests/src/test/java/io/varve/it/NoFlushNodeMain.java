@@ -2,6 +2,7 @@
 package io.varve.it;
 
 import io.varve.node.bootstrap.ClusterNode;
+import io.varve.node.bootstrap.Features;
 import io.varve.node.config.ConfigReader;
 import io.varve.node.config.NodeConfig;
 import io.varve.storage.file.FileStore;
@@ -21,7 +22,7 @@ public final class NoFlushNodeMain {
     private NoFlushNodeMain() {}
 
     public static void main(String[] args) throws Exception {
-        NodeConfig config = new ConfigReader(Map.of(), new NoTopicDefaults())
+        NodeConfig config = new ConfigReader(Map.of(), new NoTopicDefaults(), Features.SETTINGS)
                 .readFile(Path.of(args[2]))
                 .config();
         ClusterNode node = ClusterNode.of(config, unforced(FileStore.class, new RealFiles()));

@@ -7,14 +7,15 @@ import io.varve.broker.admin.ClusterSnapshot;
 import io.varve.broker.admin.PartitionDescriptions;
 import io.varve.broker.data.PartitionQueries;
 import io.varve.broker.error.BrokerException;
+import io.varve.broker.error.Futures;
 import io.varve.broker.group.GroupOperations;
-import io.varve.broker.mirror.MirrorAdmin;
 import io.varve.broker.mqtt.admin.MqttAdmin;
 import io.varve.broker.queue.admin.QueueAdmin;
 import io.varve.broker.security.AccessControl;
 import io.varve.broker.security.Caller;
 import io.varve.broker.security.ClientText;
 import io.varve.broker.transaction.TransactionOperations;
+import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.machine.FeatureLevels;
 import io.varve.proto.Uuids;
 import io.varve.proto.v1.AdvertisedAddress;
@@ -37,6 +38,7 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
@@ -56,8 +58,20 @@ public final class Diagnostics {
     private final CallerNotices callerNotices;
     private final TransactionExplanations openTransactions;
     private final MqttDiagnostics mqtt;
-    private final MirrorNotices mirrors;
+    private final List<Source> sources = new CopyOnWriteArrayList<>();
     private final CommitProbe probe;
+
+    /** A feature's findings. It omits what the caller may not see. Its futures complete within a few seconds, and report a failure as a notice. */
+    public interface Source {
+        /** Returns notices for the cluster's health check. */
+        CompletableFuture<List<ClusterProblem>> ofCluster(Caller caller);
+
+        /** Returns problems and notices for the explanation of a topic that the caller may describe. */
+        default CompletableFuture<ExplainResponse> ofTopic(
+                Caller caller, MetadataImage image, String name, OptionalInt partition) {
+            return CompletableFuture.completedFuture(ExplainResponse.getDefaultInstance());
+        }
+    }
 
     public Diagnostics(
             AdminContext context,
@@ -65,7 +79,6 @@ public final class Diagnostics {
             TransactionOperations transactions,
             QueueAdmin queues,
             MqttAdmin mqttAdmin,
-            MirrorAdmin mirrorAdmin,
             AccessControl access,
             PartitionQueries offsets) {
 
@@ -78,7 +91,6 @@ public final class Diagnostics {
                 access,
                 context.calls(),
                 System::currentTimeMillis);
-        this.mirrors = new MirrorNotices(mirrorAdmin);
         this.probe = new CommitProbe(context.controller()::probe, System::nanoTime, CommitProbe.TIMEOUT);
         this.context = context;
         this.groups = groups;
@@ -91,6 +103,10 @@ public final class Diagnostics {
     /** Adds the internal topic of a feature to those whose replicas are checked. */
     public void watch(TopicPurpose topic) {
         internalTopics.add(topic);
+    }
+
+    public void add(Source source) {
+        sources.add(source);
     }
 
     /** The node calls this for every new image, on any thread. It never blocks. */
@@ -134,7 +150,14 @@ public final class Diagnostics {
                 .of(caller)
                 .thenCombine(mqtt.notices(caller, context.image().get(), MQTT_HEALTH_TIMEOUT), Diagnostics::concat)
                 .thenCombine(RejoinNotices.of(context.image().get(), context.nodes()), Diagnostics::concat)
-                .thenCombineAsync(mirrors.ofCluster(caller), Diagnostics::concat, context.calls());
+                .thenCombineAsync(
+                        ask(source -> source.ofCluster(caller)),
+                        (own, more) -> more.stream().reduce(own, Diagnostics::concat),
+                        context.calls());
+    }
+
+    private <T> CompletableFuture<List<T>> ask(Function<Source, CompletableFuture<T>> question) {
+        return Futures.all(sources.stream().map(question).toList());
     }
 
     private static List<ClusterProblem> concat(List<ClusterProblem> first, List<ClusterProblem> second) {
@@ -182,8 +205,8 @@ public final class Diagnostics {
                             openTransactions.of(caller, context.image().get(), request.getTopic(), partition),
                             Diagnostics::withTransactions)
                     .thenCombine(
-                            mirrors.ofTopic(caller, context.image().get(), request.getTopic(), partition),
-                            Diagnostics::merged)
+                            ask(source -> source.ofTopic(caller, context.image().get(), request.getTopic(), partition)),
+                            (own, more) -> more.stream().reduce(own, Diagnostics::merged))
                     .thenCombine(
                             TieringProblems.ofTopic(
                                     context.image().get(), request.getTopic(), partition, context.nodes()),

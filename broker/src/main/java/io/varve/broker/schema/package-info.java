@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** What the listeners and the write path use of the schema registry, which a feature module implements. */
+/** What the broker uses of the schema registry, which a feature module implements. */
 @NullMarked
 package io.varve.broker.schema;
 

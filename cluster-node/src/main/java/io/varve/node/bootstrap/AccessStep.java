@@ -25,6 +25,7 @@ import io.varve.node.bootstrap.StartFailure.Reason;
 import io.varve.node.config.CertificateKeys;
 import io.varve.node.config.ListenerConfig;
 import io.varve.node.config.NodeConfig;
+import io.varve.node.feature.NodeStep;
 import io.varve.node.health.NodeHealth;
 import java.io.IOException;
 import java.time.Duration;

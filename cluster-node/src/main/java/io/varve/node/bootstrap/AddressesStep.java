@@ -7,6 +7,7 @@ import io.varve.node.config.NetworkConfig;
 import io.varve.node.config.NodeConfig;
 import io.varve.node.config.QuorumConfig;
 import io.varve.node.config.VoterAddress;
+import io.varve.node.feature.NodeStep;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;

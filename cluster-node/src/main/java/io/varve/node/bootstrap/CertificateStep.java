@@ -7,6 +7,7 @@ import io.varve.node.bootstrap.StartFailure.Reason;
 import io.varve.node.config.ListenerConfig;
 import io.varve.node.config.NodeConfig;
 import io.varve.node.config.SecurityConfig;
+import io.varve.node.feature.NodeStep;
 import io.varve.node.health.NodeHealth;
 import io.varve.proto.v1.NodeCertificate;
 import io.varve.transport.CertificateNames;

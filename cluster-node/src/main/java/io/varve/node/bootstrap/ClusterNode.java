@@ -10,6 +10,9 @@ import io.varve.node.bootstrap.StartFailure.Reason;
 import io.varve.node.config.HostPort;
 import io.varve.node.config.LoadedConfig;
 import io.varve.node.config.NodeConfig;
+import io.varve.node.feature.Feature;
+import io.varve.node.feature.FeatureContext;
+import io.varve.node.feature.NodeStep;
 import io.varve.node.health.NodeHealth;
 import io.varve.node.health.RecentRefusals;
 import io.varve.node.logging.LiveLogLevel;
@@ -94,7 +97,7 @@ public final class ClusterNode implements AutoCloseable {
         var access = new AccessStep(config, metadata, controller, certificate, changes, health, tasks);
         this.base = new CoreSteps(config, threads, data, peers, metadata, controller, registration, access);
         var push = new PushStep(base);
-        var features = new Features(new FeatureContext(base, disk, metrics, health), furtherFeatures);
+        var features = new Features(new NodeContext(base, disk, metrics, health), furtherFeatures);
         this.partitions = new PartitionsStep(base, push, features, changes, () -> stopWanted, this::metadataLost);
         var upkeep = new UpkeepStep(base, partitions, disk, health, metrics);
         var scrub = new ScrubStep(base, metrics);

@@ -11,6 +11,7 @@ import io.varve.node.console.ConsoleCalls;
 import io.varve.node.console.ConsoleHandler;
 import io.varve.node.console.ConsoleSignOn;
 import io.varve.node.console.SameSite;
+import io.varve.node.feature.NodeStep;
 import io.varve.transport.ServerCertificate;
 import org.jspecify.annotations.Nullable;
 

@@ -17,6 +17,7 @@ import io.varve.node.control.ControllerGrpcService;
 import io.varve.node.control.NetworkLag;
 import io.varve.node.control.NodeDialler;
 import io.varve.node.control.Voters;
+import io.varve.node.feature.NodeStep;
 import io.varve.node.health.NodeHealth;
 import io.varve.proto.Uuids;
 import java.time.Duration;

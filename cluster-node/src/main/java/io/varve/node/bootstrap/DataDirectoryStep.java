@@ -4,6 +4,7 @@ package io.varve.node.bootstrap;
 import io.varve.metadata.topic.PartitionCosts;
 import io.varve.node.config.MemoryConfig;
 import io.varve.node.config.NodeConfig;
+import io.varve.node.feature.NodeStep;
 import io.varve.node.progress.ThreadWatch;
 import io.varve.node.registration.BrokerEpochs;
 import io.varve.storage.DataDirectory;

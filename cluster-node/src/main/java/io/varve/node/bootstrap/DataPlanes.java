@@ -26,21 +26,21 @@ import java.time.InstantSource;
 final class DataPlanes {
     private DataPlanes() {}
 
-    static DataPlane create(FeatureContext node, PartitionLookup lookup, WriteAdmissions admissions) {
+    static DataPlane create(NodeContext node, PartitionLookup lookup, WriteAdmissions admissions) {
         CoreSteps base = node.base;
         NodeMetrics metrics = node.metrics();
         ThreadsStep threads = base.threads();
         var resources =
                 new DataResources(threads.network().workers(), threads.calls(), threads.codecs(), BufferPool.DEFAULT);
         var throttle = new ProducerIdThrottle(threads.producerMemory(), InstantSource.system(), resources::schedule);
-        ProducerIdBlocks blocks = node.producerIds;
+        ProducerIdBlocks blocks = node.producerIds();
         ProducerIds producerIds = new ProducerIds(blocks::next, blocks::retireBelow, throttle::turn);
         base.metadata().source().listen(producerIds);
         MemoryConfig memory = base.config().memory();
         DataPlane plane = new DataPlane(
                 lookup,
                 node.router(),
-                node.writer,
+                node.writer(),
                 producerIds,
                 resources,
                 new DataLimits(memory.maxBatchBytes(), memory.chunkBudgetBytes(), memory.readBudgetBytes()),

@@ -2,14 +2,37 @@
 package io.varve.node.bootstrap;
 
 import io.varve.broker.coordinator.InternalTopic;
+import io.varve.node.config.FeatureSettings;
+import io.varve.node.feature.Feature;
+import io.varve.node.feature.FeatureContext;
+import io.varve.node.feature.batchlimit.BatchLimitFeature;
+import io.varve.node.feature.groups.GroupsFeature;
+import io.varve.node.feature.mirror.MirrorConfig;
+import io.varve.node.feature.mirror.MirrorFeature;
+import io.varve.node.feature.mqtt.MqttFeature;
+import io.varve.node.feature.mqtt.MqttKeys;
+import io.varve.node.feature.queues.QueuesFeature;
+import io.varve.node.feature.schemas.SchemasFeature;
+import io.varve.node.feature.tiering.BackupFeature;
+import io.varve.node.feature.tiering.RemoteKeys;
+import io.varve.node.feature.tiering.TieringFeature;
+import io.varve.node.feature.transactions.TransactionsFeature;
 import io.varve.node.metrics.CoordinatorMetrics;
 import java.util.List;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
 /** The features of a node, in the order of their start. Those that the listeners serve have fields, from which the broker is assembled. */
-final class Features {
-    final FeatureContext node;
+public final class Features {
+    /** The settings of the features, in the order of the reference. */
+    public static final List<FeatureSettings> SETTINGS = List.of(
+            RemoteKeys.SETTINGS,
+            GroupsFeature.SETTINGS,
+            TransactionsFeature.SETTINGS,
+            MqttKeys.SETTINGS,
+            MirrorConfig.SETTINGS);
+
+    final NodeContext node;
     final GroupsFeature groups;
     final TransactionsFeature transactions;
     final QueuesFeature queues;
@@ -19,7 +42,7 @@ final class Features {
     final List<Feature> all;
     final List<Feature.WithTopic> withTopics;
 
-    Features(FeatureContext node, List<Function<FeatureContext, Feature>> further) {
+    Features(NodeContext node, List<Function<FeatureContext, Feature>> further) {
         this.node = node;
         this.groups = new GroupsFeature(node);
         this.transactions = new TransactionsFeature(node, groups);

@@ -3,6 +3,7 @@ package io.varve.node.bootstrap;
 
 import io.varve.node.config.HostPort;
 import io.varve.node.config.NodeConfig;
+import io.varve.node.feature.NodeStep;
 import io.varve.node.health.NodeHealth;
 import io.varve.node.http.HttpEndpoint;
 import io.varve.node.http.HttpSecurity;

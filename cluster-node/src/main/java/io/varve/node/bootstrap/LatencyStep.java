@@ -8,6 +8,7 @@ import io.varve.metadata.image.Slowness;
 import io.varve.metadata.progress.Wait;
 import io.varve.metadata.runtime.SteadyTimer;
 import io.varve.metadata.runtime.TaskWatch;
+import io.varve.node.feature.NodeStep;
 import io.varve.node.health.LatencySampler;
 import io.varve.node.health.NodeHealth;
 import io.varve.storage.file.FileStore;

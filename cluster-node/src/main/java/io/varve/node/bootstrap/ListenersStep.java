@@ -11,6 +11,7 @@ import io.varve.mqtt.MqttListener;
 import io.varve.node.config.HostPort;
 import io.varve.node.config.ListenerConfig;
 import io.varve.node.config.NodeConfig;
+import io.varve.node.feature.NodeStep;
 import io.varve.schemas.rest.RestListener;
 import io.varve.transport.ConnectionLimit;
 import io.varve.transport.ListenerSocket;

@@ -15,6 +15,7 @@ import io.varve.node.control.MetadataDialler;
 import io.varve.node.control.MetadataFeedService;
 import io.varve.node.control.MetadataStream;
 import io.varve.node.control.MetadataSwitch;
+import io.varve.node.feature.NodeStep;
 import io.varve.node.peer.PeerChannels;
 import io.varve.node.quorum.KnownVoters;
 import java.util.List;

@@ -16,6 +16,7 @@ import io.varve.metadata.image.TopicImage;
 import io.varve.metadata.progress.ProgressView;
 import io.varve.node.config.NodeConfig;
 import io.varve.node.config.NodeSetting;
+import io.varve.node.feature.tiering.RemoteConfig;
 import io.varve.node.health.MemoryWatch;
 import io.varve.node.health.NodeHealth;
 import io.varve.node.inspection.BlockingRead;
@@ -66,7 +67,7 @@ final class NodeInspector implements LocalNodeState {
     private final BlockingRead<DescribeQuorumResponse> raftState;
 
     NodeInspector(
-            FeatureContext node,
+            NodeContext node,
             NodePartitions partitions,
             DiskWatch disk,
             List<NodeSetting> settings,
@@ -148,14 +149,14 @@ final class NodeInspector implements LocalNodeState {
     }
 
     private Optional<PartitionTiers> tiers(TopicImage topic, Partition partition) {
-        Duration interval = config.storage().remote().uploadInterval();
+        Duration interval = config.feature(RemoteConfig.class).uploadInterval();
         return partition.tierStatus().map(status -> LeaderDescriptions.tiers(topic, status, interval));
     }
 
     private List<ClusterProblem> tieringProblems() {
         if (base.image().remoteStoreId().isEmpty()) {
             return List.of();
-        } else if (config.storage().remote().store() == null) {
+        } else if (config.feature(RemoteConfig.class).store() == null) {
             return List.of(TieringProblems.withoutStore(nodeId));
         }
         List<TieringProblems.Led> led = new ArrayList<>();
@@ -266,7 +267,7 @@ final class NodeInspector implements LocalNodeState {
 
     @Override
     public List<ConfigKey> settingKeys() {
-        return SettingDescriptions.keys();
+        return SettingDescriptions.keys(config.features().keySet());
     }
 
     @Override

@@ -8,6 +8,7 @@ import io.varve.metadata.command.CommandBody.ResignLeadership;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.node.bootstrap.StartFailure.Reason;
 import io.varve.node.control.ReplicaGrpcService;
+import io.varve.node.feature.NodeStep;
 import io.varve.node.partition.DamagedReplicas;
 import io.varve.node.partition.IsrRemovalLog;
 import io.varve.node.partition.NodePartitions;

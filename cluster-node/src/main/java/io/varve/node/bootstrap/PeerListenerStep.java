@@ -6,6 +6,7 @@ import io.varve.node.config.HostPort;
 import io.varve.node.config.MemoryPlan;
 import io.varve.node.config.NodeConfig;
 import io.varve.node.config.VoterAddress;
+import io.varve.node.feature.NodeStep;
 import io.varve.node.peer.PeerChannels;
 import io.varve.node.peer.PeerListener;
 import io.varve.node.peer.StartingServices;

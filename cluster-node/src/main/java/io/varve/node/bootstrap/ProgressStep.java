@@ -8,6 +8,7 @@ import io.varve.metadata.progress.ProgressReport;
 import io.varve.metadata.progress.ProgressSettings;
 import io.varve.metadata.progress.ProgressView;
 import io.varve.metadata.runtime.ControllerLoop;
+import io.varve.node.feature.NodeStep;
 import io.varve.node.health.NodeHealth;
 import io.varve.node.peer.GrpcProgress;
 import io.varve.node.progress.ProgressLoop;

@@ -3,6 +3,7 @@ package io.varve.node.bootstrap;
 
 import io.varve.metadata.image.MetadataImage;
 import io.varve.node.config.MemoryPlan;
+import io.varve.node.feature.NodeStep;
 import io.varve.node.health.TimedPeers;
 import io.varve.node.partition.HostedPartition;
 import io.varve.node.partition.NodePartitions;

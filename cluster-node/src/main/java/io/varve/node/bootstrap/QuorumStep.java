@@ -18,6 +18,7 @@ import io.varve.node.bootstrap.StartFailure.Reason;
 import io.varve.node.config.NodeConfig;
 import io.varve.node.config.QuorumConfig;
 import io.varve.node.config.VoterAddress;
+import io.varve.node.feature.NodeStep;
 import io.varve.node.health.NodeHealth;
 import io.varve.node.quorum.KnownVoters;
 import io.varve.node.quorum.VoteGrpcService;

@@ -12,6 +12,7 @@ import io.varve.metadata.image.ReplicaId;
 import io.varve.metadata.runtime.TaskWatch;
 import io.varve.node.bootstrap.StartFailure.Reason;
 import io.varve.node.config.NodeConfig;
+import io.varve.node.feature.NodeStep;
 import io.varve.node.registration.BrokerEpochs;
 import io.varve.node.registration.BrokerSession;
 import io.varve.storage.DataDirectory;

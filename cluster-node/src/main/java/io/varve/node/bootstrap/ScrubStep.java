@@ -5,6 +5,7 @@ import io.varve.metadata.image.ClusterConfigCatalog;
 import io.varve.metadata.image.ClusterConfigs;
 import io.varve.metadata.runtime.SteadyTimer;
 import io.varve.node.config.ScrubConfig;
+import io.varve.node.feature.NodeStep;
 import io.varve.node.metrics.NodeGauges;
 import io.varve.node.metrics.NodeMetrics;
 import io.varve.node.upkeep.Scrubber;

@@ -12,18 +12,20 @@ import io.varve.broker.history.HistoryQueries;
 import io.varve.broker.history.NodeHistory;
 import io.varve.broker.inspection.LocalNodeState;
 import io.varve.broker.mqtt.device.Devices;
-import io.varve.broker.schema.SchemaOperations;
 import io.varve.broker.transaction.WriteAdmissions;
 import io.varve.grpc.PublicServices;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.node.bootstrap.PartitionsStep.ChangeBell;
 import io.varve.node.config.NodeConfig;
 import io.varve.node.config.NodeSetting;
+import io.varve.node.feature.Feature;
+import io.varve.node.feature.NodeStep;
 import io.varve.node.health.MemoryWatch;
 import io.varve.node.inspection.InspectionServices;
 import io.varve.node.metrics.QuotaMetrics;
 import io.varve.node.upkeep.DiskWatch;
 import io.varve.proto.Release;
+import io.varve.schemas.rest.SchemaOperations;
 import io.varve.transport.DirectMemory;
 import java.util.List;
 import java.util.Objects;
@@ -34,7 +36,7 @@ import org.jspecify.annotations.Nullable;
 /** Assembles the broker, and the services that the listeners and the peer port serve. */
 final class ServicesStep implements NodeStep {
 
-    private final FeatureContext node;
+    private final NodeContext node;
     private final CoreSteps base;
     private final NodeConfig config;
     private final PartitionsStep partitions;
@@ -111,7 +113,7 @@ final class ServicesStep implements NodeStep {
         base.controller().supportHealing(assembled.admin().placement()::planHealing, node.health());
         features.withTopics.forEach(feature -> assembled.diagnostics().watch(feature.purpose()));
         features.all.forEach(feature -> feature.serve(assembled));
-        devices = features.mqtt.devices(context, data);
+        devices = features.mqtt.devices(context, assembled);
         HistoryQueries history = startHistory(context, data, features.groups.sampler());
         var owner = new OwnerDelegation(
                 access.authentication(),
@@ -119,7 +121,12 @@ final class ServicesStep implements NodeStep {
                 context.peers(),
                 access.control().audit());
         set = new PublicServices(
-                broker, history, owner, schemas(), base.threads().network().workers(), calls);
+                broker,
+                history,
+                owner,
+                node.publicServices,
+                base.threads().network().workers(),
+                calls);
         InspectionServices.of(local, access.control().denials(), calls).forEach(base::serve);
         base.serve(InspectionServices.ofOwners(access.authentication(), calls));
     }

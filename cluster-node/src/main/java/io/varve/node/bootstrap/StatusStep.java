@@ -2,6 +2,7 @@
 package io.varve.node.bootstrap;
 
 import io.varve.node.config.MembershipConfig;
+import io.varve.node.feature.NodeStep;
 import io.varve.node.health.NodeHealth;
 import io.varve.node.inspection.InspectionServices;
 import java.time.Duration;

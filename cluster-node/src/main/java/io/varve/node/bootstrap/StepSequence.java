@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.bootstrap;
 
+import io.varve.node.feature.NodeStep;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;

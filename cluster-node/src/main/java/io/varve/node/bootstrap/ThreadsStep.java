@@ -7,6 +7,7 @@ import io.varve.metadata.runtime.SteadyTimer;
 import io.varve.metadata.runtime.TaskWatch;
 import io.varve.node.config.MemoryPlan;
 import io.varve.node.config.NodeConfig;
+import io.varve.node.feature.NodeStep;
 import io.varve.node.progress.ThreadWatch;
 import io.varve.node.push.NetworkLoop;
 import io.varve.node.upkeep.ProducerEviction;

@@ -8,6 +8,7 @@ import io.varve.metadata.runtime.SteadyTimer;
 import io.varve.node.config.CompactionConfig;
 import io.varve.node.config.NodeConfig;
 import io.varve.node.debug.TopicNamesFile;
+import io.varve.node.feature.NodeStep;
 import io.varve.node.health.NodeHealth;
 import io.varve.node.metrics.NodeGauges;
 import io.varve.node.metrics.NodeMetrics;

@@ -2,6 +2,7 @@
 package io.varve.node.command;
 
 import io.varve.metadata.topic.TopicConfigCatalog;
+import io.varve.node.bootstrap.Features;
 import io.varve.node.bootstrap.StartFailure;
 import io.varve.node.bootstrap.StartFailure.Reason;
 import io.varve.node.config.ConfigException;
@@ -29,7 +30,7 @@ public final class ConfigFileOption {
 
     public static LoadedConfig load(Path file) throws StartFailure {
         try {
-            return new ConfigReader(System.getenv(), new TopicDefaultsOfMachine()).readFile(file);
+            return new ConfigReader(System.getenv(), new TopicDefaultsOfMachine(), Features.SETTINGS).readFile(file);
         } catch (ConfigException e) {
             throw new StartFailure(
                     Reason.INVALID_CONFIG,

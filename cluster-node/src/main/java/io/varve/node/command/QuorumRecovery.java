@@ -14,6 +14,7 @@ import io.varve.node.bootstrap.StartFailure.Reason;
 import io.varve.node.config.HostPort;
 import io.varve.node.config.NodeConfig;
 import io.varve.node.config.VoterAddress;
+import io.varve.node.feature.tiering.RemoteConfig;
 import io.varve.node.peer.PeerListener;
 import io.varve.node.quorum.KnownVoters;
 import java.io.IOException;
@@ -168,7 +169,7 @@ public final class QuorumRecovery {
                   2. Add the other voters back, one at a time: varve quorum add NODE
                   3. Read the notices, and check topics, users and ACLs: varve cluster health\
                 """.formatted(config.identity().id(), backup)
-                + (config.storage().remote().store() == null ? "" : tiering);
+                + (config.feature(RemoteConfig.class).store() == null ? "" : tiering);
     }
 
     private static String joined(Collection<Integer> ids) {

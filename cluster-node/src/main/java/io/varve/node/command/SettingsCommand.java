@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.command;
 
+import io.varve.node.bootstrap.Features;
 import io.varve.node.config.SettingsHelp;
 import java.util.concurrent.Callable;
 import picocli.CommandLine;
@@ -19,7 +20,7 @@ public final class SettingsCommand implements Callable<Integer> {
 
     @Override
     public Integer call() {
-        SettingsHelp.lines().forEach(spec.commandLine().getOut()::println);
+        SettingsHelp.lines(Features.SETTINGS).forEach(spec.commandLine().getOut()::println);
         spec.commandLine().getOut().flush();
         return 0;
     }

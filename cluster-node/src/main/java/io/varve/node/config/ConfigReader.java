@@ -1,18 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.config;
 
-import io.varve.group.GroupSettings;
 import io.varve.node.config.SecurityConfig.ConsoleClients;
 import io.varve.proto.NearestName;
-import io.varve.proto.UserPath;
-import io.varve.transaction.machine.TransactionSettings;
 import io.varve.transport.PeerTls;
 import java.io.IOException;
 import java.nio.charset.CharacterCodingException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.time.Duration;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -36,6 +33,7 @@ public final class ConfigReader {
 
     private final Map<String, String> environment;
     private final TopicDefaults topicDefaults;
+    private final List<FeatureSettings> features;
 
     /** Validates the topic configs under {@code topic.default.}. */
     public interface TopicDefaults {
@@ -46,9 +44,10 @@ public final class ConfigReader {
         String problem(String name, String value);
     }
 
-    public ConfigReader(Map<String, String> environment, TopicDefaults topicDefaults) {
+    public ConfigReader(Map<String, String> environment, TopicDefaults topicDefaults, List<FeatureSettings> features) {
         this.environment = Map.copyOf(environment);
         this.topicDefaults = topicDefaults;
+        this.features = List.copyOf(features);
     }
 
     /** Reads a file in UTF-8. */
@@ -70,7 +69,7 @@ public final class ConfigReader {
         YamlSettings document = YamlSettings.read(fileName, yaml);
         Map<String, RawSetting> given = new LinkedHashMap<>(document.settings());
         overrideFromEnvironment(given);
-        SettingValues values = new SettingValues(given, document.problems());
+        SettingValues values = new SettingValues(given, document.problems(), environment);
         NodeConfig config = take(values);
         values.noteUnknown(knownNames());
         if (!values.problems().isEmpty()) {
@@ -89,7 +88,7 @@ public final class ConfigReader {
         var storage = storage(values);
         var security = security(values, storage);
         var network = new NetworkConfig(
-                ListenerSettings.take(values, security.isOn(), setting -> path(values, setting.name(), setting)),
+                ListenerSettings.take(values, security.isOn(), setting -> values.path(setting.name(), setting)),
                 quorum.peerBind(),
                 quorum.peerAdvertised(),
                 quorum.raftBind(),
@@ -108,21 +107,24 @@ public final class ConfigReader {
         var disk = new DiskConfig(
                 values.take(SettingKeys.DISK_SOFT),
                 values.take(SettingKeys.DISK_HARD),
-                millis(values, SettingKeys.DISK_CHECK));
+                values.millis(SettingKeys.DISK_CHECK));
         if (disk.hardFreeBytes() > disk.softFreeBytes()) {
             values.problem(
                     "disk.watermark.hard.bytes (%d) must not be above disk.watermark.soft.bytes (%d): the warning comes first"
                             .formatted(disk.hardFreeBytes(), disk.softFreeBytes()));
         }
         var timers = new TimersConfig(
-                millis(values, SettingKeys.RETENTION_CHECK),
-                millis(values, SettingKeys.FLUSH),
-                millis(values, SettingKeys.CHECKPOINT),
-                millis(values, MemoryKeys.PRODUCER_MIN_IDLE),
+                values.millis(SettingKeys.RETENTION_CHECK),
+                values.millis(SettingKeys.FLUSH),
+                values.millis(SettingKeys.CHECKPOINT),
+                values.millis(MemoryKeys.PRODUCER_MIN_IDLE),
                 new CompactionConfig(
-                        millis(values, SettingKeys.COMPACTION_CHECK),
+                        values.millis(SettingKeys.COMPACTION_CHECK),
                         values.take(SettingKeys.COMPACTION_RATE),
                         values.take(SettingKeys.COMPACTION_KEY_MAP)));
+        ClusterConfig cluster = cluster(values);
+        Map<FeatureSettings, Record> ofFeatures = new LinkedHashMap<>();
+        features.forEach(feature -> ofFeatures.put(feature, feature.reader().read(values, storage, memory)));
         return new NodeConfig(
                 identity,
                 logging,
@@ -134,14 +136,15 @@ public final class ConfigReader {
                 disk,
                 timers,
                 quorum.quorum(),
-                cluster(values, memory));
+                cluster,
+                Collections.unmodifiableMap(ofFeatures));
     }
 
     private SecurityConfig security(SettingValues values, StorageConfig storage) {
         boolean isOn = values.take(SettingKeys.SECURITY).equals("on");
         return new SecurityConfig(
                 isOn,
-                within(storage.directory(), "tls", values, SettingKeys.TLS_DIRECTORY),
+                values.within(storage.directory(), "tls", SettingKeys.TLS_DIRECTORY),
                 values.take(SettingKeys.PEER_TLS.orElse(isOn ? PeerTls.Mode.STRICT : PeerTls.Mode.PLAIN)),
                 file(values, SettingKeys.ADMIN_FILE),
                 OidcKeys.take(values, key -> file(values, key)),
@@ -154,52 +157,29 @@ public final class ConfigReader {
 
     private @Nullable Path file(SettingValues values, SettingKey<String> key) {
         RawSetting given = values.takeRaw(key.name());
-        return values.take(key).isEmpty() || given == null ? null : path(values, key.name(), given);
+        return values.take(key).isEmpty() || given == null ? null : values.path(key.name(), given);
     }
 
     private StorageConfig storage(SettingValues values) {
         List<RawSetting> directories = values.takeList(DIRECTORIES);
         Path directory = Path.of("");
         if (directories.size() == 1 && !directories.get(0).text().isBlank()) {
-            directory = path(values, DIRECTORIES, directories.get(0));
+            directory = values.path(DIRECTORIES, directories.get(0));
         } else {
             values.problem("%s must be a list of exactly one directory, but has %d"
                     .formatted(DIRECTORIES, directories.size()));
         }
         values.show(DIRECTORIES, directory.toString());
-        Path raftDirectory = within(directory, "raft", values, SettingKeys.RAFT_DIRECTORY);
-        var scrub = new ScrubConfig(values.take(SettingKeys.SCRUB_RATE), millis(values, SettingKeys.SCRUB_INTERVAL));
-        var mirror = new MirrorConfig(
-                within(directory, "mirror-sources", values, MirrorConfig.SOURCES_DIRECTORY),
-                values.take(MirrorConfig.ALLOW_BOOTSTRAP));
-        return new StorageConfig(directory, raftDirectory, mirror, scrub, RemoteKeys.take(values));
+        Path raftDirectory = values.within(directory, "raft", SettingKeys.RAFT_DIRECTORY);
+        var scrub = new ScrubConfig(values.take(SettingKeys.SCRUB_RATE), values.millis(SettingKeys.SCRUB_INTERVAL));
+        return new StorageConfig(directory, raftDirectory, scrub);
     }
 
-    /** A directory that is in the storage directory unless somebody says where else. */
-    private Path within(Path directory, String name, SettingValues values, SettingKey<String> key) {
-        RawSetting given = values.takeRaw(key.name());
-        values.take(key);
-        Path chosen =
-                given == null || given.text().isBlank() ? directory.resolve(name) : path(values, key.name(), given);
-        values.show(key.name(), chosen.toString());
-        return chosen;
-    }
-
-    /** Relative paths begin at the working directory. */
-    private Path path(SettingValues values, String name, RawSetting setting) {
-        try {
-            return UserPath.of(setting.text(), environment).toAbsolutePath().normalize();
-        } catch (IllegalArgumentException e) {
-            values.problem("%s %s (in %s)".formatted(name, e.getMessage(), setting.origin()));
-            return Path.of("");
-        }
-    }
-
-    private ClusterConfig cluster(SettingValues values, MemoryConfig memory) {
+    private ClusterConfig cluster(SettingValues values) {
         var membership = new MembershipConfig(
-                millis(values, SettingKeys.HEARTBEAT),
-                millis(values, SettingKeys.SESSION),
-                millis(values, SettingKeys.SLOW_THRESHOLD));
+                values.millis(SettingKeys.HEARTBEAT),
+                values.millis(SettingKeys.SESSION),
+                values.millis(SettingKeys.SLOW_THRESHOLD));
         if (membership.heartbeatInterval().multipliedBy(2).compareTo(membership.sessionTimeout()) > 0) {
             values.problem("session.timeout.ms (%d) must be at least twice heartbeat.interval.ms (%d)"
                     .formatted(
@@ -224,39 +204,7 @@ public final class ConfigReader {
             }
         });
         return new ClusterConfig(
-                values.take(SettingKeys.CLUSTER_ID),
-                membership,
-                defaults,
-                values.take(SettingKeys.AUTO_CREATE_TOPICS),
-                groups(values),
-                transactions(values),
-                MqttKeys.take(values, memory.baseBatchBytes()));
-    }
-
-    private static TransactionSettings transactions(SettingValues values) {
-        TransactionSettings fixed = TransactionSettings.DEFAULT;
-        return new TransactionSettings(
-                millis(values, SettingKeys.TRANSACTION_MAX_TIMEOUT),
-                fixed.idExpiry(),
-                fixed.expiryCheck(),
-                fixed.idsPerShard());
-    }
-
-    private static GroupSettings groups(SettingValues values) {
-        var groups = new GroupSettings(
-                millis(values, SettingKeys.GROUP_SESSION),
-                millis(values, SettingKeys.GROUP_HEARTBEAT),
-                Duration.ofMinutes(values.take(SettingKeys.OFFSETS_RETENTION)),
-                millis(values, SettingKeys.OFFSETS_CHECK),
-                values.take(SettingKeys.GROUP_MEMBERS));
-        if (groups.heartbeatInterval().multipliedBy(2).compareTo(groups.sessionTimeout()) > 0) {
-            values.problem(
-                    "group.consumer.session.timeout.ms (%d) must be at least twice group.consumer.heartbeat.interval.ms (%d)"
-                            .formatted(
-                                    groups.sessionTimeout().toMillis(),
-                                    groups.heartbeatInterval().toMillis()));
-        }
-        return groups;
+                values.take(SettingKeys.CLUSTER_ID), membership, defaults, values.take(SettingKeys.AUTO_CREATE_TOPICS));
     }
 
     private void overrideFromEnvironment(Map<String, RawSetting> given) {
@@ -284,10 +232,7 @@ public final class ConfigReader {
         SettingKeys.ALL.forEach(key -> names.add(key.name()));
         topicDefaults.names().forEach(name -> names.add(TOPIC_DEFAULT + name));
         MemoryKeys.ALL.forEach(key -> names.add(key.name()));
-        MqttKeys.ALL.forEach(key -> names.add(key.name()));
-        names.add(MqttKeys.ORIGINS);
-        MirrorConfig.KEYS.forEach(key -> names.add(key.name()));
-        RemoteKeys.ALL.forEach(key -> names.add(key.name()));
+        features.forEach(feature -> feature.keys().forEach(key -> names.add(key.name())));
         names.add(CertificateKeys.MAPPING_RULES.name());
         OidcKeys.ALL.forEach(key -> names.add(key.name()));
         names.add(DIRECTORIES);
@@ -299,9 +244,5 @@ public final class ConfigReader {
     static String variable(String name) {
         return ENVIRONMENT_PREFIX
                 + name.toUpperCase(Locale.ROOT).replace('.', '_').replace('-', '_');
-    }
-
-    private static Duration millis(SettingValues values, SettingKey<Integer> key) {
-        return Duration.ofMillis(values.take(key));
     }
 }

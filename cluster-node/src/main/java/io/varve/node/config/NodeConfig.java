@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.config;
 
-import io.varve.broker.mqtt.MqttSettings;
-import io.varve.group.GroupSettings;
 import io.varve.transport.PeerTls;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Stream;
 
 /** The whole configuration; each component is handed its part only. <i>Immutable.</i> */
@@ -20,14 +19,16 @@ public record NodeConfig(
         DiskConfig disk,
         TimersConfig timers,
         QuorumConfig quorum,
-        ClusterConfig cluster) {
+        ClusterConfig cluster,
+        Map<FeatureSettings, Record> features) {
 
-    public MqttSettings mqtt() {
-        return cluster.mqtt();
-    }
-
-    public GroupSettings groups() {
-        return cluster.groups();
+    /** Returns what a feature's settings were read into. */
+    public <T extends Record> T feature(Class<T> type) {
+        return features.values().stream()
+                .filter(type::isInstance)
+                .map(type::cast)
+                .findFirst()
+                .orElseThrow(() -> new IllegalStateException("Features.SETTINGS has no reader for " + type));
     }
 
     /** Whether the console takes requests from other addresses than loopback. */

@@ -7,7 +7,7 @@ package io.varve.node.config;
  * @param name the key, dotted; an element of a list has its index in brackets, as in {@code listeners[0].bind}
  * @param origin where it stands, for messages: {@code node.yaml:3} or {@code VARVE_NODE_IO_THREADS}
  */
-record RawSetting(String name, String text, String origin) {
+public record RawSetting(String name, String text, String origin) {
 
     /** Returns a part of this setting, which keeps its name and origin for messages. */
     RawSetting withText(String part) {

@@ -17,7 +17,7 @@ import java.util.function.ToLongFunction;
  * @param description what the setting does and when to change it, in sentences
  * @param defaultNote describes a default that depends on the machine or on other settings; empty if the default is fixed
  */
-record SettingKey<T>(
+public record SettingKey<T>(
         String name,
         Function<String, T> parser,
         T fallback,
@@ -27,7 +27,10 @@ record SettingKey<T>(
         String description,
         String defaultNote) {
 
-    SettingKey(
+    /** The usual upper limit of an interval, which is one week. */
+    public static final int MAX_MS = 7 * 24 * 3600 * 1000;
+
+    public SettingKey(
             String name,
             Function<String, T> parser,
             T fallback,
@@ -38,7 +41,8 @@ record SettingKey<T>(
         this(name, parser, fallback, required, unit, range, description, "");
     }
 
-    static SettingKey<Integer> whole(String name, int fallback, int min, int max, String unit, String description) {
+    public static SettingKey<Integer> whole(
+            String name, int fallback, int min, int max, String unit, String description) {
         return new SettingKey<>(
                 name,
                 t -> Math.toIntExact(number(t, min, max)),
@@ -49,7 +53,7 @@ record SettingKey<T>(
                 description);
     }
 
-    static SettingKey<Boolean> flag(String name, boolean fallback, String description) {
+    public static SettingKey<Boolean> flag(String name, boolean fallback, String description) {
         return new SettingKey<>(name, SettingKey::isTrue, fallback, false, "", "true, false", description);
     }
 
@@ -62,7 +66,7 @@ record SettingKey<T>(
         };
     }
 
-    static SettingKey<Integer> millis(String name, int fallback, int min, int max, String description) {
+    public static SettingKey<Integer> millis(String name, int fallback, int min, int max, String description) {
         return new SettingKey<>(
                 name,
                 t -> Math.toIntExact(quantity(t, Quantities::millis, min, max)),
@@ -74,7 +78,7 @@ record SettingKey<T>(
     }
 
     /** A duration that is written and returned in milliseconds, like all others, for a protocol that counts seconds. */
-    static SettingKey<Long> seconds(String name, long fallbackSeconds, long maxSeconds, String description) {
+    public static SettingKey<Long> seconds(String name, long fallbackSeconds, long maxSeconds, String description) {
         Function<String, Long> parser = text -> {
             long millis = quantity(text, Quantities::millis, 0, maxSeconds * 1000);
             if (millis % 1000 != 0) {
@@ -86,7 +90,7 @@ record SettingKey<T>(
                 name, parser, fallbackSeconds * 1000, false, "ms", "0 to " + maxSeconds * 1000, description);
     }
 
-    static SettingKey<Long> bytes(String name, long fallback, long min, long max, String description) {
+    public static SettingKey<Long> bytes(String name, long fallback, long min, long max, String description) {
         return new SettingKey<>(
                 name,
                 t -> quantity(t, Quantities::bytes, min, max),
@@ -97,11 +101,11 @@ record SettingKey<T>(
                 description);
     }
 
-    static SettingKey<HostPort> address(String name, HostPort fallback, String description) {
+    public static SettingKey<HostPort> address(String name, HostPort fallback, String description) {
         return new SettingKey<>(name, HostPort::parse, fallback, false, "HOST:PORT", "port 0 to 65535", description);
     }
 
-    static <E extends Enum<E>> SettingKey<E> choice(String name, E fallback, Class<E> type, String description) {
+    public static <E extends Enum<E>> SettingKey<E> choice(String name, E fallback, Class<E> type, String description) {
         String all = String.join(
                 ", ",
                 java.util.Arrays.stream(type.getEnumConstants()).map(Enum::name).toList());
@@ -122,20 +126,20 @@ record SettingKey<T>(
                 description);
     }
 
-    static SettingKey<String> file(String name, String description) {
+    public static SettingKey<String> file(String name, String description) {
         return new SettingKey<>(name, String::strip, "", false, "path", "a file", description);
     }
 
-    static SettingKey<String> directory(String name, String description) {
+    public static SettingKey<String> directory(String name, String description) {
         return new SettingKey<>(name, String::strip, "", false, "path", "a directory", description);
     }
 
     /** The same where another setting decides about its default. */
-    SettingKey<T> orElse(T other) {
+    public SettingKey<T> orElse(T other) {
         return new SettingKey<>(name, parser, other, required, unit, range, description, defaultNote);
     }
 
-    SettingKey<T> withDefaultNote(String note) {
+    public SettingKey<T> withDefaultNote(String note) {
         return new SettingKey<>(name, parser, fallback, required, unit, range, description, note);
     }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.config;
 
+import static io.varve.node.config.SettingKey.MAX_MS;
 import static io.varve.node.config.SettingKey.address;
 import static io.varve.node.config.SettingKey.bytes;
 import static io.varve.node.config.SettingKey.choice;
@@ -15,12 +16,11 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 
-/** The scalar settings, except {@link MemoryKeys} and {@link MqttKeys}. Lists are read by {@link ListenerSettings} and {@link ConfigReader}. */
+/** The scalar settings, except {@link MemoryKeys} and those of features. Lists are read by {@link ListenerSettings} and {@link ConfigReader}. */
 final class SettingKeys {
 
     private static final long MIB = 1L << 20;
     private static final long GIB = 1L << 30;
-    private static final int MAX_MS = 7 * 24 * 3600 * 1000;
 
     static final SettingKey<Integer> NODE_ID = whole(
                     "node.id",
@@ -318,55 +318,6 @@ final class SettingKeys {
                     + " API never creates a topic on demand. Enable it on every node for applications that rely on"
                     + " this Kafka behaviour.");
 
-    static final SettingKey<Integer> GROUP_SESSION = millis(
-            "group.consumer.session.timeout.ms",
-            15_000,
-            1000,
-            3_600_000,
-            "How long the coordinator waits for a member's heartbeat before it removes the member and"
-                    + " reassigns its partitions. Members that use Kafka's classic group protocol set their own"
-                    + " timeout. Lower it to detect failed consumers sooner, or raise it for consumers that pause.");
-    static final SettingKey<Integer> GROUP_HEARTBEAT = millis(
-            "group.consumer.heartbeat.interval.ms",
-            1000,
-            100,
-            60_000,
-            "How often the members of a consumer group send a heartbeat, unless they use Kafka's classic"
-                    + " group protocol. It must be at most half of group.consumer.session.timeout.ms. Raise it when"
-                    + " there are many thousands of members.");
-    static final SettingKey<Integer> GROUP_MEMBERS = whole(
-            "group.consumer.max.size",
-            10_000,
-            1,
-            1_000_000,
-            "members",
-            "The maximum number of members in one consumer group. The coordinator refuses further"
-                    + " members. Raise it for larger groups.");
-    static final SettingKey<Integer> OFFSETS_RETENTION = whole(
-            "offsets.retention.minutes",
-            7 * 24 * 60,
-            1,
-            10 * 366 * 24 * 60,
-            "minutes",
-            "How long committed offsets are kept after a group has lost its last member, or for a topic"
-                    + " that no member subscribes to. Raise it if a group can be stopped for longer and must resume"
-                    + " from its committed offsets.");
-    static final SettingKey<Integer> OFFSETS_CHECK = millis(
-            "offsets.retention.check.interval.ms",
-            600_000,
-            100,
-            MAX_MS,
-            "How often the coordinator deletes expired committed offsets and the empty groups that they"
-                    + " leave. Lower it to remove them sooner.");
-
-    static final SettingKey<Integer> TRANSACTION_MAX_TIMEOUT = millis(
-            "transaction.max.timeout.ms",
-            3_600_000,
-            1000,
-            86_400_000,
-            "The longest transaction timeout that a producer may ask for. An abandoned transaction blocks"
-                    + " read_committed consumers of its partitions until its timeout. Use the same value on all nodes.");
-
     static final List<SettingKey<?>> ALL = List.of(
             NODE_ID,
             RACK,
@@ -405,13 +356,7 @@ final class SettingKeys {
             HEARTBEAT,
             SESSION,
             SLOW_THRESHOLD,
-            AUTO_CREATE_TOPICS,
-            GROUP_SESSION,
-            GROUP_HEARTBEAT,
-            GROUP_MEMBERS,
-            OFFSETS_RETENTION,
-            OFFSETS_CHECK,
-            TRANSACTION_MAX_TIMEOUT);
+            AUTO_CREATE_TOPICS);
 
     private SettingKeys() {}
 

@@ -2,6 +2,9 @@
 package io.varve.node.config;
 
 import io.varve.proto.NearestName;
+import io.varve.proto.UserPath;
+import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -15,22 +18,24 @@ import org.jspecify.annotations.Nullable;
  * The settings given, taken one by one; collects every problem on the way. What nobody took at the end is unknown.
  * <i>Not thread-safe.</i>
  */
-final class SettingValues {
+public final class SettingValues {
 
     private static final Pattern INDEX = Pattern.compile("\\[\\d+]");
 
     private final Map<String, RawSetting> given;
+    private final Map<String, String> environment;
     private final Set<String> taken = new TreeSet<>();
     private final Map<String, NodeSetting> effective = new TreeMap<>();
     private final List<String> problems = new ArrayList<>();
 
-    SettingValues(Map<String, RawSetting> given, List<String> problems) {
+    SettingValues(Map<String, RawSetting> given, List<String> problems, Map<String, String> environment) {
+        this.environment = environment;
         this.given = given;
         this.problems.addAll(problems);
     }
 
     /** The value, or the key's fallback when it is absent or wrong; the latter two are noted where they are problems. */
-    <T> T take(SettingKey<T> key) {
+    public <T> T take(SettingKey<T> key) {
         RawSetting setting = takeRaw(key.name());
         if (setting == null && key.required()) {
             problem("%s is missing; it must be set".formatted(key.name()));
@@ -58,8 +63,31 @@ final class SettingValues {
         return given.get(name);
     }
 
+    /** Takes a path whose default is the given name within the directory. */
+    public Path within(Path directory, String name, SettingKey<String> key) {
+        RawSetting given = takeRaw(key.name());
+        take(key);
+        Path chosen = given == null || given.text().isBlank() ? directory.resolve(name) : path(key.name(), given);
+        show(key.name(), chosen.toString());
+        return chosen;
+    }
+
+    /** Relative paths begin at the working directory. */
+    Path path(String name, RawSetting setting) {
+        try {
+            return UserPath.of(setting.text(), environment).toAbsolutePath().normalize();
+        } catch (IllegalArgumentException e) {
+            problem("%s %s (in %s)".formatted(name, e.getMessage(), setting.origin()));
+            return Path.of("");
+        }
+    }
+
+    public Duration millis(SettingKey<Integer> key) {
+        return Duration.ofMillis(take(key));
+    }
+
     /** The elements of a list, also if it was given as one text with commas. */
-    List<RawSetting> takeList(String name) {
+    public List<RawSetting> takeList(String name) {
         RawSetting whole = takeRaw(name);
         List<RawSetting> elements = new ArrayList<>();
         if (whole != null) {
@@ -86,12 +114,12 @@ final class SettingValues {
     }
 
     /** A value that is more than what was written: resolved, or of several settings. */
-    void show(String name, String value) {
+    public void show(String name, String value) {
         show(name, value, name);
     }
 
     /** @param written the name under which it was given, or the beginning of it */
-    void show(String name, String value, String written) {
+    public void show(String name, String value, String written) {
         NodeSetting known = effective.get(name);
         effective.put(
                 name, known == null ? new NodeSetting(name, value, "", "", origin(written)) : known.withValue(value));
@@ -106,11 +134,11 @@ final class SettingValues {
                 .orElse("");
     }
 
-    void problem(RawSetting setting, String endOfSentence) {
+    public void problem(RawSetting setting, String endOfSentence) {
         problem(setting.name() + " " + endOfSentence);
     }
 
-    void problem(String sentence) {
+    public void problem(String sentence) {
         problems.add(sentence);
     }
 

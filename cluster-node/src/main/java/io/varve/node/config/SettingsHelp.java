@@ -2,8 +2,8 @@
 package io.varve.node.config;
 
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
-import java.util.stream.Stream;
 
 /** Describes the node settings for {@code varve node settings}, {@code varve config explain} and the manual's reference. */
 public final class SettingsHelp {
@@ -48,16 +48,8 @@ public final class SettingsHelp {
                     + " in topic.default.retention.ms: 7d. Existing topics are not affected. Use the same values on"
                     + " every node.",
             "the topic config's own default");
-    private static final Entry MQTT_ORIGINS = new Entry(
-            MqttKeys.ORIGINS,
-            "",
-            "",
-            "a list of SCHEME://HOST[:PORT], or *",
-            "The origins of the web pages that may connect to an mqtt-ws listener. Pages on loopback and clients"
-                    + " that send no origin are always admitted. Use * only if the listener requires authentication.",
-            "");
 
-    static final List<Section> SECTIONS = List.of(
+    private static final List<Section> SECTIONS = List.of(
             new Section(
                     "Identity and logging",
                     List.of(
@@ -118,27 +110,8 @@ public final class SettingsHelp {
                             of(SettingKeys.COMPACTION_CHECK),
                             of(SettingKeys.COMPACTION_RATE),
                             of(SettingKeys.COMPACTION_KEY_MAP))),
-            new Section(
-                    "Tiered storage",
-                    RemoteKeys.ALL.stream().map(SettingsHelp::of).toList()),
-            new Section(
-                    "Consumer groups",
-                    List.of(
-                            of(SettingKeys.GROUP_SESSION),
-                            of(SettingKeys.GROUP_HEARTBEAT),
-                            of(SettingKeys.GROUP_MEMBERS),
-                            of(SettingKeys.OFFSETS_RETENTION),
-                            of(SettingKeys.OFFSETS_CHECK))),
             new Section("Producers", List.of(of(MemoryKeys.PRODUCER_MIN_IDLE))),
-            new Section("Transactions", List.of(of(SettingKeys.TRANSACTION_MAX_TIMEOUT))),
             new Section("Queues", List.of(of(MemoryKeys.QUEUE_PENDING))),
-            new Section(
-                    "MQTT",
-                    Stream.concat(MqttKeys.ALL.stream().map(SettingsHelp::of), Stream.of(MQTT_ORIGINS))
-                            .toList()),
-            new Section(
-                    "Mirroring",
-                    MirrorConfig.KEYS.stream().map(SettingsHelp::of).toList()),
             new Section(
                     "Memory",
                     List.of(
@@ -274,14 +247,29 @@ public final class SettingsHelp {
     /** Settings that serve one purpose. */
     record Section(String title, List<Entry> entries) {}
 
+    static List<Section> sections(Collection<FeatureSettings> features) {
+        List<Section> sections = new ArrayList<>(SECTIONS);
+        for (FeatureSettings feature : features) {
+            int index = sections.stream().map(Section::title).toList().indexOf(feature.before());
+            if (index < 0) {
+                throw new IllegalArgumentException("no section of the settings has the title " + feature.before());
+            }
+            List<Entry> entries = feature.keys().stream().map(SettingsHelp::of).toList();
+            sections.add(index, new Section(feature.title(), entries));
+        }
+        return sections;
+    }
+
     /** Returns every setting, in the order of the reference. */
-    public static List<Entry> entries() {
-        return SECTIONS.stream().flatMap(section -> section.entries().stream()).toList();
+    public static List<Entry> entries(Collection<FeatureSettings> features) {
+        return sections(features).stream()
+                .flatMap(section -> section.entries().stream())
+                .toList();
     }
 
     /** Returns the output of {@code varve node settings}. */
-    public static List<String> lines() {
-        List<Section> sections = new ArrayList<>(SECTIONS);
+    public static List<String> lines(Collection<FeatureSettings> features) {
+        List<Section> sections = sections(features);
         sections.add(LISTENER_FIELDS);
         List<String> lines = new ArrayList<>();
         for (Section section : sections) {

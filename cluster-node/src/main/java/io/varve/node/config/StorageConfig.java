@@ -8,9 +8,6 @@ import java.nio.file.Path;
  *
  * @param directory logs and their small files
  * @param raftDirectory the metadata quorum's log and snapshots
- * @param mirror where the credentials for the sources of mirror links are
  * @param scrub how it is read again
- * @param remote where tiered topics are uploaded
  */
-public record StorageConfig(
-        Path directory, Path raftDirectory, MirrorConfig mirror, ScrubConfig scrub, RemoteConfig remote) {}
+public record StorageConfig(Path directory, Path raftDirectory, ScrubConfig scrub) {}

@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.inspection;
 
+import io.varve.node.config.FeatureSettings;
 import io.varve.node.config.NodeSetting;
 import io.varve.node.config.SettingsHelp;
 import io.varve.proto.v1.ConfigKey;
 import io.varve.proto.v1.ConfigSource;
 import io.varve.proto.v1.ConfigValue;
+import java.util.Collection;
 import java.util.List;
 
 /** Describes the settings of a node in {@code varve.v1} messages. */
@@ -38,8 +40,8 @@ public final class SettingDescriptions {
                 : ConfigSource.CONFIG_SOURCE_NODE_FILE;
     }
 
-    public static List<ConfigKey> keys() {
-        return SettingsHelp.entries().stream()
+    public static List<ConfigKey> keys(Collection<FeatureSettings> features) {
+        return SettingsHelp.entries(features).stream()
                 .map(entry -> ConfigKey.newBuilder()
                         .setName(entry.name())
                         .setDefaultValue(entry.fallback().equals(SettingsHelp.REQUIRED) ? "" : entry.fallback())

@@ -75,11 +75,11 @@ public final class LatencyMetrics implements DataTimes {
         }
     }
 
-    static Timer timer(MeterRegistry registry, String name, String meaning) {
+    public static Timer timer(MeterRegistry registry, String name, String meaning) {
         return timer(registry, name, meaning, Tags.empty());
     }
 
-    static Timer timer(MeterRegistry registry, String name, String meaning, Tags tags) {
+    public static Timer timer(MeterRegistry registry, String name, String meaning, Tags tags) {
         return Timer.builder(name)
                 .tags(tags)
                 .description(meaning)

@@ -13,36 +13,36 @@ import java.util.function.Function;
 import java.util.function.ToDoubleFunction;
 
 /** The rows of one gauge or counter while a scrape collects them. <i>Not thread-safe.</i> */
-final class Series {
+public final class Series {
     private final String name;
     private final String help;
     private final List<Row> rows = new ArrayList<>();
 
     private record Row(Labels labels, double value) {}
 
-    Series(String name, String help) {
+    public Series(String name, String help) {
         this.name = name;
         this.help = help;
     }
 
-    Series add(Labels labels, double value) {
+    public Series add(Labels labels, double value) {
         rows.add(new Row(labels, value));
         return this;
     }
 
     /** Adds one row for each item. */
-    <T> Series add(Collection<T> items, Function<T, Labels> labels, ToDoubleFunction<T> value) {
+    public <T> Series add(Collection<T> items, Function<T, Labels> labels, ToDoubleFunction<T> value) {
         items.forEach(item -> add(labels.apply(item), value.applyAsDouble(item)));
         return this;
     }
 
-    GaugeSnapshot gauge() {
+    public GaugeSnapshot gauge() {
         var gauge = GaugeSnapshot.builder().name(name).help(help);
         rows.forEach(row -> gauge.dataPoint(new GaugeDataPointSnapshot(row.value(), row.labels(), null)));
         return gauge.build();
     }
 
-    CounterSnapshot counter() {
+    public CounterSnapshot counter() {
         var counter = CounterSnapshot.builder().name(name).help(help);
         rows.forEach(row -> counter.dataPoint(new CounterDataPointSnapshot(row.value(), row.labels(), null, 0)));
         return counter.build();

@@ -4,9 +4,22 @@ package io.varve.node.bootstrap;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.grpc.CallOptions;
+import io.grpc.health.v1.HealthCheckRequest;
+import io.grpc.health.v1.HealthCheckResponse.ServingStatus;
+import io.grpc.health.v1.HealthGrpc;
+import io.grpc.stub.ClientCalls;
+import io.varve.node.feature.Feature;
+import io.varve.node.feature.FeatureContext;
+import io.varve.node.feature.groups.GroupsFeature;
+import io.varve.node.feature.mqtt.MqttFeature;
+import io.varve.node.feature.queues.QueuesFeature;
+import io.varve.node.feature.transactions.TransactionsFeature;
 import io.varve.node.sample.TallyFeature;
+import io.varve.node.sample.TallyService;
 import io.varve.proto.v1.ClusterProblem;
 import io.varve.proto.v1.DescribeClusterRequest;
+import io.varve.proto.v1.ListConfigKeysRequest;
 import io.varve.proto.v1.ReadRequest;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -44,6 +57,29 @@ class FeatureTest {
                                     .getProblemsList())
                             .extracting(ClusterProblem::getReason)
                             .contains("TALLY_NOT_EMPTY"));
+        }
+    }
+
+    @Test
+    void shouldLetAFurtherFeatureAddAPublicRpcASettingAndANotice(@TempDir Path directory) throws Exception {
+        try (TestNode node = TestNode.startWith(directory, this::create, "tally.goal: 3")) {
+            await().atMost(Duration.ofMinutes(1))
+                    .ignoreExceptions()
+                    .until(() -> tally.mark().join());
+
+            var count = ClientCalls.blockingUnaryCall(
+                    node.channel(), TallyService.COUNT, CallOptions.DEFAULT, TallyService.REQUEST);
+            var service = HealthCheckRequest.newBuilder().setService(TallyService.DESCRIPTOR.getName());
+            var health = HealthGrpc.newBlockingStub(node.channel()).check(service.build());
+            var keys = node.configs().listConfigKeys(ListConfigKeysRequest.getDefaultInstance());
+            var cluster = node.cluster().describeCluster(DescribeClusterRequest.getDefaultInstance());
+
+            assertThat(count.getValue()).isEqualTo(1);
+            assertThat(health.getStatus()).isEqualTo(ServingStatus.SERVING);
+            assertThat(keys.toString()).containsSubsequence("mirror.allow.bootstrap", "tally.goal", "io.threads");
+            assertThat(cluster.getNoticesList())
+                    .extracting(ClusterProblem::getMessage)
+                    .contains("the tally needs 2 more marks");
         }
     }
 

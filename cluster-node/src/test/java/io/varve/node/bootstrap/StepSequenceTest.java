@@ -4,6 +4,7 @@ package io.varve.node.bootstrap;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.varve.node.feature.NodeStep;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;

@@ -9,8 +9,12 @@ import io.varve.node.command.InitialVoterSpec;
 import io.varve.node.command.NodeFormat;
 import io.varve.node.config.ConfigException;
 import io.varve.node.config.ConfigReader;
+import io.varve.node.config.FeatureSettings;
 import io.varve.node.config.HostPort;
 import io.varve.node.config.NodeConfig;
+import io.varve.node.feature.Feature;
+import io.varve.node.feature.FeatureContext;
+import io.varve.node.sample.TallyFeature;
 import io.varve.proto.ErrorReasons;
 import io.varve.proto.v1.AppendRequest;
 import io.varve.proto.v1.ClusterMetadata;
@@ -164,7 +168,9 @@ final class TestNode implements AutoCloseable {
     }
 
     static NodeConfig config(String yaml) throws ConfigException {
-        return new ConfigReader(Map.of(), new NoDefaults())
+        List<FeatureSettings> features = new ArrayList<>(Features.SETTINGS);
+        features.add(TallyFeature.SETTINGS);
+        return new ConfigReader(Map.of(), new NoDefaults(), features)
                 .read("node.yaml", yaml)
                 .config();
     }

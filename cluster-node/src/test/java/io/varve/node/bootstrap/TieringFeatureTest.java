@@ -4,7 +4,6 @@ package io.varve.node.bootstrap;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.varve.broker.fixture.TestImage;
 import io.varve.node.config.ConfigException;
 import io.varve.node.config.NodeConfig;
 import io.varve.proto.Uuids;
@@ -75,12 +74,6 @@ class TieringFeatureTest {
             assertThat(all.sum("varve_remote_store_available")).isEqualTo(2);
             assertThat(all.sum("varve_remote_requests_total{operation=\"put\"")).isPositive();
         });
-    }
-
-    @Test
-    void shouldNotAskAStalledNodeForItsStore() { // O1
-        TestImage image = new TestImage().nodes(1, 2, 3).stalled(2);
-        assertThat(TieringFeature.nodesToCheck(image.get(), 1)).containsExactly(3);
     }
 
     /** @param voter the Raft port and the peer port of node 1, which is the only voter */

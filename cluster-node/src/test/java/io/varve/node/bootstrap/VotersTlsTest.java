@@ -66,7 +66,8 @@ class VotersTlsTest {
                 config.disk(),
                 config.timers(),
                 config.quorum(),
-                config.cluster());
+                config.cluster(),
+                config.features());
     }
 
     private static void certify(NodeConfig config, X509Bundle authority) throws Exception {

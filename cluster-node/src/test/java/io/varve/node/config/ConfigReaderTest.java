@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import io.varve.broker.data.ReplicaSelector;
+import io.varve.node.bootstrap.Features;
 import io.varve.transport.TrustedProxies;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -15,9 +16,9 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-class ConfigReaderTest {
+public class ConfigReaderTest {
 
-    static final String MINIMAL = "node.id: 1\nstorage.directories: [/var/lib/varve]\n";
+    public static final String MINIMAL = "node.id: 1\nstorage.directories: [/var/lib/varve]\n";
 
     @Test
     void shouldNeedOnlyAnIdAndADirectory() throws ConfigException {
@@ -148,7 +149,8 @@ class ConfigReaderTest {
                                 "VARVE_NODE_LISTENERS", "host=0.0.0.0:1@localhost:1,container:kafka=127.0.0.2:2",
                                 "VARVE_NODE_TOPIC_DEFAULT_RETENTION_MS", "5",
                                 "VARVE_BOOTSTRAP", "elsewhere:7171"),
-                        new FakeTopicDefaults())
+                        new FakeTopicDefaults(),
+                        Features.SETTINGS)
                 .read("node.yaml", MINIMAL)
                 .config();
 
@@ -210,7 +212,8 @@ class ConfigReaderTest {
                         new VoterAddress(2, new HostPort("node2", 7173), new HostPort("node2", 7172)),
                         new VoterAddress(3, new HostPort("::5", 7173), new HostPort("::5", 7172)));
         String variable = "1@node1:7173:7172, 2@node2:7173:7172,3@[::5]:7173:7172";
-        var reader = new ConfigReader(Map.of("VARVE_NODE_QUORUM_VOTERS", variable), new FakeTopicDefaults());
+        var reader = new ConfigReader(
+                Map.of("VARVE_NODE_QUORUM_VOTERS", variable), new FakeTopicDefaults(), Features.SETTINGS);
         assertThat(reader.read("node.yaml", yaml.substring(0, yaml.indexOf("quorum")))
                         .config()
                         .quorum())
@@ -296,7 +299,7 @@ class ConfigReaderTest {
 
     @Test
     void shouldNameTheNearestKeyOfAnUnknownVariable() {
-        var reader = new ConfigReader(Map.of("VARVE_NODE_IO_THREAD", "1"), new FakeTopicDefaults());
+        var reader = new ConfigReader(Map.of("VARVE_NODE_IO_THREAD", "1"), new FakeTopicDefaults(), Features.SETTINGS);
 
         var e = catchThrowableOfType(ConfigException.class, () -> reader.read("node.yaml", MINIMAL));
 
@@ -308,7 +311,7 @@ class ConfigReaderTest {
     void shouldRefuseWhatIsNotAConfiguration(@TempDir Path dir) throws Exception {
         assertThat(problems("- a\n- b\n")).anyMatch(p -> p.contains("must be a YAML mapping of KEY: VALUE lines"));
         assertThat(problems("node.id: [1\n")).anyMatch(p -> p.startsWith("node.yaml:") && p.contains("not YAML"));
-        var reader = new ConfigReader(Map.of(), new FakeTopicDefaults());
+        var reader = new ConfigReader(Map.of(), new FakeTopicDefaults(), Features.SETTINGS);
         Path binary = Files.write(dir.resolve("bad.yaml"), new byte[] {(byte) 0xff, (byte) 0xfe, 0});
         for (Path file : List.of(dir.resolve("none.yaml"), dir, binary)) {
             var e = catchThrowableOfType(ConfigException.class, () -> reader.readFile(file));
@@ -318,7 +321,7 @@ class ConfigReaderTest {
 
     @Test
     void shouldSaveTheOperatorsPlaceOfASettingForTheStartUpLog() throws ConfigException {
-        var loaded = new ConfigReader(Map.of(), new FakeTopicDefaults()).read("node.yaml", MINIMAL);
+        var loaded = new ConfigReader(Map.of(), new FakeTopicDefaults(), Features.SETTINGS).read("node.yaml", MINIMAL);
 
         assertThat(loaded.effective())
                 .containsEntry("node.id", "1   # node.yaml:1")
@@ -329,7 +332,7 @@ class ConfigReaderTest {
     @Test
     void shouldSayOfEverySettingWhereItStandsAndWhatItWouldBeOtherwise() throws ConfigException {
         var environment = Map.of("VARVE_NODE_IO_THREADS", "4");
-        var loaded = new ConfigReader(environment, new FakeTopicDefaults())
+        var loaded = new ConfigReader(environment, new FakeTopicDefaults(), Features.SETTINGS)
                 .read("node.yaml", MINIMAL + "topic.default.retention.ms: 1000\n");
         assertThat(setting(loaded, "io.threads"))
                 .isEqualTo(new NodeSetting("io.threads", "4", "8", "threads", "VARVE_NODE_IO_THREADS"))
@@ -353,7 +356,7 @@ class ConfigReaderTest {
                 "\"/data\"",
                 "VARVE_NODE_RAFT_DIRECTORY",
                 "~/raft");
-        var reader = new ConfigReader(environment, new FakeTopicDefaults());
+        var reader = new ConfigReader(environment, new FakeTopicDefaults(), Features.SETTINGS);
 
         var storage = reader.read("node.yaml", "node.id: 1\n").config().storage();
 
@@ -372,17 +375,17 @@ class ConfigReaderTest {
                 .orElseThrow();
     }
 
-    static NodeConfig read(String yaml) throws ConfigException {
-        return new ConfigReader(Map.of(), new FakeTopicDefaults())
+    public static NodeConfig read(String yaml) throws ConfigException {
+        return new ConfigReader(Map.of(), new FakeTopicDefaults(), Features.SETTINGS)
                 .read("node.yaml", yaml)
                 .config();
     }
 
-    static List<String> problems(String yaml) {
+    public static List<String> problems(String yaml) {
         return catchThrowableOfType(ConfigException.class, () -> read(yaml)).problems();
     }
 
-    static final class FakeTopicDefaults implements ConfigReader.TopicDefaults {
+    public static final class FakeTopicDefaults implements ConfigReader.TopicDefaults {
 
         @Override
         public Set<String> names() {

@@ -31,7 +31,7 @@ class MemoryKeysTest {
         "chunk.budget.bytes, 20MiB, 8, 10"
     })
     void shouldKeepTheBatchLimitWithinExplicitSettings(String name, String value, int baseMib, int maxMib) {
-        var values = new SettingValues(Map.of(name, new RawSetting(name, value, "test")), List.of());
+        var values = new SettingValues(Map.of(name, new RawSetting(name, value, "test")), List.of(), Map.of());
 
         MemoryConfig memory = MemoryKeys.take(values);
 

@@ -3,6 +3,7 @@ package io.varve.node.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.varve.node.bootstrap.Features;
 import io.varve.node.config.SettingsHelp.Entry;
 import io.varve.node.config.SettingsHelp.Section;
 import io.varve.proto.GeneratedPage;
@@ -89,7 +90,7 @@ class NodeSettingsReferenceTest {
     @Test
     void shouldMatchTheReferencePage() {
         StringBuilder page = new StringBuilder(INTRODUCTION);
-        for (Section section : SettingsHelp.SECTIONS) {
+        for (Section section : SettingsHelp.sections(Features.SETTINGS)) {
             page.append("\n## ").append(section.title()).append("\n\n");
             appendTable(page, "Setting and environment variable", section);
         }
@@ -104,7 +105,7 @@ class NodeSettingsReferenceTest {
 
     @Test
     void shouldDescribeEverySettingOnce() {
-        assertThat(SettingsHelp.entries())
+        assertThat(SettingsHelp.entries(Features.SETTINGS))
                 .extracting(Entry::name)
                 .doesNotHaveDuplicates()
                 .containsAll(SettingKeys.ALL.stream().map(SettingKey::name).toList())
@@ -116,9 +117,10 @@ class NodeSettingsReferenceTest {
 
     @Test
     void shouldPrintEveryDescriptionInFull() {
-        String printed = String.join("\n", SettingsHelp.lines()).replace("\n    ", " ");
+        String printed =
+                String.join("\n", SettingsHelp.lines(Features.SETTINGS)).replace("\n    ", " ");
 
-        assertThat(SettingsHelp.entries()).allSatisfy(entry -> {
+        assertThat(SettingsHelp.entries(Features.SETTINGS)).allSatisfy(entry -> {
             assertThat(entry.description()).matches("[A-Z].*\\.");
             assertThat(printed).contains(entry.name() + ": ", entry.explanation());
         });

@@ -7,6 +7,7 @@ import io.varve.broker.mqtt.MqttSettings;
 import io.varve.broker.mqtt.device.DeviceObserver;
 import io.varve.mqttcoordinator.link.MqttObserver;
 import io.varve.mqttcoordinator.link.MqttStatus;
+import io.varve.node.feature.mqtt.MqttGauges;
 import io.varve.proto.v1.MqttTraffic;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

@@ -1,11 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.sample;
 
+import com.google.protobuf.DynamicMessage;
+import com.google.protobuf.Int64Value;
 import io.micrometer.core.instrument.Gauge;
 import io.varve.broker.Broker;
 import io.varve.broker.coordinator.InternalTopic;
 import io.varve.broker.coordinator.InternalTopicCreator;
 import io.varve.broker.diagnostics.TopicPurpose;
+import io.varve.broker.security.Caller;
 import io.varve.coordinator.Coordinator;
 import io.varve.coordinator.CoordinatorTopic;
 import io.varve.coordinator.core.Entry;
@@ -13,10 +16,14 @@ import io.varve.coordinator.core.StateMachine;
 import io.varve.coordinator.core.Step;
 import io.varve.coordinator.core.TopicsChange;
 import io.varve.coordinator.core.TopicsView;
+import io.varve.grpc.call.ServiceBinder;
 import io.varve.loop.LoopThread;
 import io.varve.metadata.image.FeatureRange;
-import io.varve.node.bootstrap.Feature;
-import io.varve.node.bootstrap.FeatureContext;
+import io.varve.node.config.FeatureSettings;
+import io.varve.node.config.SettingKey;
+import io.varve.node.feature.Feature;
+import io.varve.node.feature.FeatureContext;
+import io.varve.proto.v1.ClusterProblem;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
@@ -26,6 +33,13 @@ import java.util.concurrent.atomic.AtomicLong;
 /** Stores marks in an internal topic. It is in a package of its own, so it can use only what the node offers to every feature. */
 public final class TallyFeature implements Feature.WithTopic {
     public static final CoordinatorTopic TOPIC = new CoordinatorTopic("__varve_tally", 1, "tally");
+
+    private static final SettingKey<Integer> GOAL = SettingKey.whole(
+            "tally.goal", 0, 0, 100, "marks", "The number of marks below which the cluster has a notice.");
+    public static final FeatureSettings SETTINGS = new FeatureSettings(
+            "Tally", "Memory", List.of(GOAL), (values, storage, memory) -> new Config(values.take(GOAL)));
+
+    private record Config(int goal) {}
 
     private final FeatureContext node;
     private final AtomicLong marks = new AtomicLong();
@@ -75,6 +89,22 @@ public final class TallyFeature implements Feature.WithTopic {
     @Override
     public void serve(Broker assembled) {
         broker = assembled;
+        node.servePublic(
+                new ServiceBinder(TallyService.DESCRIPTOR, node.calls()).sync(TallyService.COUNT, this::count));
+        assembled.diagnostics().add(caller -> CompletableFuture.completedFuture(notices()));
+    }
+
+    private Int64Value count(Caller caller, DynamicMessage request) {
+        caller.authorize(request);
+        return Int64Value.of(marks.get());
+    }
+
+    private List<ClusterProblem> notices() {
+        long missing = node.config().feature(Config.class).goal() - marks.get();
+        var notice = ClusterProblem.newBuilder()
+                .setReason("TALLY_BELOW_GOAL")
+                .setMessage("the tally needs " + missing + " more marks");
+        return missing > 0 ? List.of(notice.build()) : List.of();
     }
 
     public Broker broker() {

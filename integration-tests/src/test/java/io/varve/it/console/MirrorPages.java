@@ -3,8 +3,8 @@ package io.varve.it.console;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.varve.broker.mirror.LinkHealth;
 import io.varve.cli.ProtoJson;
+import io.varve.mirror.status.LinkHealth;
 import io.varve.proto.v1.DescribeMirrorsResponse;
 import io.varve.proto.v1.MirrorDescription;
 import io.varve.proto.v1.MirrorTopicDescription;

@@ -7,10 +7,8 @@ import io.netty.channel.EventLoopGroup;
 import io.varve.broker.Broker;
 import io.varve.broker.admin.OwnerDelegation;
 import io.varve.broker.history.HistoryQueries;
-import io.varve.broker.schema.SchemaOperations;
 import io.varve.grpc.call.ServiceBinder;
 import io.varve.grpc.control.ControlServices;
-import io.varve.grpc.control.SchemaServices;
 import io.varve.grpc.data.DataServices;
 import io.varve.grpc.data.QueueServices;
 import io.varve.grpc.security.LoginGrpcService;
@@ -30,6 +28,7 @@ public final class PublicServices {
     private final List<ServerServiceDefinition> definitions;
 
     /**
+     * @param ofFeatures the services that the node's features bind themselves
      * @param workers the event loops of the connections
      * @param calls runs unary calls, and encodes their responses
      */
@@ -37,7 +36,7 @@ public final class PublicServices {
             Broker broker,
             HistoryQueries history,
             OwnerDelegation owner,
-            SchemaOperations schemas,
+            List<BindableService> ofFeatures,
             EventLoopGroup workers,
             Executor calls) {
         this.broker = broker;
@@ -50,14 +49,10 @@ public final class PublicServices {
                 .async(HistoryServiceGrpc.getDescribeGroupHistoryMethod(), history::ofGroups);
         BindableService owners = new ServiceBinder(OwnerServiceGrpc.getServiceDescriptor(), calls)
                 .async(OwnerServiceGrpc.getDelegateOwnerMethod(), owner::delegate);
-        Stream<BindableService> others = Stream.concat(
-                control.services().stream(),
-                Stream.<BindableService>of(
-                        new LoginGrpcService(broker.authentication()),
-                        queues::definition,
-                        histories,
-                        owners,
-                        SchemaServices.of(schemas, calls)));
+        List<BindableService> own =
+                List.of(new LoginGrpcService(broker.authentication()), queues::definition, histories, owners);
+        Stream<BindableService> others =
+                Stream.of(control.services(), own, ofFeatures).flatMap(List::stream);
         definitions = Stream.concat(others.map(BindableService::bindService), data.definitions().stream())
                 .toList();
     }

@@ -6,7 +6,6 @@ import static io.varve.mirror.link.LinkDescriptions.unlessRefused;
 import com.google.common.collect.Maps;
 import io.varve.broker.error.BrokerException;
 import io.varve.broker.error.Futures;
-import io.varve.broker.mirror.MirrorOperations;
 import io.varve.broker.security.Caller;
 import io.varve.metadata.command.MirrorCommand;
 import io.varve.metadata.controller.TopicRequests;
@@ -51,8 +50,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 
-/** The operations behind {@code varve mirror}. {@link MirrorOperations} states the contract. */
-public final class LinkOperations implements MirrorOperations {
+/**
+ * The methods of {@code mirror.proto}, which says what each one does. A method runs on a call thread. It throws a {@link BrokerException} if it
+ * refuses before it starts; after that, its future fails with one. <i>Thread-safe.</i>
+ */
+public final class LinkOperations {
     /** The operations that read the source themselves. The cluster has the feature level of mirroring when they are called. */
     public record Comparisons(
             BiFunction<Caller, CheckMirrorRequest, CompletableFuture<CheckMirrorResponse>> check,
@@ -72,7 +74,10 @@ public final class LinkOperations implements MirrorOperations {
         this.audit = audit;
     }
 
-    @Override
+    /**
+     * Checks no permission. It completes within a few seconds even if the source, a node or a link's coordinator is down, and reports that in
+     * the link's errors. Without links it completes at once, at every feature level.
+     */
     public CompletableFuture<DescribeMirrorsResponse> describeMirrors(DescribeMirrorsRequest request) {
         MetadataImage image = node.image();
         Collection<MirrorLink> links = request.getName().isEmpty()
@@ -87,8 +92,8 @@ public final class LinkOperations implements MirrorOperations {
                         DescribeMirrorsResponse.newBuilder().addAllLinks(all).build());
     }
 
-    @Override
     public CompletableFuture<CheckMirrorResponse> checkMirror(Caller caller, CheckMirrorRequest request) {
+        caller.authorize(request);
         MetadataImage image = image();
         LinkSpec spec = request.hasSettings()
                 ? LinkDescriptions.spec(request.getSettings())
@@ -104,8 +109,8 @@ public final class LinkOperations implements MirrorOperations {
         return comparisons.check().apply(caller, request.build());
     }
 
-    @Override
     public CompletableFuture<CreateMirrorResponse> createMirror(Caller caller, CreateMirrorRequest request) {
+        caller.authorize(request);
         MetadataImage image = image();
         String name = request.getName();
         LinkSpec spec = LinkDescriptions.spec(request.getSettings());
@@ -133,8 +138,8 @@ public final class LinkOperations implements MirrorOperations {
         });
     }
 
-    @Override
     public CompletableFuture<AlterMirrorResponse> alterMirror(Caller caller, AlterMirrorRequest request) {
+        caller.authorize(request);
         MirrorLink link = link(request.getName());
         LinkSpec spec = LinkDescriptions.spec(
                 request.hasBase() ? merge(LinkDescriptions.settings(link.spec()), request) : request.getSettings());
@@ -162,8 +167,8 @@ public final class LinkOperations implements MirrorOperations {
         return merged.putAllConfigs(configs.entriesOnlyOnRight()).build();
     }
 
-    @Override
     public CompletableFuture<PauseMirrorResponse> pauseMirror(Caller caller, PauseMirrorRequest request) {
+        caller.authorize(request);
         String name = link(request.getName()).name();
         if (request.getTopicsCount() == 0) {
             return change(caller, new MirrorCommand.PauseLink(name, true), "paused link " + name)
@@ -180,8 +185,8 @@ public final class LinkOperations implements MirrorOperations {
                         .build());
     }
 
-    @Override
     public CompletableFuture<ResumeMirrorResponse> resumeMirror(Caller caller, ResumeMirrorRequest request) {
+        caller.authorize(request);
         MirrorLink link = link(request.getName());
         String name = link.name();
         SortedMap<String, TopicImage> topics = LinkDescriptions.mirrors(node.image(), name, request.getTopicsList());
@@ -208,8 +213,8 @@ public final class LinkOperations implements MirrorOperations {
                         ResumeMirrorResponse.newBuilder().addAllTopics(paused).build());
     }
 
-    @Override
     public CompletableFuture<DeleteMirrorResponse> deleteMirror(Caller caller, DeleteMirrorRequest request) {
+        caller.authorize(request);
         String name = request.getName();
         if (image().link(name).isEmpty()) {
             return CompletableFuture.completedFuture(DeleteMirrorResponse.getDefaultInstance());
@@ -219,20 +224,20 @@ public final class LinkOperations implements MirrorOperations {
                         DeleteMirrorResponse.newBuilder().setDeleted(true).build());
     }
 
-    @Override
     public CompletableFuture<VerifyMirrorResponse> verifyMirror(Caller caller, VerifyMirrorRequest request) {
+        caller.authorize(request);
         link(request.getName());
         return comparisons.verify().apply(caller, request);
     }
 
-    @Override
     public CompletableFuture<CopyMirrorAclsResponse> copyMirrorAcls(Caller caller, CopyMirrorAclsRequest request) {
+        caller.authorize(request);
         link(request.getName());
         return comparisons.acls().apply(caller, request);
     }
 
-    @Override
     public CompletableFuture<PromoteMirrorResponse> promoteMirror(Caller caller, PromoteMirrorRequest request) {
+        caller.authorize(request);
         String what = "promoted "
                 + (request.getGroup().isEmpty() ? topics(request.getTopicsList()) : "group " + request.getGroup())
                 + " of link " + request.getName() + (request.getForce() ? ", by force" : "")
@@ -251,8 +256,8 @@ public final class LinkOperations implements MirrorOperations {
         return "topics " + (patterns.isEmpty() ? List.of("*") : patterns);
     }
 
-    @Override
     public CompletableFuture<DemoteTopicsResponse> demoteTopics(Caller caller, DemoteTopicsRequest request) {
+        caller.authorize(request);
         String what = "made topics " + request.getTopicsList() + (request.getUndo() ? " writable" : " read-only");
         return new ModeChanges(calls).demote(caller, image(), request, command -> change(caller, command, what));
     }

@@ -3,7 +3,9 @@ package io.varve.mirror.task;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
+import com.google.protobuf.Descriptors.MethodDescriptor;
 import com.google.protobuf.Message;
 import io.varve.broker.error.BrokerException;
 import io.varve.broker.fixture.TestBroker;
@@ -38,9 +40,11 @@ import io.varve.proto.v1.MirrorDescription;
 import io.varve.proto.v1.MirrorFinding;
 import io.varve.proto.v1.MirrorSettings;
 import io.varve.proto.v1.MirrorTopicDescription;
+import io.varve.proto.v1.Operation;
 import io.varve.proto.v1.PauseMirrorRequest;
 import io.varve.proto.v1.PromoteMirrorRequest;
 import io.varve.proto.v1.PromoteMirrorResponse;
+import io.varve.proto.v1.Resource;
 import io.varve.proto.v1.ResumeMirrorRequest;
 import io.varve.proto.v1.VerifyMirrorResponse;
 import java.lang.reflect.Proxy;
@@ -53,8 +57,12 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Function;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** This is node 1. Node 2 leads the topic {@code orders} and the offsets topic, and so runs the link's task. */
 class LinkOperationsTest {
@@ -351,5 +359,34 @@ class LinkOperationsTest {
         leaderIs(leader().setIsWritable(true));
         operations.demoteTopics(admin, demote.setUndo(true).build()).join();
         assertThat(mode().isWritable()).isTrue();
+    }
+
+    @ParameterizedTest
+    @MethodSource("managingMethods")
+    void shouldAuditEachMethodAndRequireASuperUserOnlyWhileAclsAreEnforced(String rpc) throws Exception {
+        Class<?> type = Class.forName("io.varve.proto.v1." + rpc + "Request");
+        Object request = type.getMethod("getDefaultInstance").invoke(null);
+        var method = LinkOperations.class.getMethod(
+                Character.toLowerCase(rpc.charAt(0)) + rpc.substring(1), Caller.class, type);
+        Function<Caller, String> refusal = caller -> {
+            Throwable thrown = catchThrowable(() -> method.invoke(operations, caller, request));
+            return thrown == null ? "" : String.valueOf(thrown.getCause());
+        };
+
+        assertThat(refusal.apply(admin)).doesNotContain("may not");
+        assertThat(node.security.audit).anyMatch(line -> line.contains("allowed"));
+
+        node.security.enforce();
+        assertThat(refusal.apply(Caller.cluster())).doesNotContain("may not");
+        assertThat(refusal.apply(admin)).endsWith("User:admin may not alter the cluster");
+
+        node.security.allow("admin", Operation.OPERATION_ALTER, Resource.RESOURCE_CLUSTER, "kafka-cluster");
+        assertThat(refusal.apply(admin)).endsWith("User:admin may not manage mirroring: only super users may");
+    }
+
+    static Stream<String> managingMethods() {
+        return CreateMirrorRequest.getDescriptor().getFile().findServiceByName("MirrorService").getMethods().stream()
+                .map(MethodDescriptor::getName)
+                .filter(name -> !name.equals("DescribeMirrors"));
     }
 }

@@ -4,7 +4,6 @@ package io.varve.schemas.rest;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.google.common.primitives.Ints;
-import io.varve.broker.schema.SchemaOperations;
 import io.varve.proto.v1.AlterSchemaConfigRequest;
 import io.varve.proto.v1.AlterSchemaConfigResponse;
 import io.varve.proto.v1.CheckSchemaRequest;

@@ -6,7 +6,6 @@ import io.varve.broker.listener.CallObserver;
 import io.varve.broker.listener.ClientListener;
 import io.varve.broker.listener.ListenerPolicy;
 import io.varve.broker.quota.QuotaType;
-import io.varve.broker.schema.SchemaOperations;
 import io.varve.broker.security.Authentication;
 import io.varve.broker.security.Caller;
 import io.varve.broker.security.Origin;

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.tiering.backup;
 
-import io.varve.broker.backup.BackupOperations;
 import io.varve.broker.error.BrokerException;
 import io.varve.broker.error.Futures;
 import io.varve.loop.Loop;
@@ -31,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  * controller writes checkpoints, purges and advances restores, so only it answers {@link #describe} and {@link #purge}. Futures fail with a
  * {@link BrokerException}. <i>Thread-safe.</i>
  */
-public final class Backups implements BackupOperations, AutoCloseable {
+public final class Backups implements AutoCloseable {
     /** Each list or plan holds the keys of all checkpoints in memory. */
     private static final int SURVEYS_MAX = 2;
 
@@ -108,17 +107,14 @@ public final class Backups implements BackupOperations, AutoCloseable {
         return status;
     }
 
-    @Override
     public CompletableFuture<ListRemotePrefixesResponse> list(ListRemotePrefixesRequest request) {
         return survey(() -> new Catalog(bucket, port).list(request));
     }
 
-    @Override
     public CompletableFuture<RestoreTopicsResponse> restore(RestoreTopicsRequest request) {
         return survey(() -> new RestorePlan(bucket, port, random, request).run());
     }
 
-    @Override
     public CompletableFuture<DescribeRestoresResponse> describe(DescribeRestoresRequest request) {
         return onLoop(() -> {
             boolean isRunning = request.getTopicsList().stream()
@@ -137,7 +133,6 @@ public final class Backups implements BackupOperations, AutoCloseable {
         });
     }
 
-    @Override
     public CompletableFuture<PurgeRemotePrefixResponse> purge(PurgeRemotePrefixRequest request) {
         return onLoop(() -> {
             requireActiveController(port);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** The check that a store is the one of this cluster, and honours conditional writes (O1). It has no thread or clock, so the simulator runs it. */
+/** The check that a store is the one of this cluster, and honours conditional writes (O1). */
 @NullMarked
 package io.varve.tiering.check;
 

@@ -15,7 +15,6 @@ import io.varve.broker.admin.PlacementAdmin;
 import io.varve.broker.admin.RecoveryAdmin;
 import io.varve.broker.admin.SecurityAdmin;
 import io.varve.broker.admin.TopicAdmin;
-import io.varve.broker.backup.BackupAdmin;
 import io.varve.broker.group.GroupOperations;
 import io.varve.broker.mqtt.admin.MqttAdmin;
 import io.varve.broker.transaction.TransactionOperations;
@@ -30,7 +29,6 @@ import io.varve.proto.v1.MqttServiceGrpc;
 import io.varve.proto.v1.PlacementServiceGrpc;
 import io.varve.proto.v1.QuorumServiceGrpc;
 import io.varve.proto.v1.RecoveryServiceGrpc;
-import io.varve.proto.v1.RemoteServiceGrpc;
 import io.varve.proto.v1.SecurityServiceGrpc;
 import io.varve.proto.v1.SessionRequest;
 import io.varve.proto.v1.SessionResponse;
@@ -75,18 +73,7 @@ public final class ControlServices implements AutoCloseable {
                 metadataService(),
                 groupService(),
                 transactionService(),
-                mqttService(),
-                MirrorServices.of(broker.mirrors(), replies),
-                remoteService());
-    }
-
-    private BindableService remoteService() {
-        BackupAdmin backups = broker.backups();
-        return new ServiceBinder(RemoteServiceGrpc.getServiceDescriptor(), replies)
-                .async(RemoteServiceGrpc.getListRemotePrefixesMethod(), backups::list)
-                .async(RemoteServiceGrpc.getRestoreTopicsMethod(), backups::restore)
-                .async(RemoteServiceGrpc.getDescribeRestoresMethod(), backups::describe)
-                .async(RemoteServiceGrpc.getPurgeRemotePrefixMethod(), backups::purge);
+                mqttService());
     }
 
     private BindableService topicService() {

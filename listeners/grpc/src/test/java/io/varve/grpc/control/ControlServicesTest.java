@@ -111,11 +111,10 @@ class ControlServicesTest {
             }
             var security = node.broker.admin().security().aclChanges(Caller.cluster());
             security.submit(new CommandBody.ChangeRules(acls, List.of())).join();
-            // Only super users may revoke a certificate or manage mirroring, which is checked after the ACL.
+            // Only super users may revoke a certificate, which is checked after the ACL.
             assertThat(String.valueOf(start(method, request).finish().getDescription()))
                     .as(name)
-                    .doesNotContainPattern(
-                            "may not (?!revoke|manage mirroring|manage the remote store)|the node failed");
+                    .doesNotContainPattern("may not (?!revoke)|the node failed");
             security.submit(new CommandBody.ChangeRules(List.of(), acls)).join();
         }
         assertThat(guarded).hasSizeGreaterThan(35);

@@ -1,0 +1,85 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.node.feature.batchlimit;
+
+import io.varve.broker.admin.BatchLimit;
+import io.varve.broker.diagnostics.NodeProblems;
+import io.varve.metadata.image.FeatureRange;
+import io.varve.metadata.image.MetadataImage;
+import io.varve.metadata.image.TopicImage;
+import io.varve.metadata.topic.TopicConfigCatalog;
+import io.varve.node.feature.Feature;
+import io.varve.node.feature.FeatureContext;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+
+/** Publishes this node's {@code max.batch.bytes}, raises its default with the feature level, and reports a topic that needs more. <i>Thread-safe.</i> */
+public final class BatchLimitFeature implements Feature {
+    private static final Duration CHECK_INTERVAL = Duration.ofSeconds(5);
+
+    private final FeatureContext node;
+    private final BatchLimit limit;
+    private CompletableFuture<Void> publication = CompletableFuture.completedFuture(null); // guarded by this
+    private boolean isStopped; // guarded by this
+
+    public BatchLimitFeature(FeatureContext node) {
+        this.node = node;
+        this.limit = new BatchLimit(node.nodeId(), node.config().memory().maxBatchBytes());
+    }
+
+    @Override
+    public String name() {
+        return "batch limit";
+    }
+
+    @Override
+    public void start() {
+        imageChanged();
+        node.every("checking the batch limit", CHECK_INTERVAL, () -> {
+            imageChanged(); // This repeats a publication that has failed.
+            warning(node.image(), limit)
+                    .ifPresentOrElse(
+                            message -> node.health().warn(name(), NodeProblems.BATCH_LIMIT_LOW, message),
+                            () -> node.health().clear(name()));
+        });
+    }
+
+    @Override
+    public synchronized void imageChanged() {
+        MetadataImage image = node.image();
+        // Below the level, a follower may run a release that refuses larger peer messages.
+        if (image.featureLevel() >= FeatureRange.LARGE_BATCHES) {
+            node.writer().limitBatches(limit.bytes());
+        }
+        if (!isStopped && publication.isDone()) {
+            publication = limit.publication(image)
+                    .map(node.controller()::alterEntityConfigs)
+                    .orElse(publication);
+        }
+    }
+
+    /** Names the node's topic that exceeds its limit the most. It is empty below the level, because older nodes would report it as a problem. */
+    private static Optional<String> warning(MetadataImage image, BatchLimit limit) {
+        if (image.featureLevel() < FeatureRange.LARGE_BATCHES) {
+            return Optional.empty();
+        }
+        return image.topics().all().stream()
+                .filter(topic -> !topic.internal() && allowedBytes(topic) > limit.bytes())
+                .filter(topic -> topic.partitions().stream()
+                        .anyMatch(partition -> partition.replicas().contains(limit.nodeId())))
+                .max(Comparator.comparingLong(BatchLimitFeature::allowedBytes))
+                .map(topic -> "topic " + topic.name() + " allows batches of " + allowedBytes(topic)
+                        + " bytes, but as a leader this node accepts only " + limit.bytes() + ": "
+                        + BatchLimit.remedy(allowedBytes(topic)));
+    }
+
+    private static long allowedBytes(TopicImage topic) {
+        return TopicConfigCatalog.number(topic, TopicConfigCatalog.MAX_MESSAGE_BYTES);
+    }
+
+    @Override
+    public synchronized void stop() {
+        isStopped = true;
+    }
+}

@@ -1,0 +1,144 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.node.feature.queues;
+
+import io.grpc.ServiceDescriptor;
+import io.varve.broker.Broker;
+import io.varve.broker.coordinator.InternalTopic;
+import io.varve.broker.coordinator.InternalTopicCreator;
+import io.varve.broker.data.DataPlane;
+import io.varve.broker.data.PartitionLookup;
+import io.varve.broker.diagnostics.TopicPurpose;
+import io.varve.broker.queue.NodeQueues;
+import io.varve.broker.queue.QueueSampler;
+import io.varve.broker.queue.admin.OpenCores;
+import io.varve.broker.queue.admin.QueueLeaderCalls;
+import io.varve.broker.queue.state.LocalQueueStates;
+import io.varve.broker.queue.state.QueueStateCalls;
+import io.varve.grpc.data.QueueForwardService;
+import io.varve.metadata.image.FeatureRange;
+import io.varve.node.feature.Feature;
+import io.varve.node.feature.FeatureContext;
+import io.varve.proto.internal.v1.QueueForwardServiceGrpc;
+import io.varve.proto.internal.v1.QueueStateServiceGrpc;
+import io.varve.queue.QueueCoordinator;
+import io.varve.queue.core.QueuePartition;
+import io.varve.queue.state.QueueStates;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/** The queue loop with its coordinator. The cores follow with the data plane. */
+public final class QueuesFeature implements Feature.WithTopic {
+    private static final Duration SAMPLE_INTERVAL = Duration.ofSeconds(10);
+
+    private final FeatureContext node;
+    private @Nullable QueueCoordinator coordinator;
+    private @Nullable LocalQueueStates states;
+    private @Nullable NodeQueues queues; // guarded by this
+    private boolean isIsolated; // guarded by this
+
+    public QueuesFeature(FeatureContext node) {
+        this.node = node;
+    }
+
+    @Override
+    public String name() {
+        return "queues";
+    }
+
+    @Override
+    public void start() {
+        coordinator =
+                new QueueCoordinator(QueueStates.Limits.DEFAULT, node.memory(), node.loops(), FeatureContext::failed);
+        states = new LocalQueueStates(coordinator, node.nodeId(), node::image, FeatureContext::log, node.calls());
+    }
+
+    @Override
+    public List<ServiceDescriptor> peerServices() {
+        return List.of(QueueStateServiceGrpc.getServiceDescriptor(), QueueForwardServiceGrpc.getServiceDescriptor());
+    }
+
+    @Override
+    public TopicPurpose purpose() {
+        return new TopicPurpose(
+                QueueStates.TOPIC.name(), "QUEUE_STATE_TOPIC_FEW_REPLICAS", "queues", "acknowledgements");
+    }
+
+    @Override
+    public InternalTopic topic() {
+        return states().topic();
+    }
+
+    @Override
+    public synchronized void onIsolated(boolean isolated) {
+        isIsolated = isolated;
+
+        if (queues != null) {
+            queues.onIsolated(isolated);
+        }
+    }
+
+    /** Connects the node's cores to its logs, and starts to answer other nodes' calls for the state. */
+    public synchronized NodeQueues connect(DataPlane data, PartitionLookup lookup) {
+        InternalTopicCreator creator = node.creator(QueueStates.TOPIC, FeatureRange.QUEUES);
+        QueueCounters counters = new QueueCounters(node.metrics().registry(), System::nanoTime);
+        NodeQueues started = new NodeQueues(
+                coordinator(),
+                new QueueStateCalls(states(), data.router(), creator),
+                data,
+                lookup,
+                node::image,
+                NodeQueues.Limits.of(node.config().memory().queuePendingBytes()),
+                partition -> counters.observer(partition.queue()));
+        queues = started;
+        started.onIsolated(isIsolated);
+        node.serve(QueueStateGrpcService.of(states(), new QueueLeaderCalls(started.cores())));
+        collect(counters, started.cores());
+        return started;
+    }
+
+    private void collect(QueueCounters counters, OpenCores cores) {
+        node.metrics().collect(counters);
+        node.every("expiring the counters of queues", SAMPLE_INTERVAL, () -> {
+            var expiring = cores.statuses(partition -> true)
+                    .thenAccept(open -> counters.retain(
+                            open.keySet().stream().map(QueuePartition::queue).collect(Collectors.toSet())));
+        });
+    }
+
+    @Override
+    public void serve(Broker broker) {
+        node.serve(QueueForwardService.of(broker));
+        QueueSampler sampler = new QueueSampler(coordinator(), broker.queues().admin());
+        node.metrics().collect(new QueueMetrics(sampler::latest));
+        node.every("sampling queues", SAMPLE_INTERVAL, () -> {
+            var sampling = sampler.sample();
+        });
+    }
+
+    /** Closes the cores, because connections that end would otherwise count as failed deliveries. */
+    @Override
+    public synchronized void beforeListenersStop() {
+        if (queues != null) {
+            queues.close();
+        }
+    }
+
+    private QueueCoordinator coordinator() {
+        return Objects.requireNonNull(coordinator);
+    }
+
+    private LocalQueueStates states() {
+        return Objects.requireNonNull(states);
+    }
+
+    @Override
+    public void stop() {
+        beforeListenersStop();
+        if (coordinator != null) {
+            coordinator.close();
+        }
+    }
+}

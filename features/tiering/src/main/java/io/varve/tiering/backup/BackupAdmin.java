@@ -1,0 +1,113 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.tiering.backup;
+
+import io.varve.broker.error.BrokerException;
+import io.varve.broker.peer.LeaderRouter;
+import io.varve.broker.security.AuditLog;
+import io.varve.broker.security.Caller;
+import io.varve.broker.security.ClientText;
+import io.varve.metadata.Controller;
+import io.varve.metadata.machine.FeatureLevels;
+import io.varve.proto.internal.v1.ForwardBackupCallRequest;
+import io.varve.proto.internal.v1.ForwardBackupCallResponse;
+import io.varve.proto.v1.DescribeRestoresRequest;
+import io.varve.proto.v1.DescribeRestoresResponse;
+import io.varve.proto.v1.ListRemotePrefixesRequest;
+import io.varve.proto.v1.ListRemotePrefixesResponse;
+import io.varve.proto.v1.Outcome;
+import io.varve.proto.v1.PurgeRemotePrefixRequest;
+import io.varve.proto.v1.PurgeRemotePrefixResponse;
+import io.varve.proto.v1.RestoreState;
+import io.varve.proto.v1.RestoreTopicsRequest;
+import io.varve.proto.v1.RestoreTopicsResponse;
+import io.varve.proto.v1.TopicRestorePlan;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+
+/** Authorizes and audits the calls of {@code remote.proto}, and passes them to the {@link Backups} of this node or of the controller. <i>Thread-safe.</i> */
+public final class BackupAdmin {
+    private static final int TEXT_MAX = 1000;
+    private static final Duration FORWARD_TIMEOUT = Duration.ofSeconds(5);
+
+    private final Supplier<Backups> local;
+    private final LeaderRouter router;
+    private final Controller controller;
+    private final AuditLog audit;
+
+    /** @param local returns this node's backups, or throws a {@link BrokerException} if it has no store */
+    public BackupAdmin(Supplier<Backups> local, LeaderRouter router, Controller controller, AuditLog audit) {
+        this.local = local;
+        this.router = router;
+        this.controller = controller;
+        this.audit = audit;
+    }
+
+    public CompletableFuture<ListRemotePrefixesResponse> list(Caller caller, ListRemotePrefixesRequest request) {
+        caller.authorize(request);
+        return backups().list(request);
+    }
+
+    public CompletableFuture<RestoreTopicsResponse> restore(Caller caller, RestoreTopicsRequest request) {
+        caller.authorize(request);
+        if (request.getExecute()) { // A request that fails may have created some of its topics.
+            String what = request.getAll()
+                    ? "all topics"
+                    : ClientText.escaped(String.join(", ", request.getTopicsList()), TEXT_MAX);
+            audit.changed(caller, "requested to restore " + what);
+        }
+        return backups().restore(request).thenApply(plan -> {
+            for (TopicRestorePlan topic : plan.getTopicsList()) {
+                if (request.getExecute() && topic.getState() == RestoreState.RESTORE_STATE_PLANNED) {
+                    audit.changed(caller, "restore of topic " + topic.getTopic() + " from prefix " + topic.getId());
+                }
+            }
+            return plan;
+        });
+    }
+
+    public CompletableFuture<DescribeRestoresResponse> describe(Caller caller, DescribeRestoresRequest request) {
+        caller.authorize(request);
+        var call = ForwardBackupCallRequest.newBuilder().setDescribe(request);
+        return toController(call.build()).thenApply(ForwardBackupCallResponse::getDescribe);
+    }
+
+    /** Every call is audited, because a purge continues when its caller stops asking. */
+    public CompletableFuture<PurgeRemotePrefixResponse> purge(Caller caller, PurgeRemotePrefixRequest request) {
+        caller.authorize(request);
+        String what = request.getId().isEmpty()
+                ? "all deleted prefixes"
+                : "prefix " + ClientText.escaped(request.getId(), TEXT_MAX);
+        audit.changed(caller, (request.getForget() ? "requested to forget " : "requested to purge ") + what);
+        if (request.getForget()) {
+            return Backups.forget(router.image(), controller, request.getId());
+        }
+        var call = ForwardBackupCallRequest.newBuilder().setPurge(request);
+        return toController(call.build()).thenApply(ForwardBackupCallResponse::getPurge);
+    }
+
+    private CompletableFuture<ForwardBackupCallResponse> toController(ForwardBackupCallRequest call) {
+        requireFeatureLevel();
+        return router.callController(call, ForwardBackupCallResponse.class, FORWARD_TIMEOUT, this::answer);
+    }
+
+    /** Answers a call that this or another node has authorized and passed to the active controller. */
+    public CompletableFuture<ForwardBackupCallResponse> answer(ForwardBackupCallRequest call) {
+        var response = ForwardBackupCallResponse.newBuilder();
+        return (call.hasPurge()
+                        ? backups().purge(call.getPurge()).thenApply(response::setPurge)
+                        : backups().describe(call.getDescribe()).thenApply(response::setDescribe))
+                .thenApply(ForwardBackupCallResponse.Builder::build);
+    }
+
+    private Backups backups() {
+        requireFeatureLevel();
+        return local.get();
+    }
+
+    private void requireFeatureLevel() {
+        FeatureLevels.tieringRefusal(router.image()).ifPresent(refusal -> {
+            throw new BrokerException(BrokerException.errorOf(refusal, Outcome.OUTCOME_NOT_APPLIED));
+        });
+    }
+}
