@@ -71,7 +71,7 @@ import java.io.IOException;
 import java.time.Duration;
 import org.apache.kafka.common.protocol.ApiKeys;
 
-/** A way in for programs that speak Kafka's protocol. *Thread-safe.* */
+/** The listener for clients of the Kafka protocol. <i>Thread-safe.</i> */
 public final class KafkaListener implements ClientListener {
     private static final int FRAME_BYTES_MIN = 16 << 20;
     private static final int KAFKA_FRAME_BYTES = 100 << 20;
@@ -88,7 +88,7 @@ public final class KafkaListener implements ClientListener {
     }
 
     /**
-     * Listens from now on.
+     * Binds the socket and starts to accept connections.
      *
      * @throws IOException if the address cannot be bound
      */
@@ -122,7 +122,7 @@ public final class KafkaListener implements ClientListener {
         return new KafkaListener(server, sessions);
     }
 
-    /** Every key that works in all of its versions; `docs/kafka.md` tells people. */
+    /** Returns the supported API keys with their versions and handlers. {@code docs/kafka.md} lists them for users. */
     private static Apis apis(Broker broker, String listener, ShareSessions sessions) {
         Apis apis = new Apis();
         groups(apis, broker);
@@ -136,7 +136,7 @@ public final class KafkaListener implements ClientListener {
                         4,
                         new ApiVersions(apis, () -> broker.image().get().featureLevel()))
                 .serve(ApiKeys.METADATA, 0, 13, new Metadata(broker))
-                // Older versions are told, and refused: one client sends everything uncompressed otherwise.
+                // Versions 0 to 2 are refused, but advertised: one client would otherwise disable compression.
                 .serve(ApiKeys.PRODUCE, 0, 13, new Produce(broker.data().producerIds(), broker.image(), listener))
                 .serve(ApiKeys.FETCH, 4, 17, new Fetch(broker.image(), listener))
                 .serve(

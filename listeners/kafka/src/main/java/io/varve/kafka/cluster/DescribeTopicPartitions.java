@@ -42,7 +42,7 @@ public record DescribeTopicPartitions(Broker broker) implements Handler<Describe
         int room = Math.max(1, Math.min(PAGE_MAX, request.responsePartitionLimit()));
         for (String name : names(call, image, request)) {
             if (from != null && name.compareTo(from.topicName()) < 0) {
-                continue; // it was on a page before
+                continue; // An earlier page had this topic.
             }
             int first = from != null && name.equals(from.topicName()) ? from.partitionIndex() : 0;
             if (room == 0) {

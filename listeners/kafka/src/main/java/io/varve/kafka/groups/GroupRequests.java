@@ -17,7 +17,7 @@ import java.util.stream.Stream;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
 
-/** What the handlers of group requests share. */
+/** Helpers for the handlers of group requests. */
 final class GroupRequests {
 
     private GroupRequests() {}
@@ -32,7 +32,7 @@ final class GroupRequests {
         }
     }
 
-    /** The response waits for other members, and would never arrive if the operation itself failed. */
+    /** Fails the response if the operation fails. The response waits for other members, and would otherwise never complete. */
     static void failWith(CompletableFuture<?> operation, CompletableFuture<?> answer) {
         var unused = operation.whenComplete((done, failure) -> {
             if (failure != null) {

@@ -19,7 +19,7 @@ public record OffsetCommit(Broker broker) implements Handler<OffsetCommitRequest
 
     private static final short WITH_IDS = 10; // from this version on
 
-    /** As in Kafka, a consumer without members may commit under the empty group id, which was the default before Kafka 2.2. */
+    /** As in Kafka, a consumer that joins no group may commit under the empty group id, which was the default before Kafka 2.2. */
     @Override
     public void handle(Call call, OffsetCommitRequestData request) {
         GroupCoordinator groups = broker.groups().forMember(call.caller(), request.groupId());

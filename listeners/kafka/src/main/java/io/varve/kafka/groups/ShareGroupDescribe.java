@@ -65,7 +65,7 @@ public record ShareGroupDescribe(Broker broker) implements Handler<ShareGroupDes
                 .handle((response, failure) -> {
                     List<QueuePartitionDescription> partitions =
                             failure == null ? response.getQueues(0).getPartitionsList() : List.of();
-                    // A worker that makes single calls has only its locks between them.
+                    // Between its calls, a worker without a stream is visible only through its locks.
                     int workers = partitions.stream()
                             .mapToInt(one ->
                                     Math.max(one.getWorkers(), one.getRecords().getAcquired() > 0 ? 1 : 0))

@@ -23,7 +23,7 @@ import org.apache.kafka.common.message.FetchResponseData.PartitionData;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One consumer's place in one partition. Its reader continues from there, so that the next records can be ready before they are requested.
+ * One consumer's position in one partition. Its reader continues from there, so that the next records can be ready before they are requested.
  * <i>Confined to the connection's event loop</i>, except for the methods of the listener.
  */
 final class FetchPosition implements ReadHandle.Listener {
@@ -38,9 +38,9 @@ final class FetchPosition implements ReadHandle.Listener {
     private final ReadIsolation isolation;
     private final Queue<Delivery> ready = new ArrayDeque<>(2);
     private final ReadHandle handle;
-    private long nextOffset; // of what is sent next
+    private long nextOffset; // the offset at which the next response starts
     private int readyBytes;
-    private int creditBytes; // how much may be ready
+    private int creditBytes; // the limit of the read-ahead
     private boolean hasAnswered; // A reader always delivers something promptly.
     private boolean isRequested;
     private boolean isClosed;
@@ -77,7 +77,7 @@ final class FetchPosition implements ReadHandle.Listener {
         this.handle = reads.open(topic, wanted.partition(), request, new ConsumerRack(rack, true), this);
     }
 
-    /** Whether the request can be served from here. What was read ahead at another isolation level cannot be used. */
+    /** Returns whether the request can be served from here. What was read ahead at another isolation level cannot be used. */
     boolean isAt(FetchPartition wanted, ReadIsolation wantedIsolation) {
         return wanted.fetchOffset() == nextOffset
                 && wantedIsolation == isolation
@@ -156,7 +156,7 @@ final class FetchPosition implements ReadHandle.Listener {
         return Math.max(lastStableOffset, handle.lastStableOffset());
     }
 
-    /** Whether this consumer may read records that it has not been sent. */
+    /** Returns whether this consumer may read records that it has not been sent. */
     boolean isBehind() {
         return !ready.isEmpty()
                 || nextOffset < (isolation == ReadIsolation.COMMITTED ? lastStableOffset() : highWatermark());
@@ -221,7 +221,7 @@ final class FetchPosition implements ReadHandle.Listener {
                 .toList();
     }
 
-    /** A request waits for this partition until {@link #take}. */
+    /** Marks the partition as awaited by a request, until {@link #take} is called. */
     void requested() {
         if (!isRequested) {
             isRequested = true;

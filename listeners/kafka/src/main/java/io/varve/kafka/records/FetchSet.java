@@ -60,17 +60,17 @@ final class FetchSet {
         this.events = new ReaderEvents(connection.network()::enqueue, onNews);
     }
 
-    /** The estimated heap of the members; 0 if there are none. */
+    /** Returns the estimated heap size of the members, or 0 if there are none. */
     long memberBytes() {
         return memberBytes;
     }
 
-    /** Whether it has neither members nor readers. */
+    /** Returns whether the set has neither members nor readers. */
     boolean isEmpty() {
         return topics.isEmpty();
     }
 
-    /** Adds members, or changes what is wanted of them. */
+    /** Adds members, or updates their fetch parameters. */
     void add(List<FetchTopic> namedTopics) {
         for (FetchTopic named : namedTopics) {
             if (named.partitions().isEmpty()) {
@@ -243,7 +243,7 @@ final class FetchSet {
         partition.isAwaited = !position.hasAnswered();
     }
 
-    /** Whether the open request must be answered now. If it must wait for memory, this releases that of the former members. */
+    /** Returns whether the open request must be answered now. If it must wait for memory, this releases that of the former members. */
     boolean isReady(boolean isTimeUp) {
         int minBytes = Objects.requireNonNull(request).minBytes();
         if ((readyBytes > 0 && (readyBytes >= minBytes || reads.isFull()))

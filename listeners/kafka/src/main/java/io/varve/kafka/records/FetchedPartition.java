@@ -14,7 +14,7 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.jspecify.annotations.Nullable;
 
-/** A partition of a {@link FetchSet}: what the client last asked for, and what it was last told. <i>Confined to the connection's event loop.</i> */
+/** A partition of a {@link FetchSet}, with its fetch parameters and the offsets last reported. <i>Confined to the connection's event loop.</i> */
 final class FetchedPartition {
     /** The estimated heap of a partition with its reader and its topic. */
     private static final int HEAP_BYTES = 1_536;
@@ -53,7 +53,7 @@ final class FetchedPartition {
         return HEAP_BYTES + (long) HEAP_BYTES_PER_NAME_CHAR * topic.name.length();
     }
 
-    /** Makes it a member. The fields are copied, because the request's object may hold tagged fields of any size. */
+    /** Makes the partition a member. The fields are copied, because the request's object may hold tagged fields of any size. */
     void want(FetchPartition next) {
         isReported &= isMember;
         isMember = true;
@@ -95,7 +95,7 @@ final class FetchedPartition {
         return isNew;
     }
 
-    /** Begins its part of a response, with the offsets or the error. Call it once for each request. */
+    /** Returns the partition's entry for a response, with the offsets or the error but no records. Call it once for each request. */
     PartitionData encode(short version) {
         PartitionData data = new PartitionData()
                 .setPartitionIndex(wanted.partition())

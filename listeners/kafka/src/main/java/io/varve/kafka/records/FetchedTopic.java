@@ -55,7 +55,7 @@ final class FetchedTopic {
         return Objects.requireNonNull(access);
     }
 
-    /** {@link TopicAccess#NO_ID} if the topic does not exist or is denied. */
+    /** Returns the topic's id, or {@link TopicAccess#NO_ID} if the topic does not exist or access is denied. */
     UUID resolvedId() {
         return access == null ? TopicAccess.NO_ID : access.id();
     }

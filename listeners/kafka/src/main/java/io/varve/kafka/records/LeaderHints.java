@@ -101,7 +101,7 @@ public final class LeaderHints {
         }
     }
 
-    /** The partition, if it exists and has a leader. */
+    /** Returns the partition, or null if it does not exist or has no leader. */
     private @Nullable PartitionImage led(UUID topic, int partition) {
         return image.get()
                 .partition(topic, partition)
@@ -109,7 +109,7 @@ public final class LeaderHints {
                 .orElse(null);
     }
 
-    /** Empty for a node that a Metadata response would not list either. */
+    /** Returns the node's address, or empty if the node is unknown, is fenced or lacks this listener. */
     private Optional<Address> address(int node) {
         BrokerImage broker = image.get().broker(node).orElse(null);
         if (broker == null || broker.fenced()) {

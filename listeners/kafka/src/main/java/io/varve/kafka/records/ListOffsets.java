@@ -20,7 +20,7 @@ import org.apache.kafka.common.message.ListOffsetsResponseData.ListOffsetsTopicR
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.ListOffsetsRequest;
 
-/** Tells where partitions begin and end, and which offset a timestamp has. For read_committed they end at the last stable offset (T16). */
+/** Looks up the start and end offsets of partitions, and offsets by timestamp. For read_committed the end is the last stable offset (T16). */
 public record ListOffsets(PartitionQueries queries) implements Handler<ListOffsetsRequestData> {
     private static final short FIRST_VERSION_WITH_EPOCHS = 4;
 

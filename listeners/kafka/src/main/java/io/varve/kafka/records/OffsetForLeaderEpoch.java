@@ -14,7 +14,7 @@ import org.apache.kafka.common.message.OffsetForLeaderEpochResponseData;
 import org.apache.kafka.common.message.OffsetForLeaderEpochResponseData.EpochEndOffset;
 import org.apache.kafka.common.message.OffsetForLeaderEpochResponseData.OffsetForLeaderTopicResult;
 
-/** Tells where the records of a leader epoch end. A consumer detects truncation with it. */
+/** Looks up the end offset of a leader epoch, which a consumer uses to detect truncation. */
 public record OffsetForLeaderEpoch(PartitionQueries queries) implements Handler<OffsetForLeaderEpochRequestData> {
 
     @Override

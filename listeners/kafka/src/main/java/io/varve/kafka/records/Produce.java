@@ -83,8 +83,8 @@ public final class Produce implements Handler<ProduceRequestData> {
     }
 
     /**
-     * Anything else is reported as INVALID_RECORD, not as CORRUPT_MESSAGE: clients retry the latter, and a wrong format will not get better. An impossible
-     * length is left to the check for damage.
+     * Returns whether the bytes are exactly one batch of format 2. Anything else is reported as INVALID_RECORD, not as CORRUPT_MESSAGE: clients
+     * retry the latter, and a wrong format will not get better. An impossible length passes, and is left to the check for corruption.
      */
     private static boolean isOneBatch(ByteBuf bytes) {
         int size = bytes.readableBytes();
@@ -107,7 +107,7 @@ public final class Produce implements Handler<ProduceRequestData> {
             return mayResume && (order == Order.RETRY || (order == Order.FIRST && version <= LAST_LEGACY_VERSION));
         }
 
-        /** Whether the partition will accept it when the client retries in order. */
+        /** Returns whether the partition will accept the batch when the client retries in order. */
         boolean isWorthRetrying() {
             return mayResume || order == Order.FOLLOWS;
         }
@@ -169,7 +169,7 @@ public final class Produce implements Handler<ProduceRequestData> {
             response.missing.incrementAndGet();
         }
 
-        /** Borrows the batch. */
+        /** Appends a copy of the batch, or refuses it. The caller keeps ownership of the buffer. */
         void append(@Nullable ByteBuf batch) {
             if (response.acks == Acks.ACKS_UNSPECIFIED) {
                 refuse(ErrorReason.ERROR_REASON_INVALID_REQUIRED_ACKS, "acks must be 0, 1, or -1 for all");
@@ -209,7 +209,7 @@ public final class Produce implements Handler<ProduceRequestData> {
             }
         }
 
-        /** Null for a batch without a producer id, and for one that no retry can get appended. */
+        /** Returns null for a batch without a producer id, and for one that no retry can get appended. */
         private @Nullable Sequenced sequenced(ByteBuf batch) {
             int at = batch.readerIndex();
             if (batch.readableBytes() < DefaultRecordBatch.RECORD_BATCH_OVERHEAD || topic.denial() != null) {

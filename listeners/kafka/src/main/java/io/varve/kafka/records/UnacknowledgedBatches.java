@@ -55,7 +55,7 @@ final class UnacknowledgedBatches {
         }
     }
 
-    private void remember(Batch batch) { // holds this
+    private void remember(Batch batch) { // The caller holds this object's lock.
         last.remove(batch.key());
         last.put(batch.key(), batch);
         if (last.size() > ENTRIES_MAX) {

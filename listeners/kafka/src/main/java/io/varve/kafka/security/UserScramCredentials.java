@@ -116,7 +116,7 @@ public record UserScramCredentials(Broker broker) {
                 : result.setErrorCode(Codes.error(failure).code()).setErrorMessage(Codes.sentence(failure));
     }
 
-    /** Kafka's clients send the password salted and hashed; only what it is checked against is kept. */
+    /** Derives the stored key and the server key from the salted password that the client sent, which is not kept. */
     private static Verifier verifier(ScramCredentialUpsertion one) {
         ScramMechanism mechanism = mechanism(one.mechanism());
         PasswordKeys keys = PasswordKeys.ofSalted(mechanism.digest(), one.saltedPassword());

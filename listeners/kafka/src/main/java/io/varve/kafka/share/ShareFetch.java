@@ -113,7 +113,7 @@ public record ShareFetch(ShareSessions sessions, LeaderHints hints) implements H
                 }));
     }
 
-    /** A client names a partition that it forgets if it has acknowledgements for it. */
+    /** Adds partitions before it removes the forgotten ones, because a client also lists a forgotten partition for which it has acknowledgements. */
     private static void update(ShareSession session, ShareFetchRequestData request) {
         for (var topic : request.topics()) {
             topic.partitions().forEach(one -> session.add(SharePartition.of(topic.topicId(), one.partitionIndex())));
@@ -153,7 +153,7 @@ public record ShareFetch(ShareSessions sessions, LeaderHints hints) implements H
             }
         }
 
-        /** Q10: whole batches as they are stored. The client skips the records outside the ranges. */
+        /** Adds whole batches as they are stored (Q10). The client skips the records outside the acquired ranges. */
         void addRecords(ShareSession session, AcquiredRecords acquired) {
             SharePartition partition = new SharePartition(acquired.topicId(), acquired.partition());
             int bytes = acquired.sizeBytes();

@@ -75,7 +75,7 @@ final class ShareSession implements QueueSession.Listener {
         nextEpoch = 1;
     }
 
-    /** The final epoch is valid at any time. */
+    /** Checks the request's epoch and advances to the next one. The final epoch is valid at any time. */
     void advance(Caller caller, int epoch) {
         if (epoch != nextEpoch && epoch != ShareRequestMetadata.FINAL_EPOCH) {
             throw Errors.INVALID_SHARE_SESSION_EPOCH.exception("the request has the share session epoch " + epoch
@@ -100,7 +100,7 @@ final class ShareSession implements QueueSession.Listener {
         }
     }
 
-    /** The member keeps its locks, and may still acknowledge their records. */
+    /** Removes a partition from the session. The member keeps its locks, and may still acknowledge their records. */
     void forget(SharePartition partition) {
         if (partitions.remove(partition)) {
             sessions.removePartitions(1);

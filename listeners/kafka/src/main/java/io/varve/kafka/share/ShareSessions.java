@@ -51,7 +51,7 @@ public final class ShareSessions {
         this.queues = queues;
     }
 
-    /** From now on the node closes the connections, so their records count no failure. */
+    /** Marks the listener as stopping. The records of connections that close afterwards do not count as failed deliveries. */
     public void stop() {
         isStopping = true;
     }

@@ -40,7 +40,7 @@ final class BrokerConfigValues {
                 TopicLimits.defaultReplicationFactor(image.brokers().size());
     }
 
-    /** @param settings of the node that is described, which may run the previous release */
+    /** @param settings the settings of the node that is described, which may run the previous release */
     static List<DescribeConfigsResourceResult> of(List<ConfigValue> settings, MetadataImage image) {
         BrokerConfigValues all = new BrokerConfigValues(settings, image);
         settings.forEach(setting -> all.alias(setting.getName(), setting.getName(), ConfigType.STRING));
@@ -123,7 +123,7 @@ final class BrokerConfigValues {
         }
     }
 
-    /** Adds what a topic gets that is created through this node without the config. */
+    /** Adds the default of a topic config, as it applies to topics that are created through this node. */
     private void topicDefault(String name, String config, ConfigType type, UnaryOperator<String> convert) {
         Optional<String> set = Optional.ofNullable(settings.get(TOPIC_DEFAULT + config))
                 .map(setting -> TopicConfigCatalog.plain(config, setting.getValue()));

@@ -66,7 +66,7 @@ final class ConfigChangeDecoder {
         return change(topic, set, unset);
     }
 
-    /** The list that results from appending or subtracting these items. */
+    /** Returns the list that results from appending or subtracting these items. */
     private static String list(TopicImage topic, String name, OpType operation, @Nullable String value) {
         TopicConfigKey key = TopicConfigCatalog.accepted().get(name);
         if (key == null || !key.isList() || value == null) {

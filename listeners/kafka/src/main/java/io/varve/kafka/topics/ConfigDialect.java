@@ -12,9 +12,9 @@ import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Translates topic configs from Kafka's names and values. *Immutable.*
+ * Translates topic configs from Kafka's names and values. <i>Immutable.</i>
  *
- * @param featureLevel of the cluster, which decides whether {@link KafkaConfigs} can be stored
+ * @param featureLevel the cluster's feature level, which decides whether {@link KafkaConfigs} can be stored
  */
 record ConfigDialect(int featureLevel) {
     static final String UNCLEAN_ELECTION = TopicConfig.UNCLEAN_LEADER_ELECTION_ENABLE_CONFIG;
@@ -24,7 +24,7 @@ record ConfigDialect(int featureLevel) {
 
     static final String UNLIMITED = Long.toString(Long.MAX_VALUE);
 
-    /** The name under which the config is stored; empty if the cluster stores no such config. */
+    /** Returns the name under which the config is stored, or empty if the cluster stores no such config. */
     Optional<String> storedName(String name) {
         return Optional.of(name.equals(UNCLEAN_ELECTION) ? TopicConfigCatalog.UNCLEAN_RECOVERY : name)
                 .filter(stored -> TopicConfigCatalog.acceptedAt(featureLevel).containsKey(stored));

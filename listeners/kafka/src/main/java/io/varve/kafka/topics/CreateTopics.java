@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Creates topics. */
 public record CreateTopics(Broker broker) implements Handler<CreateTopicsRequestData> {
-    private static final int DEFAULT = -1; // of partitions and of replicas
+    private static final int DEFAULT = -1; // requests the default partition count or replication factor
     static final int DEFAULT_PARTITIONS = 1;
 
     @Override

@@ -80,7 +80,7 @@ public record DeleteTopics(Broker broker) implements Handler<DeleteTopicsRequest
                 .setErrorMessage(why);
     }
 
-    /** @param before has the ids of the deleted topics */
+    /** @param before the metadata before the deletion, which still has the topic's id */
     private static DeletableTopicResult result(MetadataImage before, DeleteTopicResult result) {
         DeletableTopicResult answer = new DeletableTopicResult().setName(result.getName());
         before.topic(result.getName()).ifPresent(topic -> answer.setTopicId(Ids.kafka(topic.id())));

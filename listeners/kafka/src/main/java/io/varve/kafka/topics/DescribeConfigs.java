@@ -158,7 +158,7 @@ public record DescribeConfigs(Broker broker) implements Handler<DescribeConfigsR
         return new DescribeConfigsResult().setErrorCode(error.code()).setErrorMessage(why);
     }
 
-    /** The type of resource whose ACLs apply to the configs. */
+    /** Returns the type of resource whose ACLs apply to the configs. */
     static Resource aclResource(byte configResourceType) {
         return switch (ConfigResource.Type.forId(configResourceType)) {
             case TOPIC -> Resource.RESOURCE_TOPIC;

@@ -13,9 +13,9 @@ import org.apache.kafka.common.config.TopicConfig;
 import org.apache.kafka.common.requests.DescribeConfigsResponse.ConfigSource;
 import org.apache.kafka.common.requests.DescribeConfigsResponse.ConfigType;
 
-/** The configs that hold for a topic, under every name that Kafka's programs look for. Stateless. */
+/** Lists the effective configs of a topic under the names that Kafka's clients and tools expect. */
 final class TopicConfigValues {
-    /** @param readOnly whether a topic keeps it for ever */
+    /** @param readOnly whether the value cannot be changed after the topic is created */
     record Value(
             String name,
             String value,

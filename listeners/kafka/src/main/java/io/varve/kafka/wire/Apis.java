@@ -8,11 +8,11 @@ import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.jspecify.annotations.Nullable;
 
-/** Every key that is answered, with its versions. Filled at the start, then only read. */
+/** The supported API keys with their versions and handlers. The table is filled at start-up and only read afterwards. */
 public final class Apis {
     /**
-     * @param oldest and {@code newest}: the versions that are advertised
-     * @param handler gets requests of the key's own class
+     * @param oldest the lowest advertised version; {@code newest} is the highest
+     * @param handler receives requests of the key's request class
      */
     public record Api(ApiKeys key, short oldest, short newest, Handler<ApiMessage> handler) {
         boolean serves(short version) {

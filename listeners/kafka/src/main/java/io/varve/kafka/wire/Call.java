@@ -18,7 +18,7 @@ import org.apache.kafka.common.requests.AbstractRequest;
 import org.apache.kafka.common.requests.SaslAuthenticateRequest;
 import org.jspecify.annotations.Nullable;
 
-/** One request on its way to its answer, which may come from any thread, once. */
+/** A request in flight. Any thread may supply the response, and only the first response counts. */
 public final class Call {
     /** Kafka's clients wait for 30 s, and should receive the reason for a failure before that. */
     private static final Duration TIMEOUT = Duration.ofSeconds(25);
@@ -30,7 +30,7 @@ public final class Call {
     private final Caller permissions;
     private final boolean isMetered;
     private boolean isRawToken;
-    private boolean done; // confined to the event loop, as all below
+    private boolean done; // This field and the next are confined to the event loop.
     private @Nullable ApiMessage answer;
 
     Call(KafkaConnection connection, AbstractRequest request, FrameReadable frame, int correlationId, String clientId) {
@@ -42,7 +42,7 @@ public final class Call {
         this.isMetered = Throttling.isMetered(connection, request.apiKey(), permissions);
     }
 
-    /** A SASL token that came without a request header, and is answered without a response header. */
+    /** Returns a call for a SASL token that came without a request header, and is answered without a response header. */
     static Call ofRawToken(KafkaConnection connection, SaslAuthenticateRequest request, FrameReadable frame) {
         Call call = new Call(connection, request, frame, 0, "");
         call.isRawToken = true;
@@ -61,12 +61,12 @@ public final class Call {
         return request.version();
     }
 
-    /** What the client may do. Any thread. */
+    /** Returns the client's principal and permissions for this request. Any thread may call it. */
     public Caller caller() {
         return permissions;
     }
 
-    /** The next batch of the request, borrowed until the handler returns. */
+    /** Returns the request's next batch, or null if none is left. The buffer is valid only until the handler returns. */
     public @Nullable ByteBuf nextBatch() {
         return frame.nextBatch();
     }
@@ -75,7 +75,7 @@ public final class Call {
         connection.execute(() -> finish(message));
     }
 
-    /** With what the future brings, or with the request's own form of an error. */
+    /** Responds with the future's result, or with an error response if the future fails. */
     public void answer(CompletableFuture<? extends ApiMessage> message) {
         var unused = message.whenComplete((ready, failure) -> {
             if (failure == null) {
@@ -86,7 +86,7 @@ public final class Call {
         });
     }
 
-    /** Every part of the answer says so. */
+    /** Responds with the request's error response, which reports this failure for every item of the request. */
     public void fail(Throwable why) {
         ApiMessage response = request.getErrorResponse(0, why).data();
         // Kafka's classes leave the message out of these responses, or replace it with the code's general one.
@@ -103,7 +103,7 @@ public final class Call {
         answer(response);
     }
 
-    /** The client expects no answer. */
+    /** Completes a request without sending a response. */
     public void finishSilently() {
         connection.execute(() -> finish(null));
     }

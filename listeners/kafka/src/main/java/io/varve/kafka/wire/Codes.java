@@ -11,14 +11,14 @@ import java.util.concurrent.CompletionException;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
-/** Why something failed, as Kafka's clients know it. */
+/** Maps the broker's errors to Kafka's error codes and messages. */
 public final class Codes {
 
     private Codes() {}
 
     public static Errors of(ErrorReason reason) {
         if (reason == ErrorReason.ERROR_REASON_QUORUM_UNAVAILABLE) {
-            return Errors.REQUEST_TIMED_OUT; // what Kafka's own clients see then; it has no code for it
+            return Errors.REQUEST_TIMED_OUT; // Kafka has no code for this, and its clients see a timeout.
         }
         return Errors.forCode((short) ErrorReasons.of(reason).getKafkaCode());
     }
@@ -27,7 +27,7 @@ public final class Codes {
         return of(error.getReason());
     }
 
-    /** What a handler's future failed with, as an exception that has a code. */
+    /** Unwraps a failure, and converts a broker's or coordinator's error to Kafka's exception. Any other cause is returned unchanged. */
     public static Throwable known(Throwable failure) {
         Throwable cause =
                 failure instanceof CompletionException && failure.getCause() != null ? failure.getCause() : failure;
@@ -45,7 +45,7 @@ public final class Codes {
         return known(failure).getMessage();
     }
 
-    /** For people, with the way out. */
+    /** Returns the error's message, followed by its hint if it has one. */
     public static String sentence(Error error) {
         return error.getHint().isEmpty() ? error.getMessage() : error.getMessage() + " (" + error.getHint() + ")";
     }
@@ -54,7 +54,7 @@ public final class Codes {
         return Errors.forException(known(failure));
     }
 
-    /** For reads and offset queries. Consumers know few errors, so a transient one sends them to the metadata. */
+    /** Returns the code for a failed read or offset query. Consumers handle few codes, so a transient error gets one that refreshes their metadata. */
     public static Errors read(Error error) {
         return switch (error.getReason()) {
             case ERROR_REASON_LEADER_NOT_AVAILABLE,
@@ -71,8 +71,8 @@ public final class Codes {
     }
 
     /**
-     * Of a batch that is not in the log. Old clients retry few errors and give up at the rest, a producer with all its batches: what passes by itself has a
-     * code that they retry.
+     * Returns the code for a batch that is not in the log. Old producers retry only a few codes and fail all their batches on any other, so a
+     * transient error gets a code that they retry.
      */
     public static Errors notStored(ErrorReason reason) {
         return switch (reason) {
@@ -86,20 +86,20 @@ public final class Codes {
         };
     }
 
-    /** Of a batch that may be in the log: no code that says it is not. */
+    /** Returns the code for a batch that may be in the log. The code never implies that the batch was not stored. */
     public static Errors perhapsStored(ErrorReason reason) {
         Errors error = of(reason);
         return error == Errors.NOT_ENOUGH_REPLICAS_AFTER_APPEND ? error : Errors.REQUEST_TIMED_OUT;
     }
 
-    /** The code of an item's result. A result without an error has the default instance. */
+    /** Returns the code of an item's result. A result without an error has the default instance. */
     public static short code(Error error) {
         return error.equals(Error.getDefaultInstance())
                 ? Errors.NONE.code()
                 : of(error).code();
     }
 
-    /** The message of an item's result, or null if the result has no error. */
+    /** Returns the message of an item's result, or null if the result has no error. */
     public static @Nullable String message(Error error) {
         return error.equals(Error.getDefaultInstance()) ? null : sentence(error);
     }

@@ -10,8 +10,8 @@ import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A request as Kafka's generated classes read it. Batches of records are left where they are, for {@link #nextBatch}: whoever takes one copies it once,
- * into the buffer that it lives in from then on. *Confined to the event loop*, while it has the frame.
+ * Lets Kafka's generated classes parse a request frame. Record batches stay in the frame, so that the handler, which gets them from
+ * {@link #nextBatch}, copies each only once. <i>Confined to the event loop</i>, and valid until the frame is released.
  */
 final class FrameReadable implements Readable {
     private final ByteBuf frame;
@@ -23,7 +23,7 @@ final class FrameReadable implements Readable {
         this.frame = frame;
     }
 
-    /** The batches in their order in the request; borrowed. */
+    /** Returns the request's next batch as an unretained slice of the frame, or null if none is left. */
     @Nullable
     ByteBuf nextBatch() {
         return batches.poll();
@@ -67,7 +67,7 @@ final class FrameReadable implements Readable {
 
     @Override
     public byte[] readArray(int length) {
-        if (length > frame.readableBytes()) { // before memory is taken for it
+        if (length > frame.readableBytes()) { // Check the length before allocating the array.
             throw new IndexOutOfBoundsException(
                     "a field has " + length + " bytes, but only " + frame.readableBytes() + " remain in the request");
         }

@@ -29,7 +29,7 @@ final class FrameWritable extends ByteBufferAccessor {
     private final boolean isOneBuffer;
     private final List<ByteBuf> parts = new ArrayList<>(1);
     private final Map<ByteBuf, StoredRecords> deliveries = new IdentityHashMap<>(0); // among the parts
-    private int cut; // up to where `bytes` is in `parts`
+    private int cut; // the index up to which `bytes` has been added to `parts`
     private long copiedMemoryBytes; // what the copied deliveries are charged to the read budget
 
     private FrameWritable(ByteBuf bytes, boolean isOneBuffer) {

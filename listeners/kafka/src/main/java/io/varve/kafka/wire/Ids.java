@@ -4,7 +4,7 @@ package io.varve.kafka.wire;
 import java.util.UUID;
 import org.apache.kafka.common.Uuid;
 
-/** Ids in both spellings. */
+/** Converts between Java's {@link UUID} and Kafka's {@link Uuid}. */
 public final class Ids {
     private Ids() {}
 

@@ -73,7 +73,7 @@ public final class KafkaConnection implements FrameHandler {
     private long reservedNanos;
     private boolean isReservationCheckSet;
     private long dataRequests;
-    private int mutes; // The throttle times that are running.
+    private int mutes; // the number of throttle delays in effect
     private boolean isBeginning; // A response may arrive while its request is still being dispatched.
     private boolean isClosed;
 
@@ -94,7 +94,7 @@ public final class KafkaConnection implements FrameHandler {
         this.idleCheck = connection.schedule(this::closeIfIdle, IDLE_MILLIS);
     }
 
-    /** Adds the requests by which clients say who they are. */
+    /** Registers the handlers of SaslHandshake and SaslAuthenticate. */
     public static void serveLogin(Apis apis) {
         apis.<SaslHandshakeRequestData>serve(
                         ApiKeys.SASL_HANDSHAKE,
@@ -110,7 +110,7 @@ public final class KafkaConnection implements FrameHandler {
 
     // ---- for handlers
 
-    /** Runs an event on the event loop. Any thread. */
+    /** Runs an event on the event loop. Any thread may call it. */
     public void execute(Runnable event) {
         connection.execute(event);
     }
@@ -165,7 +165,7 @@ public final class KafkaConnection implements FrameHandler {
 
     // ---- requests
 
-    /** A parsed request takes many times the size of its frame. */
+    /** Limits the frame size until the client has authenticated, because a parsed request takes many times the memory of its frame. */
     @Override
     public String refusal(int length) {
         String missing = length > UNAUTHENTICATED_BYTES_MAX && calls.isEmpty() ? login.refusal(ApiKeys.PRODUCE) : "";
@@ -347,7 +347,7 @@ public final class KafkaConnection implements FrameHandler {
         call.handled(lastNanos);
     }
 
-    /** The one question that a client of any age may ask: what it is told is enough to ask again. */
+    /** Answers an ApiVersions request of an unsupported version in version 0, with the supported versions, so that any client can retry. */
     private void refuseVersion(int correlationId) {
         ApiVersionsResponseData answer = ApiVersions.answer(apis).setErrorCode(Errors.UNSUPPORTED_VERSION.code());
         FrameWritable.write(this, correlationId, (short) 0, answer, (short) 0);
@@ -356,7 +356,7 @@ public final class KafkaConnection implements FrameHandler {
 
     // ---- responses
 
-    /** A call has its response. */
+    /** Writes the responses that are ready, and resumes reading. A call invokes this when it completes. */
     void answered() {
         if (!isBeginning && !isClosed) {
             writeAnswers();

@@ -25,7 +25,7 @@ import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
-/** Who speaks on a connection, and how they say it. *Confined to its event loop*. */
+/** Authenticates a connection by SASL or by its TLS client certificate, and holds its principal. <i>Confined to the connection's event loop.</i> */
 final class Login {
     private static final String PLAIN = "PLAIN";
     private static final List<String> MECHANISMS = Stream.concat(
@@ -46,8 +46,8 @@ final class Login {
     private @Nullable ScramExchange scram;
     private boolean expectsRawToken;
     private boolean sawCertificate;
-    private String tokenPrincipal = ""; // of the connection's first token
-    private String missing; // why nothing but a login may be asked for; empty once anything may
+    private String tokenPrincipal = ""; // the principal of the connection's first OAuth token
+    private String missing; // why only ApiVersions and SASL requests are accepted; empty if all are
     private Runnable unwatch = () -> {};
     private boolean closed;
     private Caller permissions;
@@ -65,12 +65,12 @@ final class Login {
         return permissions;
     }
 
-    /** Whether the next frame is a SASL token without a request header, as it is after version 0 of the handshake. */
+    /** Returns whether the next frame is a SASL token without a request header, as it is after version 0 of the handshake. */
     boolean expectsRawToken() {
         return expectsRawToken;
     }
 
-    /** Why this cannot be asked for yet; empty if it can. */
+    /** Returns why a request with this key is refused until the client authenticates, or an empty string if it is accepted. */
     String refusal(ApiKeys key) {
         if (key == ApiKeys.API_VERSIONS || key == ApiKeys.SASL_HANDSHAKE || key == ApiKeys.SASL_AUTHENTICATE) {
             return "";
@@ -80,7 +80,7 @@ final class Login {
     }
 
     void lookAtCertificate() {
-        if (!sawCertificate && mechanism.isEmpty()) { // a password beats a certificate
+        if (!sawCertificate && mechanism.isEmpty()) { // SASL takes precedence over a client certificate.
             sawCertificate = true;
             byCertificate(connection.certificates());
         }
@@ -100,7 +100,7 @@ final class Login {
         mechanism = request.mechanism();
         // During a re-authentication the previous token still counts, because KafkaJS keeps sending requests.
         if (!mechanism.equals(OAUTHBEARER) || SingleSignOn.millisLeft(permissions) == 0) {
-            missing = NOT_YET; // a client that fails must not count as anonymous
+            missing = NOT_YET; // A client that fails SASL must not continue as anonymous.
         }
 
         List<String> offered = authentication.singleSignOn() == null ? MECHANISMS : MECHANISMS_WITH_TOKENS;
@@ -137,7 +137,7 @@ final class Login {
                 : CompletableFuture.completedFuture(refused(IN_THE_CLEAR));
     }
 
-    /** A refusal is final at once. RFC 7628 sends an error challenge first, which KafkaJS would take for a success. */
+    /** Checks an OAUTHBEARER token. A failure omits the error challenge of RFC 7628, which KafkaJS would take for a success. */
     private CompletableFuture<SaslAuthenticateResponseData> bearer(SingleSignOn tokens, byte[] message) {
         String before = tokenPrincipal;
         return tokens.byBearerMessage(message, from, isPrivate)
@@ -203,7 +203,7 @@ final class Login {
         }
     }
 
-    /** The connection is gone. */
+    /** Stops watching the client's credentials. Call it when the connection has closed. */
     void close() {
         closed = true;
         unwatch.run();

@@ -159,7 +159,7 @@ public final class ShareRequestParser {
         return length < 0 ? null : in.readString(length);
     }
 
-    /** These versions define none. */
+    /** Skips all tagged fields, because versions 1 and 2 define none. */
     private void skipTaggedFields() {
         for (int left = in.readUnsignedVarint(); left > 0; left--) {
             in.readUnsignedVarint();

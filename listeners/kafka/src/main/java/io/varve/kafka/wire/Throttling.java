@@ -9,7 +9,7 @@ import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * How the request quota and the mutation quota reach a Kafka client (KIP-219, KIP-599). A response is sent at once with a throttle time, and
+ * Applies the request quota and the mutation quota to a Kafka client (KIP-219, KIP-599). A response is sent at once with a throttle time, and
  * the connection is then muted for that time, which also slows down the clients that ignore it.
  */
 final class Throttling {
@@ -28,7 +28,7 @@ final class Throttling {
         public void close() {}
     }
 
-    /** Whether the request quota counts this request. A login is exempt, because the client is still anonymous. */
+    /** Returns whether the request quota counts this request. A login is exempt, because the client is still anonymous. */
     static boolean isMetered(KafkaConnection connection, ApiKeys key, Caller caller) {
         if (caller.quota(QuotaType.REQUEST) == null
                 || key == ApiKeys.SASL_HANDSHAKE
