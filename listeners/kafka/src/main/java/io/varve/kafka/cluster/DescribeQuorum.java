@@ -45,7 +45,7 @@ public record DescribeQuorum(Broker broker) implements Handler<DescribeQuorumReq
                                 .setErrorCode(Errors.BROKER_NOT_AVAILABLE.code())
                                 .setErrorMessage(
                                         quorum.hasError()
-                                                ? Codes.sentence(quorum.getError())
+                                                ? Codes.describe(quorum.getError())
                                                 : "the metadata quorum has no leader: fewer than a majority of its voters are reachable");
                     }
                     boolean withNodes = call.version() >= WITH_NODES;
@@ -91,12 +91,12 @@ public record DescribeQuorum(Broker broker) implements Handler<DescribeQuorumReq
     }
 
     private static ReplicaState state(QuorumMember member, long now) {
-        long heard = member.getLastContactMs() < 0 ? UNKNOWN : now - member.getLastContactMs();
+        long lastContactMillis = member.getLastContactMs() < 0 ? UNKNOWN : now - member.getLastContactMs();
         return new ReplicaState()
                 .setReplicaId(member.getNodeId())
                 .setLogEndOffset(member.getMatchIndex() < 0 ? UNKNOWN : member.getMatchIndex() + 1)
-                .setLastFetchTimestamp(heard)
-                .setLastCaughtUpTimestamp(member.getLag() == 0 ? heard : UNKNOWN);
+                .setLastFetchTimestamp(lastContactMillis)
+                .setLastCaughtUpTimestamp(member.getLag() == 0 ? lastContactMillis : UNKNOWN);
     }
 
     private static Node address(QuorumMember member) {

@@ -53,7 +53,7 @@ public record FindCoordinator(Broker broker) implements Handler<FindCoordinatorR
             return CompletableFuture.completedFuture(refused(
                     key,
                     error == Errors.UNSUPPORTED_VERSION ? Errors.INVALID_REQUEST : error,
-                    Codes.sentence(refusal)));
+                    Codes.describe(refusal)));
         }
     }
 

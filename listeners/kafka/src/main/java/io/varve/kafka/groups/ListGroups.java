@@ -19,15 +19,15 @@ public record ListGroups(Broker broker) implements Handler<ListGroupsRequestData
                 .listLocal(
                         call.caller(),
                         (groups, shard) ->
-                                groups.read(shard, KafkaOffsets.list(request)).exceptionally(ListGroups::notYet),
+                                groups.read(shard, KafkaOffsets.list(request)).exceptionally(ListGroups::failAsLoading),
                         ListGroupsResponseData.ListedGroup::groupId)
                 .thenApply(groups -> new ListGroupsResponseData().setGroups(groups)));
     }
 
     /** A list without the groups of one shard would look complete, so the client must retry until the shard is loaded. */
-    private static <T> T notYet(Throwable failure) {
+    private static <T> T failAsLoading(Throwable failure) {
         Errors error = Codes.error(failure);
         throw (error == Errors.NOT_COORDINATOR ? Errors.COORDINATOR_LOAD_IN_PROGRESS : error)
-                .exception(Codes.sentence(failure));
+                .exception(Codes.describe(failure));
     }
 }

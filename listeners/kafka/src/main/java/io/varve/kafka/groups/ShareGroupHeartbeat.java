@@ -31,7 +31,7 @@ public record ShareGroupHeartbeat(Broker broker) implements Handler<ShareGroupHe
                 throw e;
             }
             // Q23: for this code, clients show a text of their own instead of the one that names the upgrade.
-            call.answer(invalid(Codes.sentence(e.error())));
+            call.answer(invalid(Codes.describe(e.error())));
             return;
         }
         String problem = problem(request, topics);

@@ -33,7 +33,7 @@ final class FetchPosition implements ReadHandle.Listener {
     private static final int DELIVERIES_MAX = 256; // in one response
 
     private final ReaderEvents events;
-    private final Runnable onNews;
+    private final Runnable onChange;
     private final int leaderEpoch;
     private final ReadIsolation isolation;
     private final Queue<Delivery> ready = new ArrayDeque<>(2);
@@ -51,8 +51,8 @@ final class FetchPosition implements ReadHandle.Listener {
     private long logStartOffset = -1;
 
     /**
-     * @param onNews runs on the event loop when there is more to send, an error or new offsets
-     * @throws BrokerException if the partition cannot be read here
+     * @param onChange runs on the event loop when there is more to send, an error or new offsets
+     * @throws io.varve.broker.error.BrokerException if the partition cannot be read here
      */
     FetchPosition(
             ReadSession reads,
@@ -62,9 +62,9 @@ final class FetchPosition implements ReadHandle.Listener {
             ReadIsolation isolation,
             String rack,
             int creditBytes,
-            Runnable onNews) {
+            Runnable onChange) {
         this.events = events;
-        this.onNews = onNews;
+        this.onChange = onChange;
         this.leaderEpoch = wanted.currentLeaderEpoch();
         this.isolation = isolation;
         this.creditBytes = creditBytes;
@@ -110,7 +110,7 @@ final class FetchPosition implements ReadHandle.Listener {
                     handle.demand(false);
                 }
             }
-            onNews.run();
+            onChange.run();
         });
     }
 
@@ -120,7 +120,7 @@ final class FetchPosition implements ReadHandle.Listener {
             highWatermark = newHighWatermark;
             lastStableOffset = newLastStableOffset;
             logStartOffset = newLogStartOffset;
-            onNews.run();
+            onChange.run();
         });
     }
 
@@ -130,7 +130,7 @@ final class FetchPosition implements ReadHandle.Listener {
             hasAnswered = true;
             error = why;
             handle.demand(false); // A request may have demanded the reader after its end.
-            onNews.run();
+            onChange.run();
         });
     }
 

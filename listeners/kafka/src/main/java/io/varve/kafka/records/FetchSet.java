@@ -53,11 +53,11 @@ final class FetchSet {
     private int awaited;
     private boolean hasFailed;
 
-    /** @param onNews runs when the open request may have become ready */
-    FetchSet(KafkaConnection connection, Supplier<MetadataImage> image, Runnable onNews) {
+    /** @param onChange runs when the open request may have become ready */
+    FetchSet(KafkaConnection connection, Supplier<MetadataImage> image, Runnable onChange) {
         this.reads = connection.reads();
         this.image = image;
-        this.events = new ReaderEvents(connection.network()::enqueue, onNews);
+        this.events = new ReaderEvents(connection.network()::enqueue, onChange);
     }
 
     /** Returns the estimated heap size of the members, or 0 if there are none. */

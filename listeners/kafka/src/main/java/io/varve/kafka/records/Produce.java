@@ -260,7 +260,7 @@ public final class Produce implements Handler<ProduceRequestData> {
             } else if (reason == ErrorReason.ERROR_REASON_INVALID_TOPIC_EXCEPTION && !topic.exists()) {
                 fail(Errors.UNKNOWN_TOPIC_OR_PARTITION, error.getMessage()); // Kafka does not validate the name here.
             } else if (isTransactional) {
-                fail(TransactionErrors.ofBatch(error, response.call.version()), Codes.sentence(error));
+                fail(TransactionErrors.ofBatch(error, response.call.version()), Codes.describe(error));
             } else {
                 fail(Codes.notStored(reason), error.getMessage());
             }

@@ -56,7 +56,7 @@ public record AclRequests(Broker broker) {
     /** Kafka has no resource type for MQTT topics or subjects, so no filter lists or deletes their ACLs. */
     private static List<AclEntry> matching(Collection<AclEntry> acls, AclBindingFilter filter) {
         return acls.stream()
-                .filter(rule -> !rule.isForMqtt() && !rule.isForSubject() && filter.matches(binding(rule)))
+                .filter(acl -> !acl.isForMqtt() && !acl.isForSubject() && filter.matches(binding(acl)))
                 .toList();
     }
 
@@ -95,7 +95,7 @@ public record AclRequests(Broker broker) {
             AclCreationResult result = new AclCreationResult();
             answer.results().add(result);
             try {
-                added.add(validRule(one));
+                added.add(validAcl(one));
                 pending.add(result);
             } catch (ApiException e) {
                 refuse(result, e);
@@ -114,20 +114,20 @@ public record AclRequests(Broker broker) {
     }
 
     private static void refuse(AclCreationResult result, Throwable why) {
-        result.setErrorCode(Codes.error(why).code()).setErrorMessage(Codes.sentence(why));
+        result.setErrorCode(Codes.error(why).code()).setErrorMessage(Codes.describe(why));
     }
 
-    private AclEntry validRule(AclCreation creation) {
-        AclEntry rule;
+    private AclEntry validAcl(AclCreation creation) {
+        AclEntry acl;
         try {
-            rule = rule(CreateAclsRequest.aclBinding(creation));
+            acl = acl(CreateAclsRequest.aclBinding(creation));
         } catch (IllegalArgumentException e) { // ANY or MATCH, which only filters may have
             throw Errors.INVALID_REQUEST.exception(e.getMessage());
         }
-        SecurityCommands.problem(rule, broker.image().get().featureLevel()).ifPresent(why -> {
+        SecurityCommands.problem(acl, broker.image().get().featureLevel()).ifPresent(why -> {
             throw Codes.of(why.reason()).exception(why.message() + " (" + why.hint() + ")");
         });
-        return rule;
+        return acl;
     }
 
     private void delete(Call call, DeleteAclsRequestData request) {
@@ -152,29 +152,29 @@ public record AclRequests(Broker broker) {
             Errors error = failure == null ? Errors.NONE : Codes.error(failure);
             return new DeleteAclsResponseData()
                     .setFilterResults(found.stream()
-                            .map(rules -> new DeleteAclsFilterResult()
+                            .map(matches -> new DeleteAclsFilterResult()
                                     .setErrorCode(error.code())
-                                    .setMatchingAcls(rules.stream()
-                                            .map(rule -> DeleteAclsResponse.matchingAcl(binding(rule), ApiError.NONE))
+                                    .setMatchingAcls(matches.stream()
+                                            .map(acl -> DeleteAclsResponse.matchingAcl(binding(acl), ApiError.NONE))
                                             .toList()))
                             .toList());
         }));
     }
 
-    private static AclBinding binding(AclEntry rule) {
+    private static AclBinding binding(AclEntry acl) {
         return new AclBinding(
                 new ResourcePattern(
-                        ResourceType.valueOf(rule.resource().name().replace("RESOURCE_", "")),
-                        rule.name(),
-                        rule.isPrefix() ? PatternType.PREFIXED : PatternType.LITERAL),
+                        ResourceType.valueOf(acl.resource().name().replace("RESOURCE_", "")),
+                        acl.name(),
+                        acl.isPrefix() ? PatternType.PREFIXED : PatternType.LITERAL),
                 new AccessControlEntry(
-                        rule.principal(),
-                        rule.host(),
-                        AclOperation.valueOf(rule.operation().name().replace("OPERATION_", "")),
-                        rule.allows() ? AclPermissionType.ALLOW : AclPermissionType.DENY));
+                        acl.principal(),
+                        acl.host(),
+                        AclOperation.valueOf(acl.operation().name().replace("OPERATION_", "")),
+                        acl.allows() ? AclPermissionType.ALLOW : AclPermissionType.DENY));
     }
 
-    private static AclEntry rule(AclBinding binding) {
+    private static AclEntry acl(AclBinding binding) {
         ResourceType type = binding.pattern().resourceType();
         Resource resource = Stream.of(Resource.values())
                 .filter(r -> r.name().equals("RESOURCE_" + type))

@@ -165,6 +165,6 @@ public record ClientQuotas(Broker broker) {
                         .toList());
         return failure == null
                 ? result
-                : result.setErrorCode(Codes.error(failure).code()).setErrorMessage(Codes.sentence(failure));
+                : result.setErrorCode(Codes.error(failure).code()).setErrorMessage(Codes.describe(failure));
     }
 }

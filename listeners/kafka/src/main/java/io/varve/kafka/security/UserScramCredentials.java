@@ -113,7 +113,7 @@ public record UserScramCredentials(Broker broker) {
         AlterUserScramCredentialsResult result = new AlterUserScramCredentialsResult().setUser(name);
         return failure == null
                 ? result
-                : result.setErrorCode(Codes.error(failure).code()).setErrorMessage(Codes.sentence(failure));
+                : result.setErrorCode(Codes.error(failure).code()).setErrorMessage(Codes.describe(failure));
     }
 
     /** Derives the stored key and the server key from the salted password that the client sent, which is not kept. */

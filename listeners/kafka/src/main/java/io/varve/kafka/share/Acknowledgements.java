@@ -88,7 +88,7 @@ final class Acknowledgements {
         try {
             acks = decode(named);
         } catch (InvalidRequestException e) {
-            return CompletableFuture.completedFuture(new PartitionResult(Errors.INVALID_REQUEST, Codes.sentence(e)));
+            return CompletableFuture.completedFuture(new PartitionResult(Errors.INVALID_REQUEST, Codes.describe(e)));
         }
         // Q3: urgent, because the client sends nothing else to this node until it has the response.
         return acks.isEmpty()

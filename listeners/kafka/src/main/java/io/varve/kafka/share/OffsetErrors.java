@@ -17,8 +17,8 @@ final class OffsetErrors {
     static Throwable ofGroup(Throwable failure) {
         Error error = BrokerException.errorOf(failure);
         return error.getRetriable()
-                ? Errors.COORDINATOR_NOT_AVAILABLE.exception(Codes.sentence(error))
-                : Codes.known(failure);
+                ? Errors.COORDINATOR_NOT_AVAILABLE.exception(Codes.describe(error))
+                : Codes.toKafka(failure);
     }
 
     static void answer(Call call, CompletableFuture<? extends ApiMessage> response) {

@@ -36,7 +36,7 @@ record PartitionResult(Errors error, @Nullable String message) {
 
     /** The text of a denial could reveal the name behind a topic id. */
     private static PartitionResult of(Errors error, Error why) {
-        return new PartitionResult(error, Caller.isDenial(why) ? null : Codes.sentence(why));
+        return new PartitionResult(error, Caller.isDenial(why) ? null : Codes.describe(why));
     }
 
     boolean needsLeader() {

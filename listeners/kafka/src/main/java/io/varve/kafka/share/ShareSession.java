@@ -122,7 +122,7 @@ final class ShareSession implements QueueSession.Listener {
 
     /** Returns whether a partition has an error that the client has not seen yet. */
     private boolean attach() {
-        boolean hasNews = false;
+        boolean hasNewError = false;
         for (var each = unattached.entrySet().iterator(); each.hasNext(); ) {
             Map.Entry<SharePartition, PartitionResult> entry = each.next();
             try {
@@ -130,10 +130,10 @@ final class ShareSession implements QueueSession.Listener {
                 each.remove();
             } catch (BrokerException refusal) {
                 PartitionResult result = PartitionResult.ofFetch(refusal.error());
-                hasNews |= entry.setValue(result).error() != result.error();
+                hasNewError |= entry.setValue(result).error() != result.error();
             }
         }
-        return hasNews;
+        return hasNewError;
     }
 
     /** Returns the partitions from which the latest fetch could not read. */

@@ -111,7 +111,7 @@ public final class ShareSessions {
             return new ShareSession(this, key, call, queues);
         } catch (BrokerException refusal) {
             throw refusal.error().getReason() == ErrorReason.ERROR_REASON_THROTTLING_QUOTA_EXCEEDED
-                    ? Errors.SHARE_SESSION_LIMIT_REACHED.exception(Codes.sentence(refusal.error()))
+                    ? Errors.SHARE_SESSION_LIMIT_REACHED.exception(Codes.describe(refusal.error()))
                     : refusal;
         }
     }
@@ -136,7 +136,7 @@ public final class ShareSessions {
                 session.advance(call.caller(), epoch);
                 request.accept(session);
             } catch (RuntimeException failure) {
-                call.fail(Codes.known(failure));
+                call.fail(Codes.toKafka(failure));
             }
         });
     }

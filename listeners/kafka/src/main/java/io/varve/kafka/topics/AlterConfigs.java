@@ -136,7 +136,7 @@ public record AlterConfigs(Broker broker) {
                     results.add(new Result(one.type(), one.name(), Errors.NONE.code(), null));
                 }
             } catch (ApiException | BrokerException e) {
-                results.add(new Result(one.type(), one.name(), Codes.error(e).code(), Codes.sentence(e)));
+                results.add(new Result(one.type(), one.name(), Codes.error(e).code(), Codes.describe(e)));
             }
         }
         return batch.submit().thenCombine(Futures.all(ofOthers), (done, others) -> {
@@ -176,7 +176,7 @@ public record AlterConfigs(Broker broker) {
     private static CompletableFuture<Result> resultOf(Wanted one, CompletableFuture<?> altered) {
         return altered.handle((done, failure) -> failure == null
                 ? new Result(one.type(), one.name(), Errors.NONE.code(), null)
-                : new Result(one.type(), one.name(), Codes.error(failure).code(), Codes.sentence(failure)));
+                : new Result(one.type(), one.name(), Codes.error(failure).code(), Codes.describe(failure)));
     }
 
     private TopicImage topic(Wanted one) {

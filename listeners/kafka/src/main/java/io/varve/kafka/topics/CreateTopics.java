@@ -46,7 +46,7 @@ public record CreateTopics(Broker broker) implements Handler<CreateTopicsRequest
             try {
                 batch.forTopic(topic.name()).accept(translate(topic));
             } catch (ApiException | BrokerException e) {
-                ApiError error = ApiError.fromThrowable(Codes.known(e));
+                ApiError error = ApiError.fromThrowable(Codes.toKafka(e));
                 answer.topics().add(refused(topic.name(), error.error(), error.message()));
             }
         }
@@ -106,7 +106,7 @@ public record CreateTopics(Broker broker) implements Handler<CreateTopicsRequest
 
     private CreatableTopicResult result(CreateTopicResult result) {
         if (result.hasError()) {
-            return refused(result.getName(), Codes.of(result.getError()), Codes.sentence(result.getError()));
+            return refused(result.getName(), Codes.of(result.getError()), Codes.describe(result.getError()));
         }
         CreatableTopicResult answer = new CreatableTopicResult()
                 .setName(result.getName())

@@ -39,7 +39,7 @@ public record DescribeConfigs(Broker broker) implements Handler<DescribeConfigsR
                     .thenCompose(resource -> describe(call, resource))
                     .exceptionally(failure -> new DescribeConfigsResult()
                             .setErrorCode(Codes.error(failure).code())
-                            .setErrorMessage(Codes.sentence(failure)))
+                            .setErrorMessage(Codes.describe(failure)))
                     .thenApply(result -> {
                         List<String> keys = asked.configurationKeys();
                         if (keys != null && !keys.isEmpty()) {

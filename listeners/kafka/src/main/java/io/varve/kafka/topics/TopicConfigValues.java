@@ -73,15 +73,15 @@ final class TopicConfigValues {
     }
 
     private static Value uncleanElection(TopicImage topic) {
-        String ours = TopicConfigCatalog.UNCLEAN_RECOVERY;
+        String storedName = TopicConfigCatalog.UNCLEAN_RECOVERY;
         return new Value(
                 ConfigDialect.UNCLEAN_ELECTION,
-                ConfigDialect.unclean(TopicConfigCatalog.value(topic, ours)),
-                ConfigDialect.unclean(TopicConfigCatalog.defaultValue(topic, ours)),
-                source(topic, ours),
+                ConfigDialect.unclean(TopicConfigCatalog.value(topic, storedName)),
+                ConfigDialect.unclean(TopicConfigCatalog.defaultValue(topic, storedName)),
+                source(topic, storedName),
                 ConfigType.BOOLEAN,
                 false,
-                "Kafka's name for " + ours + ": false is manual, true is " + TopicConfigCatalog.BALANCED + ".");
+                "Kafka's name for " + storedName + ": false is manual, true is " + TopicConfigCatalog.BALANCED + ".");
     }
 
     private static ConfigSource source(TopicImage topic, String name) {

@@ -27,7 +27,7 @@ public final class Call {
     private final AbstractRequest request;
     private final FrameReadable frame;
     private final int correlationId;
-    private final Caller permissions;
+    private final Caller caller;
     private final boolean isMetered;
     private boolean isRawToken;
     private boolean done; // This field and the next are confined to the event loop.
@@ -38,8 +38,8 @@ public final class Call {
         this.request = request;
         this.frame = frame;
         this.correlationId = correlationId;
-        this.permissions = connection.login().permissions().during(request.apiKey().name, clientId, TIMEOUT);
-        this.isMetered = Throttling.isMetered(connection, request.apiKey(), permissions);
+        this.caller = connection.login().caller().during(request.apiKey().name, clientId, TIMEOUT);
+        this.isMetered = Throttling.isMetered(connection, request.apiKey(), caller);
     }
 
     /** Returns a call for a SASL token that came without a request header, and is answered without a response header. */
@@ -63,7 +63,7 @@ public final class Call {
 
     /** Returns the client's principal and permissions for this request. Any thread may call it. */
     public Caller caller() {
-        return permissions;
+        return caller;
     }
 
     /** Returns the request's next batch, or null if none is left. The buffer is valid only until the handler returns. */
@@ -81,7 +81,7 @@ public final class Call {
             if (failure == null) {
                 answer(ready);
             } else {
-                fail(Codes.known(failure));
+                fail(Codes.toKafka(failure));
             }
         });
     }
@@ -114,7 +114,7 @@ public final class Call {
             answer = message;
             RefusedPartitions refused = connection.refusedPartitions();
             if (refused != null && message != null) {
-                refused.onResponse(permissions, message);
+                refused.onResponse(caller, message);
             }
             connection.answered();
         }
@@ -127,14 +127,14 @@ public final class Call {
     /** Charges the request quota with the time since the frame arrived. Call it when the handler has returned. */
     void handled(long arrivalNanos) {
         if (isMetered) {
-            permissions.worked(System.nanoTime() - arrivalNanos + Caller.REQUEST_OVERHEAD_NANOS);
+            caller.worked(System.nanoTime() - arrivalNanos + Caller.REQUEST_OVERHEAD_NANOS);
         }
     }
 
     /** Sends the response, mutes the connection if the client is throttled, and returns the bytes of record batches in the response. */
     int write(FrameConnection to) {
-        int throttleMillis = Math.max(
-                isMetered ? permissions.worked(0) : 0, Throttling.isMutation(key()) ? permissions.mutated(0) : 0);
+        int throttleMillis =
+                Math.max(isMetered ? caller.worked(0) : 0, Throttling.isMutation(key()) ? caller.mutated(0) : 0);
         if (throttleMillis > 0) {
             connection.mute(throttleMillis);
             if (answer != null) {
@@ -146,7 +146,7 @@ public final class Call {
         }
         long startNanos = System.nanoTime();
         int batchBytes = encode(to);
-        permissions.worked(System.nanoTime() - startNanos);
+        caller.worked(System.nanoTime() - startNanos);
         return batchBytes;
     }
 

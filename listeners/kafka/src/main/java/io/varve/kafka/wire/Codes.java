@@ -28,33 +28,33 @@ public final class Codes {
     }
 
     /** Unwraps a failure, and converts a broker's or coordinator's error to Kafka's exception. Any other cause is returned unchanged. */
-    public static Throwable known(Throwable failure) {
+    public static Throwable toKafka(Throwable failure) {
         Throwable cause =
                 failure instanceof CompletionException && failure.getCause() != null ? failure.getCause() : failure;
         if (cause instanceof BrokerException refused) {
             // A denial gets Kafka's own text, because the broker's could reveal the name behind a topic id.
             Errors code = of(refused.error());
-            return Caller.isDenial(refused.error()) ? code.exception() : code.exception(sentence(refused.error()));
+            return Caller.isDenial(refused.error()) ? code.exception() : code.exception(describe(refused.error()));
         }
         return cause instanceof CoordinatorException refused
                 ? of(refused.error()).exception(refused.error().getMessage())
                 : cause;
     }
 
-    public static @Nullable String sentence(Throwable failure) {
-        return known(failure).getMessage();
+    public static @Nullable String describe(Throwable failure) {
+        return toKafka(failure).getMessage();
     }
 
     /** Returns the error's message, followed by its hint if it has one. */
-    public static String sentence(Error error) {
+    public static String describe(Error error) {
         return error.getHint().isEmpty() ? error.getMessage() : error.getMessage() + " (" + error.getHint() + ")";
     }
 
     public static Errors error(Throwable failure) {
-        return Errors.forException(known(failure));
+        return Errors.forException(toKafka(failure));
     }
 
-    /** Returns the code for a failed read or offset query. Consumers handle few codes, so a transient error gets one that refreshes their metadata. */
+    /** Returns the code for a failed read or offset query. Consumers handle few codes, so a transient error makes them refresh metadata. */
     public static Errors read(Error error) {
         return switch (error.getReason()) {
             case ERROR_REASON_LEADER_NOT_AVAILABLE,
@@ -101,6 +101,6 @@ public final class Codes {
 
     /** Returns the message of an item's result, or null if the result has no error. */
     public static @Nullable String message(Error error) {
-        return error.equals(Error.getDefaultInstance()) ? null : sentence(error);
+        return error.equals(Error.getDefaultInstance()) ? null : describe(error);
     }
 }

@@ -74,7 +74,7 @@ public final class KafkaConnection implements FrameHandler {
     private boolean isReservationCheckSet;
     private long dataRequests;
     private int mutes; // the number of throttle delays in effect
-    private boolean isBeginning; // A response may arrive while its request is still being dispatched.
+    private boolean isDispatching; // A response may arrive while its request is still being dispatched.
     private boolean isClosed;
 
     public KafkaConnection(
@@ -100,7 +100,7 @@ public final class KafkaConnection implements FrameHandler {
                         ApiKeys.SASL_HANDSHAKE,
                         0,
                         1,
-                        (call, request) -> call.connection().login.shakeHands(call, request))
+                        (call, request) -> call.connection().login.handshake(call, request))
                 .<SaslAuthenticateRequestData>serve(
                         ApiKeys.SASL_AUTHENTICATE,
                         0,
@@ -146,14 +146,14 @@ public final class KafkaConnection implements FrameHandler {
     public Appender appender() {
         if (appender == null) {
             appender = data.appender(
-                    login.permissions(), RefusedBatches.Path.KAFKA, () -> connection.enqueue(connection::resume));
+                    login.caller(), RefusedBatches.Path.KAFKA, () -> connection.enqueue(connection::resume));
         }
         return appender;
     }
 
     public ReadSession reads() {
         if (reads == null) {
-            reads = data.reads(login.permissions(), (why, othersWait) -> connection.refuse(why.getMessage()));
+            reads = data.reads(login.caller(), (why, othersWait) -> connection.refuse(why.getMessage()));
         }
         return reads;
     }
@@ -168,13 +168,13 @@ public final class KafkaConnection implements FrameHandler {
     /** Limits the frame size until the client has authenticated, because a parsed request takes many times the memory of its frame. */
     @Override
     public String refusal(int length) {
-        String missing = length > UNAUTHENTICATED_BYTES_MAX && calls.isEmpty() ? login.refusal(ApiKeys.PRODUCE) : "";
-        if (missing.isEmpty()) {
+        String reason = length > UNAUTHENTICATED_BYTES_MAX && calls.isEmpty() ? login.refusal(ApiKeys.PRODUCE) : "";
+        if (reason.isEmpty()) {
             return "";
         }
         String why = "received a frame of " + length + " bytes, the limit is " + UNAUTHENTICATED_BYTES_MAX
-                + " until the client authenticates: " + missing;
-        login.refusedFrame(why);
+                + " until the client authenticates: " + reason;
+        login.auditOversizedFrame(why);
         return why;
     }
 
@@ -256,7 +256,7 @@ public final class KafkaConnection implements FrameHandler {
     @Override
     public void onFrame(ByteBuf frame) {
         lastNanos = System.nanoTime();
-        isBeginning = true;
+        isDispatching = true;
         try {
             if (login.expectsRawToken()) {
                 beginRawToken(frame);
@@ -267,7 +267,7 @@ public final class KafkaConnection implements FrameHandler {
             LOG.debug("could not parse a request from {}", connection, e);
             connection.refuse("could not parse a request: " + e.getMessage());
         } finally {
-            isBeginning = false;
+            isDispatching = false;
             frame.release();
             if (isReserved) {
                 isReserved = false;
@@ -296,9 +296,9 @@ public final class KafkaConnection implements FrameHandler {
             return;
         }
         String clientId = header.clientId() == null ? "" : header.clientId();
-        String missing = login.refusal(api.key()); // It comes first, because parsing can be expensive.
-        if (!missing.isEmpty()) {
-            connection.refuse("the client sent " + api.key() + ", but " + missing);
+        String reason = login.refusal(api.key()); // It comes first, because parsing can be expensive.
+        if (!reason.isEmpty()) {
+            connection.refuse("the client sent " + api.key() + ", but " + reason);
             return;
         }
         AbstractRequest request;
@@ -337,7 +337,7 @@ public final class KafkaConnection implements FrameHandler {
         try {
             api.handler().handle(call, request.data());
         } catch (BrokerException refusal) {
-            call.fail(Codes.known(refusal));
+            call.fail(Codes.toKafka(refusal));
         } catch (RuntimeException e) {
             if (Errors.forException(e) == Errors.UNKNOWN_SERVER_ERROR) {
                 LOG.error("a {} request from {} failed", api.key(), connection, e);
@@ -358,7 +358,7 @@ public final class KafkaConnection implements FrameHandler {
 
     /** Writes the responses that are ready, and resumes reading. A call invokes this when it completes. */
     void answered() {
-        if (!isBeginning && !isClosed) {
+        if (!isDispatching && !isClosed) {
             writeAnswers();
             connection.resume();
         }

@@ -34,35 +34,35 @@ final class Login {
     private static final String OAUTHBEARER = "OAUTHBEARER";
     private static final List<String> MECHANISMS_WITH_TOKENS =
             Stream.concat(MECHANISMS.stream(), Stream.of(OAUTHBEARER)).toList();
-    private static final String NOT_YET = "SASL authentication has not succeeded";
-    private static final String IN_THE_CLEAR =
+    private static final String SASL_INCOMPLETE = "SASL authentication has not succeeded";
+    private static final String UNENCRYPTED_PASSWORD =
             "the password was sent unencrypted and was not checked: use SCRAM, or a listener with TLS or with passwords.without.tls";
 
     private final Authentication authentication;
     private final FrameConnection connection;
-    private final Origin from;
-    private final boolean isPrivate;
+    private final Origin origin;
+    private final boolean acceptsPasswords;
     private String mechanism = "";
     private @Nullable ScramExchange scram;
     private boolean expectsRawToken;
-    private boolean sawCertificate;
+    private boolean isCertificateChecked;
     private String tokenPrincipal = ""; // the principal of the connection's first OAuth token
-    private String missing; // why only ApiVersions and SASL requests are accepted; empty if all are
+    private String refusalReason; // why only ApiVersions and SASL requests are accepted; empty if all are
     private Runnable unwatch = () -> {};
     private boolean closed;
-    private Caller permissions;
+    private Caller caller;
 
     Login(ListenerPolicy policy, Authentication authentication, FrameConnection connection) {
         this.authentication = authentication;
         this.connection = connection;
-        this.from = new Origin(policy.name(), connection.remoteAddress());
-        this.isPrivate = policy.takesPasswordFrom(connection.remoteAddress());
-        this.missing = policy.requiresLogin() ? "this listener requires authentication" : "";
-        this.permissions = authentication.anonymous(from);
+        this.origin = new Origin(policy.name(), connection.remoteAddress());
+        this.acceptsPasswords = policy.takesPasswordFrom(connection.remoteAddress());
+        this.refusalReason = policy.requiresLogin() ? "this listener requires authentication" : "";
+        this.caller = authentication.anonymous(origin);
     }
 
-    Caller permissions() {
-        return permissions;
+    Caller caller() {
+        return caller;
     }
 
     /** Returns whether the next frame is a SASL token without a request header, as it is after version 0 of the handshake. */
@@ -75,39 +75,39 @@ final class Login {
         if (key == ApiKeys.API_VERSIONS || key == ApiKeys.SASL_HANDSHAKE || key == ApiKeys.SASL_AUTHENTICATE) {
             return "";
         }
-        lookAtCertificate();
-        return missing;
+        checkCertificateOnce();
+        return refusalReason;
     }
 
-    void lookAtCertificate() {
-        if (!sawCertificate && mechanism.isEmpty()) { // SASL takes precedence over a client certificate.
-            sawCertificate = true;
-            byCertificate(connection.certificates());
+    void checkCertificateOnce() {
+        if (!isCertificateChecked && mechanism.isEmpty()) { // SASL takes precedence over a client certificate.
+            isCertificateChecked = true;
+            authenticateCertificate(connection.certificates());
         }
     }
 
-    private void byCertificate(List<X509Certificate> chain) {
+    private void authenticateCertificate(List<X509Certificate> chain) {
         try {
             if (!chain.isEmpty()) {
-                isHere(authentication.byCertificate(chain, from));
+                onAuthenticated(authentication.byCertificate(chain, origin));
             }
         } catch (BrokerException e) {
-            missing = String.valueOf(e.getMessage());
+            refusalReason = String.valueOf(e.getMessage());
         }
     }
 
-    void shakeHands(Call call, SaslHandshakeRequestData request) {
+    void handshake(Call call, SaslHandshakeRequestData request) {
         mechanism = request.mechanism();
         // During a re-authentication the previous token still counts, because KafkaJS keeps sending requests.
-        if (!mechanism.equals(OAUTHBEARER) || SingleSignOn.millisLeft(permissions) == 0) {
-            missing = NOT_YET; // A client that fails SASL must not continue as anonymous.
+        if (!mechanism.equals(OAUTHBEARER) || SingleSignOn.millisLeft(caller) == 0) {
+            refusalReason = SASL_INCOMPLETE; // A client that fails SASL must not continue as anonymous.
         }
 
         List<String> offered = authentication.singleSignOn() == null ? MECHANISMS : MECHANISMS_WITH_TOKENS;
         boolean isKnown = offered.contains(mechanism);
         expectsRawToken = isKnown && call.version() == 0;
         scram = ScramMechanism.of(mechanism)
-                .map(wanted -> authentication.scram(wanted, from))
+                .map(wanted -> authentication.scram(wanted, origin))
                 .orElse(null);
         call.answer(new SaslHandshakeResponseData()
                 .setErrorCode((isKnown ? Errors.NONE : Errors.UNSUPPORTED_SASL_MECHANISM).code())
@@ -130,37 +130,37 @@ final class Login {
     }
 
     private CompletableFuture<SaslAuthenticateResponseData> plain(byte[] message) {
-        return isPrivate
+        return acceptsPasswords
                 ? reply(authentication
-                        .byPlainMessage(message, from)
-                        .thenApply(caller -> new ScramExchange.Reply(new byte[0], caller)))
-                : CompletableFuture.completedFuture(refused(IN_THE_CLEAR));
+                        .byPlainMessage(message, origin)
+                        .thenApply(user -> new ScramExchange.Reply(new byte[0], user)))
+                : CompletableFuture.completedFuture(refused(UNENCRYPTED_PASSWORD));
     }
 
     /** Checks an OAUTHBEARER token. A failure omits the error challenge of RFC 7628, which KafkaJS would take for a success. */
     private CompletableFuture<SaslAuthenticateResponseData> bearer(SingleSignOn tokens, byte[] message) {
         String before = tokenPrincipal;
-        return tokens.byBearerMessage(message, from, isPrivate)
-                .thenCompose(who -> before.isEmpty() || before.equals(who.principal())
-                        ? CompletableFuture.completedFuture(who)
+        return tokens.byBearerMessage(message, origin, acceptsPasswords)
+                .thenCompose(user -> before.isEmpty() || before.equals(user.principal())
+                        ? CompletableFuture.completedFuture(user)
                         : tokens.<Caller>failed(
-                                from,
-                                "a connection of " + before + " cannot re-authenticate as " + who.principal()
+                                origin,
+                                "a connection of " + before + " cannot re-authenticate as " + user.principal()
                                         + ": open another connection"))
                 .handleAsync(
-                        (who, failure) -> failure == null ? accepted(who) : notAccepted(failure), connection::execute);
+                        (user, error) -> error == null ? acceptToken(user) : refuseToken(error), connection::execute);
     }
 
     /** The session's lifetime tells the client when to re-authenticate (KIP-368). */
-    private SaslAuthenticateResponseData accepted(Caller who) {
+    private SaslAuthenticateResponseData acceptToken(Caller user) {
         expectsRawToken = false;
-        tokenPrincipal = who.principal();
-        isHere(who);
-        return new SaslAuthenticateResponseData().setSessionLifetimeMs(SingleSignOn.millisLeft(who));
+        tokenPrincipal = user.principal();
+        onAuthenticated(user);
+        return new SaslAuthenticateResponseData().setSessionLifetimeMs(SingleSignOn.millisLeft(user));
     }
 
-    private SaslAuthenticateResponseData notAccepted(Throwable failure) {
-        missing = NOT_YET;
+    private SaslAuthenticateResponseData refuseToken(Throwable failure) {
+        refusalReason = SASL_INCOMPLETE;
         Error error = BrokerException.errorOf(failure);
         if (error.getReason() != ErrorReason.ERROR_REASON_SASL_AUTHENTICATION_FAILED) {
             // The token may be good. Clients give up after any error code, but reconnect after a closed connection.
@@ -170,10 +170,10 @@ final class Login {
     }
 
     /** Audits the refusal of a frame that was too large, if it was due to carry a token. */
-    void refusedFrame(String why) {
+    void auditOversizedFrame(String why) {
         SingleSignOn tokens = authentication.singleSignOn();
         if (tokens != null && mechanism.equals(OAUTHBEARER)) {
-            var unused = tokens.failed(from, why);
+            var unused = tokens.failed(origin, why);
         }
     }
 
@@ -187,19 +187,19 @@ final class Login {
                     }
                     if (reply.caller() != null) {
                         expectsRawToken = false;
-                        isHere(reply.caller());
+                        onAuthenticated(reply.caller());
                     }
                     return new SaslAuthenticateResponseData().setAuthBytes(reply.message());
                 },
                 connection::execute);
     }
 
-    private void isHere(Caller who) {
+    private void onAuthenticated(Caller user) {
         if (!closed) {
             unwatch.run();
-            permissions = who;
-            missing = "";
-            unwatch = who.watch(connection::refuse);
+            caller = user;
+            refusalReason = "";
+            unwatch = user.watch(connection::refuse);
         }
     }
 

@@ -21,7 +21,7 @@ final class Throttling {
     private Throttling() {}
 
     /** Whether a connection has sent the ApiVersions request that precedes its login. */
-    private static final class Greeting implements KafkaConnection.State {
+    private static final class FirstApiVersions implements KafkaConnection.State {
         private boolean isSeen;
 
         @Override
@@ -38,9 +38,9 @@ final class Throttling {
         if (key != ApiKeys.API_VERSIONS) {
             return true;
         }
-        Greeting greeting = connection.state(Greeting.class, Greeting::new);
-        boolean isRepeated = greeting.isSeen;
-        greeting.isSeen = true;
+        FirstApiVersions first = connection.state(FirstApiVersions.class, FirstApiVersions::new);
+        boolean isRepeated = first.isSeen;
+        first.isSeen = true;
         return isRepeated;
     }
 
@@ -76,7 +76,7 @@ final class Throttling {
         }
         if (2L * waitMillis >= caller.timeLeft().toMillis()) { // The operation needs time too.
             throw Errors.REQUEST_TIMED_OUT.exception(
-                    Codes.sentence(caller.quotaExceeded(QuotaType.MUTATION, waitMillis)));
+                    Codes.describe(caller.quotaExceeded(QuotaType.MUTATION, waitMillis)));
         }
         Runnable retry = () -> {
             try {
@@ -84,7 +84,7 @@ final class Throttling {
                     whenPaid(call, request, handler);
                 }
             } catch (RuntimeException e) {
-                call.fail(Codes.known(e));
+                call.fail(Codes.toKafka(e));
             }
         };
         call.connection().schedule(retry, waitMillis);
