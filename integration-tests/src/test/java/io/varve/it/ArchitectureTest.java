@@ -232,7 +232,8 @@ class ArchitectureTest {
                 "io.varve.proto..",
                 "io.varve.transport..",
                 "io.varve.grpc..",
-                "io.varve.node.bootstrap..", // A feature declares its peer services.
+                "io.varve.node.bootstrap..",
+                "io.varve.node.feature..", // A feature binds its own services.
                 "io.varve.node.console..",
                 "io.varve.node.control..",
                 "io.varve.node.inspection..",

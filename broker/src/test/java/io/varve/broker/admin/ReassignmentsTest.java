@@ -11,8 +11,10 @@ import io.varve.metadata.Controller;
 import io.varve.metadata.command.CommandBody.AlterReassignments;
 import io.varve.metadata.image.CommandResult;
 import io.varve.metadata.image.CommandResult.PartitionResult;
+import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.MetadataError;
 import io.varve.metadata.image.MetadataImage;
+import io.varve.metadata.image.MetadataRecord.FeatureRecord;
 import io.varve.metadata.image.PartitionImage;
 import io.varve.proto.internal.v1.InspectPartitionResponse;
 import io.varve.proto.v1.AlterReassignmentsRequest;
@@ -129,7 +131,7 @@ class ReassignmentsTest {
                     return CompletableFuture.completedFuture(
                             new ApplyReply(1, 1, new CommandResult.Partitions(results)));
                 },
-                () -> image,
+                () -> image.plus(new FeatureRecord(FeatureRange.MOVES)),
                 UUID::randomUUID);
     }
 

@@ -18,8 +18,8 @@ import io.grpc.protobuf.ProtoServiceDescriptorSupplier;
 import io.varve.client.Start;
 import io.varve.metadata.command.BrokerRef;
 import io.varve.metadata.command.CommandBody;
-import io.varve.metadata.command.CommandCodec;
 import io.varve.metadata.command.MetadataCommand;
+import io.varve.metadata.machine.CommandCodec;
 import io.varve.proto.Uuids;
 import io.varve.proto.internal.v1.ExecuteRequest;
 import io.varve.proto.internal.v1.FollowRequest;
@@ -366,7 +366,7 @@ class EveryRpcIT {
                     peer.call("no/such", "", NOTHING).status().getCode(),
                     raft.call("no/such", "", NOTHING).status().getCode());
             assertThat(both.call()).as("connections stand").containsOnly(Status.Code.UNIMPLEMENTED);
-            node.security.revoke(revoked.serial()).join();
+            node.revoke(revoked.serial());
             await().atMost(Duration.ofMinutes(1)).until(() -> !both.call().contains(Status.Code.UNIMPLEMENTED));
         }
         Map<String, ClientTrust> strangers = new HashMap<>(Map.of(
