@@ -43,7 +43,8 @@ public final class ClientContext implements AutoCloseable {
                 TimeUnit.SECONDS,
                 new LinkedBlockingQueue<>(),
                 Daemons.named("varve-" + settings.clientId() + "-callbacks"),
-                new ThreadPoolExecutor.CallerRunsPolicy());
+                // CallerRunsPolicy would discard a callback after close(), and its future would never complete.
+                (callback, stopped) -> callback.run());
         callbacks.allowCoreThreadTimeOut(true);
     }
 
