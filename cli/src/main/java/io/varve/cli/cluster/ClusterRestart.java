@@ -110,7 +110,7 @@ final class ClusterRestart extends ClientCommand {
         restart(node.getId());
         String state = awaitHealth(nodes, Optional.of(node)).getHealthy()
                 ? "healthy"
-                : "healthy, except for nodes that are slow or short of memory,";
+                : "healthy, except for problems that do not block a restart,";
         println("node " + node.getId() + " was restarted, and the cluster is " + state + " after "
                 + Units.seconds((System.nanoTime() - beganNanos) / 1e9));
     }
