@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.metadata.access;
 
-/** Whether rules count, on all nodes at once. */
+/** Whether the cluster enforces ACLs. The mode applies to all nodes. */
 public enum AccessMode {
-    /** Rules decide nothing. */
+    /** ACLs are ignored. */
     OFF,
-    /** Everything passes; nodes note what would have been refused. */
+    /** Every request is allowed, and nodes record those that ACLs would have denied. */
     OBSERVE,
-    /** What no rule allows is refused. */
+    /** A request is denied unless the ACLs allow it. */
     ENFORCE
 }

@@ -6,13 +6,13 @@ import io.varve.proto.v1.Resource;
 import java.util.Comparator;
 
 /**
- * Who may do what, or may not. *Immutable.* All its fields together are its name.
+ * One ACL, which allows or denies an operation on a resource. All components together identify it. <i>Immutable.</i>
  *
- * @param principal as Kafka writes it: {@code User:billing}, or {@code User:*} for everybody
- * @param host the address that they call from, {@code *} for any
- * @param name of the resource, {@code *} for all of them
- * @param isPrefix whether it is for everything that begins with the name
- * @param allows whether it is allowed; otherwise it is forbidden, whatever allows it
+ * @param principal in Kafka's form: {@code User:billing}, or {@code User:*} for all users
+ * @param host the client's address, or {@code *} for any
+ * @param name the name of the resource, or {@code *} for all
+ * @param isPrefix whether the ACL applies to all resources whose names begin with {@code name}
+ * @param allows true to allow and false to deny; a denial overrides every ACL that allows
  */
 public record AclEntry(
         String principal,
@@ -24,7 +24,7 @@ public record AclEntry(
         boolean allows)
         implements Comparable<AclEntry> {
 
-    /** Everybody, every name, every address. */
+    /** The wildcard for a user, a resource name or a host. */
     public static final String ANY = "*";
 
     private static final Comparator<AclEntry> ORDER = Comparator.comparing(AclEntry::principal)

@@ -15,9 +15,8 @@ import java.util.TreeSet;
 import java.util.function.Consumer;
 
 /**
- * What follows from all rules, as Kafka reads them: what is forbidden is never allowed, and what no rule allows is not either.
- * One difference: topics of the cluster itself are reached by their full name only, not by prefixes or {@code *}.
- * An ACL that names a role applies to its members, whether it allows or denies. *Immutable.*
+ * Authorizes requests as Kafka does: a denial takes precedence, and a request that no ACL allows is denied. Unlike in Kafka, internal topics match
+ * only their full name, not a prefix or {@code *}. An ACL that names a role applies to its members, whether it allows or denies. <i>Immutable.</i>
  */
 public final class AclIndex {
 
@@ -29,7 +28,6 @@ public final class AclIndex {
     private final Map<Resource, TreeSet<Integer>> prefixLengths = new HashMap<>();
     private final Map<String, List<AclEntry>> mqttByPrincipal = new HashMap<>();
 
-    /** Where rules stand that are for the same names. */
     private record Place(Resource resource, String name, boolean isPrefix) {}
 
     public AclIndex(SecurityImage image) {
@@ -52,7 +50,6 @@ public final class AclIndex {
         }
     }
 
-    /** What this was made from. */
     public SecurityImage image() {
         return image;
     }
@@ -61,7 +58,7 @@ public final class AclIndex {
         return roles;
     }
 
-    /** @param rule that decided; empty if none did: a super user, or somebody whom no rule names */
+    /** @param rule the ACL that decided; empty for a super user, or if no ACL matches */
     public record Decision(boolean isAllowed, Optional<AclEntry> rule) {}
 
     public Decision decide(ClientPrincipal who, Operation operation, Resource resource, String name) {
@@ -74,7 +71,7 @@ public final class AclIndex {
     }
 
     /**
-     * Decides about an MQTT topic name or a subscription's filter. An ACL counts only if it covers the whole filter, so a subscription may include
+     * Authorizes an MQTT topic name or a subscription's filter. An ACL applies only if it covers the whole filter, so a subscription may include
      * denied names, and each delivery must be checked too.
      */
     public Decision decideMqtt(ClientPrincipal who, Operation operation, String nameOrFilter, String clientId) {
@@ -99,12 +96,12 @@ public final class AclIndex {
         }
     }
 
-    /** Whether somebody may do this to anything of its kind, as far as rules say. */
+    /** Returns whether the ACLs allow the client this operation on at least one resource of this type. */
     public boolean mayToAny(ClientPrincipal who, Operation operation, Resource resource) {
         return decideForAny(who, operation, resource).isAllowed();
     }
 
-    /** As {@link #mayToAny}, with an ACL that allows it. */
+    /** Decides like {@link #mayToAny}, and also returns the ACL that decided. */
     public Decision decideForAny(ClientPrincipal who, Operation operation, Resource resource) {
         if (image.isSuper(who.principal())) {
             return new Decision(true, Optional.empty());
@@ -121,7 +118,7 @@ public final class AclIndex {
         return new Decision(allowing.isPresent(), allowing);
     }
 
-    /** Whether everything that this rule allows is forbidden by another. */
+    /** Returns whether another ACL denies everything that this one allows. */
     private boolean isCovered(AclEntry rule, Verdict verdict) {
         if (!rule.isPrefix()) {
             at(rule.resource(), rule.name(), false, verdict);
@@ -154,7 +151,7 @@ public final class AclIndex {
         byPlace.getOrDefault(new Place(resource, name, isPrefix), List.of()).forEach(action);
     }
 
-    /** Who may change something, or read it, may know of it. */
+    /** Returns whether the ACL includes the operation. Permission to read or change a resource implies permission to describe it. */
     private static boolean allows(AclEntry rule, Operation wanted) {
         var given = rule.operation();
         return given == wanted
@@ -174,7 +171,7 @@ public final class AclIndex {
         return rule.operation() == wanted || rule.operation() == Operation.OPERATION_ALL;
     }
 
-    /** What the rules seen so far come to. */
+    /** Collects the first matching ACL that denies and the first that allows. */
     private static final class Verdict implements Consumer<AclEntry> {
         private final ClientPrincipal who;
         private final Set<String> roles;

@@ -4,10 +4,10 @@ package io.varve.metadata.access;
 import java.util.Set;
 
 /**
- * Who wants something. *Immutable.*
+ * The identity with which a client's requests are authorized. <i>Immutable.</i>
  *
- * @param principal as Kafka writes it
- * @param host the address that they call from, in numbers
+ * @param principal in Kafka's form, such as {@code User:billing}
+ * @param host the client's numeric IP address
  * @param groups the groups that the client's access token names; empty without a token
  */
 public record ClientPrincipal(String principal, String host, Set<String> groups) {
@@ -16,15 +16,15 @@ public record ClientPrincipal(String principal, String host, Set<String> groups)
         this(principal, host, Set.of());
     }
 
-    /** Before the name of a user. */
+    /** The prefix of a user's principal. */
     public static final String USER = "User:";
 
-    /** Somebody who did not say who they are, where that is not asked. */
+    /** The principal of a client that has not authenticated. */
     public static final String ANONYMOUS = USER + "ANONYMOUS";
 
-    /** Somebody who can read the data directory of a node. */
+    /** The principal of a client that has proved that it can read a node's data directory. */
     public static final String OWNER = USER + "OWNER";
 
-    /** A node, for itself. */
+    /** The principal of a node that acts on its own behalf. */
     public static final String CLUSTER = "Cluster";
 }

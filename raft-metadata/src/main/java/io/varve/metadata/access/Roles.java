@@ -38,7 +38,7 @@ public final class Roles {
         return configs.keySet().stream().filter(Roles::isMember).toList();
     }
 
-    /** Whether the text has the form of a member. */
+    /** Returns whether the text has the form of a member. */
     public static boolean isMember(String text) {
         return text.startsWith(AclWords.USER) || text.startsWith(AclWords.GROUP);
     }
@@ -75,7 +75,7 @@ public final class Roles {
                 .map(group -> AclWords.GROUP + group);
     }
 
-    /** Whether any role has a group as a member, so that a principal alone may not determine a client's permissions. */
+    /** Returns whether any role has a group as a member, so that a principal alone may not determine a client's permissions. */
     public boolean haveGroups() {
         return !byGroup.isEmpty();
     }

@@ -4,7 +4,7 @@ package io.varve.metadata.access;
 import java.util.Arrays;
 import java.util.Optional;
 
-/** How a password is proven without being told (RFC 5802, RFC 7677). */
+/** The supported SCRAM mechanisms (RFC 5802, RFC 7677). */
 public enum ScramMechanism {
     SHA_256("SCRAM-SHA-256", "SHA-256", 32),
     SHA_512("SCRAM-SHA-512", "SHA-512", 64);
@@ -19,17 +19,17 @@ public enum ScramMechanism {
         this.keyLength = keyLength;
     }
 
-    /** As both sides of a login call it. */
+    /** Returns the SASL name of the mechanism. */
     public String word() {
         return word;
     }
 
-    /** As Java calls its hash function. */
+    /** Returns the JCA name of the hash function. */
     public String digest() {
         return digest;
     }
 
-    /** In bytes. */
+    /** Returns the key length in bytes. */
     public int keyLength() {
         return keyLength;
     }

@@ -4,7 +4,7 @@ package io.varve.metadata.access;
 import java.security.MessageDigest;
 import java.util.Arrays;
 
-/** Bytes that no log, error or metric may show: records print all their fields. *Immutable.* */
+/** Bytes that no log, error or metric may show. The wrapper hides them from a record's {@code toString}. <i>Immutable.</i> */
 public final class SecretBytes {
 
     public static final SecretBytes NONE = new SecretBytes(new byte[0]);
@@ -31,7 +31,7 @@ public final class SecretBytes {
         return bytes.length == 0;
     }
 
-    /** Takes as long for others as for equal ones. */
+    /** Compares in constant time, so that the duration does not reveal the bytes. */
     @Override
     public boolean equals(Object other) {
         return other instanceof SecretBytes h && MessageDigest.isEqual(bytes, h.bytes);

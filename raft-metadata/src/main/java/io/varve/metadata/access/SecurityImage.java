@@ -9,9 +9,9 @@ import org.pcollections.TreePMap;
 import org.pcollections.TreePSet;
 
 /**
- * All users and rules. *Immutable.*
+ * The users, ACLs, quotas and revoked certificates of the cluster. <i>Immutable.</i>
  *
- * @param secret for logins under names that nobody has; empty until a mode is set
+ * @param secret used to answer authentication attempts of unknown users; empty until a mode is set
  * @param users by name
  * @param quotas by principal
  * @param revoked serial numbers of certificates
@@ -39,7 +39,7 @@ public record SecurityImage(
         return Optional.ofNullable(users.get(name));
     }
 
-    /** Of those for whom rules do not count: whoever reads a node's disk anyway, and users who were made so. */
+    /** Returns whether the principal is exempt from ACLs: the owner of a data directory, the cluster itself, or a super user. */
     public boolean isSuper(String principal) {
         return principal.equals(ClientPrincipal.OWNER)
                 || principal.equals(ClientPrincipal.CLUSTER)
@@ -49,7 +49,7 @@ public record SecurityImage(
                                 .isPresent());
     }
 
-    /** Whether anybody has ever set the mode. */
+    /** Returns whether the mode has ever been set. */
     public boolean isDecided() {
         return !secret.isEmpty();
     }

@@ -5,10 +5,10 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Somebody who can log in. *Immutable.*
+ * A user and their credentials. <i>Immutable.</i>
  *
- * @param verifiers one for each mechanism, in their order
- * @param index of the entry of the metadata log that changed them last: what they were given before it is void
+ * @param verifiers at most one for each mechanism, in the order of {@link ScramMechanism}
+ * @param index of the metadata log entry that last changed the user; tokens issued before it are invalid
  */
 public record UserImage(String name, boolean isSuper, List<Verifier> verifiers, long index) {
     public UserImage {

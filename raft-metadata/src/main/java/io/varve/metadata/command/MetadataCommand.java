@@ -5,13 +5,13 @@ import io.varve.metadata.image.RequestId;
 import java.util.Optional;
 
 /**
- * One command with what surrounds it. *Immutable.*
+ * A command's body with its envelope. <i>Immutable.</i>
  *
- * @param controllerEpoch the term in which the deciding controller was activated; refused if the entry gets another.
- *     {@link #UNFENCED} for commands that the epochs they carry fence
+ * @param controllerEpoch the term in which the deciding controller was activated; the command is refused if its entry has another term. It is
+ *     {@link #UNFENCED} for commands that are fenced by the epochs in their bodies.
  * @param requestId for commands that must not be executed twice
- * @param nowMillis wall clock of the submitter, for people only
- * @param principal who asked; empty for the cluster itself
+ * @param nowMillis the submitter's wall-clock time, which is stored in notices and marks
+ * @param principal the principal that requested the change; empty for the cluster itself
  * @param validateOnly whether only the result is wanted, and nothing is to change
  */
 public record MetadataCommand(
@@ -30,7 +30,7 @@ public record MetadataCommand(
 
     public static final long UNFENCED = 0;
 
-    /** The largest command in bytes: what Ratis takes as one entry. */
+    /** The maximum size of a command in bytes, which must fit into one Ratis entry. */
     public static final int MAX_BYTES = 1_000_000;
 
     public static MetadataCommand unfenced(CommandBody body) {

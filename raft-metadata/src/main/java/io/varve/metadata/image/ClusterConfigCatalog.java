@@ -19,7 +19,7 @@ import java.util.stream.Stream;
 /** The configs that are changed while the cluster runs. {@link ClusterConfigs} reads their values. */
 public final class ClusterConfigCatalog {
 
-    /** Followed by the name of a topic config, as in a node's settings. */
+    /** The prefix that precedes the name of a topic config, as in a node's settings. */
     public static final String TOPIC_DEFAULT = "topic.default.";
 
     public static final String NUM_PARTITIONS = "num.partitions";
@@ -61,7 +61,7 @@ public final class ClusterConfigCatalog {
 
     private ClusterConfigCatalog() {}
 
-    /** By stored name. */
+    /** Returns the configs by their stored names. */
     public static SortedMap<String, ClusterConfigKey> all() {
         return KEYS;
     }

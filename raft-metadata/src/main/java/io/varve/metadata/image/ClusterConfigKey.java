@@ -27,7 +27,7 @@ public record ClusterConfigKey(TopicConfigKey definition, String kafkaName, bool
         return isRate() ? "bytes" : definition.unit();
     }
 
-    /** The topic config whose default this is, if it is one. */
+    /** Returns the topic config whose default this is, if it is one. */
     public Optional<String> topicConfig() {
         return name().startsWith(ClusterConfigCatalog.TOPIC_DEFAULT)
                 ? Optional.of(name().substring(ClusterConfigCatalog.TOPIC_DEFAULT.length()))

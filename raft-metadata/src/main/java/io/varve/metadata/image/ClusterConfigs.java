@@ -18,7 +18,7 @@ public record ClusterConfigs(EntityConfigs entities) {
         return new ClusterConfigs(image.entityConfigs());
     }
 
-    /** The name of the entity that has the values of a node, or of the {@link #CLUSTER}. */
+    /** Returns the name of the entity that has the values of a node, or of the {@link #CLUSTER}. */
     public static String entityName(int node) {
         return node == CLUSTER ? "" : Integer.toString(node);
     }
@@ -36,7 +36,7 @@ public record ClusterConfigs(EntityConfigs entities) {
         return stored(node, name).or(() -> stored(CLUSTER, name));
     }
 
-    /** As {@link #value}, for a config that is a whole number. */
+    /** Returns the {@link #value} of a config that is a whole number. */
     public long number(int node, String name, long otherwise) {
         return value(node, name).map(Long::parseLong).orElse(otherwise);
     }

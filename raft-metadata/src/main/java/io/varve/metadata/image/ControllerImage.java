@@ -4,10 +4,10 @@ package io.varve.metadata.image;
 import java.util.UUID;
 
 /**
- * Who is the active controller. *Immutable.*
+ * The active controller. <i>Immutable.</i>
  *
  * @param nodeId 0 while there has never been one
- * @param epoch the Raft term in which it was activated; never falls
+ * @param epoch the Raft term in which it was activated; it never decreases
  */
 public record ControllerImage(int nodeId, UUID incarnation, long epoch) {
 

@@ -11,8 +11,8 @@ package io.varve.metadata.image;
 public record DataLoss(int partition, long timeMillis, int leader, int leaderEpoch, int elections, LossEstimate loss) {
 
     /**
-     * Whether the partition began again at offset 0, and all its replicas are on replaced disks. Such a partition has lost every record that it had,
-     * whereas one with a surviving disk was probably empty. The logs alone do not tell the two apart.
+     * Returns whether the partition began again at offset 0, and all its replicas are on replaced disks. Such a partition has lost every record that
+     * it had, whereas one with a surviving disk was probably empty. The logs alone do not tell the two apart.
      */
     public boolean lostAllReplicas(MetadataImage image, TopicImage topic) {
         return loss.logEndOffset() == 0

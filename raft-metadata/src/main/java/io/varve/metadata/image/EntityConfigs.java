@@ -21,12 +21,12 @@ public record EntityConfigs(PSortedMap<EntityType, PSortedMap<String, SortedMap<
 
     private static final PSortedMap<String, SortedMap<String, String>> NO_ENTITIES = TreePMap.empty();
 
-    /** The configs of each entity, by name. Returns the same object until an entity of this type changes. */
+    /** Returns the configs of each entity, by name. Returns the same object until an entity of this type changes. */
     public SortedMap<String, SortedMap<String, String>> all(EntityType type) {
         return byType.getOrDefault(type, NO_ENTITIES);
     }
 
-    /** The configs of one entity; empty if it has none. */
+    /** Returns the configs of one entity; empty if it has none. */
     public SortedMap<String, String> of(EntityType type, String name) {
         return all(type).getOrDefault(name, Collections.emptySortedMap());
     }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.metadata.image;
 
-/** What a set of {@link EntityConfigs} belongs to. */
+/** The kind of entity to which {@link EntityConfigs} belong. */
 public enum EntityType {
     CLUSTER("cluster configs"),
     ROLE("members of roles"),
@@ -14,7 +14,7 @@ public enum EntityType {
         this.contents = contents;
     }
 
-    /** What the configs of this type are called in messages. */
+    /** Returns what the configs of this type are called in messages. */
     public String contents() {
         return contents;
     }

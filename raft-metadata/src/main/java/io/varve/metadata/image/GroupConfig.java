@@ -19,7 +19,7 @@ public record GroupConfig(SortedMap<String, String> values) {
     /** The configs of a group that has set none, which are Kafka's defaults for delivery. */
     public static final GroupConfig DEFAULT = of(Map.of());
 
-    /** The configs of a queue that a native worker creates. With them, no record is ever skipped or discarded unasked. */
+    /** The configs of a queue that a native worker creates. With them, no record is ever skipped or discarded unless the user asks for it. */
     public static final GroupConfig NATIVE_DEFAULTS = of(Map.of(
             GroupConfigCatalog.AUTO_OFFSET_RESET, GroupConfigCatalog.EARLIEST,
             GroupConfigCatalog.DELIVERY_COUNT_LIMIT, "0",
@@ -47,17 +47,17 @@ public record GroupConfig(SortedMap<String, String> values) {
         return new GroupConfig(values);
     }
 
-    /** Returns the value that holds, set or not. */
+    /** Returns the value that is set, or else the default. */
     public String value(String name) {
         return GroupConfigCatalog.value(values, name);
     }
 
-    /** Whether the queue begins a new topic at its start. Otherwise it begins at {@link #lookBack}, or at the end. */
+    /** Returns whether the queue begins a new topic at its start. Otherwise it begins at {@link #lookBack}, or at the end. */
     public boolean startsAtEarliest() {
         return value(GroupConfigCatalog.AUTO_OFFSET_RESET).equals(GroupConfigCatalog.EARLIEST);
     }
 
-    /** The age of the oldest record with which the queue begins a new topic; present only for {@code by_duration}. */
+    /** Returns the age of the oldest record with which the queue begins a new topic; present only for {@code by_duration}. */
     public Optional<Duration> lookBack() {
         return GroupConfigCatalog.lookBack(value(GroupConfigCatalog.AUTO_OFFSET_RESET));
     }
@@ -74,7 +74,7 @@ public record GroupConfig(SortedMap<String, String> values) {
         return Boolean.parseBoolean(value(GroupConfigCatalog.RENEW_ENABLE));
     }
 
-    /** The number of failures after which a record is dead; 0 for no limit. */
+    /** Returns the number of failures after which a record is dead; 0 for no limit. */
     public int deliveryLimit() {
         return number(GroupConfigCatalog.DELIVERY_COUNT_LIMIT);
     }
@@ -91,7 +91,7 @@ public record GroupConfig(SortedMap<String, String> values) {
         return number(GroupConfigCatalog.BACKOFF_MS);
     }
 
-    /** The longest back-off, which is never below {@link #backoffMillis}. */
+    /** Returns the longest back-off, which is never below {@link #backoffMillis}. */
     public long backoffMaxMillis() {
         return Math.max(backoffMillis(), number(GroupConfigCatalog.BACKOFF_MAX_MS));
     }
@@ -100,7 +100,7 @@ public record GroupConfig(SortedMap<String, String> values) {
         return value(GroupConfigCatalog.ORDER).equals("key");
     }
 
-    /** Whether locks are stored, which order per key implies (Q15). */
+    /** Returns whether locks are stored, which order per key implies (Q15). */
     public boolean storesLocks() {
         return isOrdered() || value(GroupConfigCatalog.LOCKS).equals("stored");
     }
@@ -109,7 +109,7 @@ public record GroupConfig(SortedMap<String, String> values) {
         return Optional.of(value(GroupConfigCatalog.DEAD_LETTER_TOPIC)).filter(name -> !name.isEmpty());
     }
 
-    /** Whether a dead letter has the key, value and headers of the original. */
+    /** Returns whether a dead letter has the key, value and headers of the original. */
     public boolean copiesDeadRecords() {
         return Boolean.parseBoolean(value(GroupConfigCatalog.DEAD_LETTER_COPY_RECORD));
     }

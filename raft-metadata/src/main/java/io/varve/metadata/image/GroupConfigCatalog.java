@@ -192,7 +192,7 @@ public final class GroupConfigCatalog {
         return new TopicConfigKey(name, range, Long.toString(defaultValue), false, meaning);
     }
 
-    /** The configs, by name. */
+    /** Returns the configs, by name. */
     public static SortedMap<String, TopicConfigKey> all() {
         return KEYS;
     }
@@ -229,7 +229,7 @@ public final class GroupConfigCatalog {
         return problems;
     }
 
-    /** Says that there is no such config, and which name comes nearest. */
+    /** Returns the message for an unknown config, which suggests the most similar name. */
     public static String unknown(String name) {
         if (name.startsWith("consumer.") || name.startsWith("streams.")) {
             return "group config \"" + name + "\" is not supported, because only queues (share groups) have configs";

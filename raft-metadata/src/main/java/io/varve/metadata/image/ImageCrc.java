@@ -7,13 +7,10 @@ import java.util.Map;
 import java.util.UUID;
 import java.util.zip.CRC32C;
 
-/**
- * What {@link SnapshotCodec#crc} gives, for one image after the other: only topics that have changed since the last one are
- * encoded. *Thread-safe.*
- */
+/** Computes {@link SnapshotCodec#crc} for successive images, and encodes only the topics that have changed. <i>Thread-safe.</i> */
 public final class ImageCrc {
 
-    // CRC32C as a polynomial modulo this one: bit 31 is x^0.
+    // A CRC32C is a polynomial modulo this one. Bit 31 is x^0.
     private static final int POLYNOMIAL = 0x82f63b78;
     private static final int ONE = 1 << 31;
     private static final int[] SQUARES = squares(); // x^(2^i)
@@ -22,9 +19,9 @@ public final class ImageCrc {
     private Map<UUID, Piece> pieces = Map.of(); // guarded by this
 
     /**
-     * The records of one topic.
+     * The CRC of one topic's records.
      *
-     * @param shift x to the power of its bits: what a CRC before it is multiplied by
+     * @param shift x to the power of their length in bits, by which the CRC of the preceding bytes is multiplied
      */
     private record Piece(TopicImage topic, int crc, int shift) {}
 
@@ -60,7 +57,7 @@ public final class ImageCrc {
         return new Piece(topic, sum.value(), shift(sum.bytes));
     }
 
-    /** Takes bytes and keeps none. */
+    /** Computes the CRC and the length of the bytes written, without storing them. */
     private static final class Sum extends OutputStream {
         private final CRC32C crc = new CRC32C();
         private long bytes;

@@ -39,7 +39,7 @@ public record LossEstimate(long firstOffsetAtRisk, long logEndOffset, long known
         return outdated ? 0 : report.highWatermarkCheckpoint();
     }
 
-    /** The estimate for this election and a later one together. */
+    /** Returns the estimate for this election and a later one together. */
     LossEstimate plus(LossEstimate later) {
         return new LossEstimate(
                 Math.min(firstOffsetAtRisk, later.firstOffsetAtRisk),

@@ -11,8 +11,7 @@ import java.util.TreeSet;
 import java.util.UUID;
 
 /**
- * What one command changed. *Immutable.* Applies to the image at {@code prevIndex} only, and makes the one at
- * {@code index}.
+ * The changes of one command. <i>Immutable.</i> It applies only to the image at {@code prevIndex}, and yields the one at {@code index}.
  *
  * @param index of the command in the Raft log
  * @param prevIndex of the command before it; there may be other entries between them
@@ -28,7 +27,7 @@ public record MetadataDelta(long index, long term, long prevIndex, List<Metadata
         return records.isEmpty();
     }
 
-    /** Ids of the topics that came or have other configs, without those removed. */
+    /** Returns the ids of the topics that were created or whose configs changed, except those that were removed. */
     public Set<UUID> configuredTopics() {
         var ids = new TreeSet<UUID>();
         for (var r : records) {

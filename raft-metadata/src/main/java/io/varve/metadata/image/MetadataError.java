@@ -4,9 +4,9 @@ package io.varve.metadata.image;
 import io.varve.proto.v1.ErrorReason;
 
 /**
- * Why something was refused. *Immutable.*
+ * The reason why a command, or a part of it, was refused. <i>Immutable.</i>
  *
- * @param message a sentence that names the thing and both numbers
+ * @param message a sentence that names the resource and, for a limit, both the value and the limit
  * @param hint what to do about it; may be empty
  */
 public record MetadataError(ErrorReason reason, String message, String hint) {
@@ -21,7 +21,6 @@ public record MetadataError(ErrorReason reason, String message, String hint) {
         return new MetadataError(reason, message, hint);
     }
 
-    /** Reason, message and hint in one line. */
     @Override
     public String toString() {
         return reason.name().substring(PREFIX_LENGTH) + ": " + message + (hint.isEmpty() ? "" : " (" + hint + ")");

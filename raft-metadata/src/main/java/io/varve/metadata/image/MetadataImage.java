@@ -36,8 +36,8 @@ import org.pcollections.PSortedMap;
 import org.pcollections.TreePMap;
 
 /**
- * Everything the cluster has agreed on, as of one index of the metadata log. *Immutable*; successive images share
- * what did not change. Every collection has one order on every node, so that equal images have equal bytes.
+ * Everything the cluster has agreed on, as of one index of the metadata log. <i>Immutable</i>; successive images share what did not change. Every
+ * collection has one order on every node, so that equal images have equal bytes.
  *
  * @param index of the last command applied, 0 for none
  * @param term of that command
@@ -62,7 +62,7 @@ public record MetadataImage(
         EntityConfigs entityConfigs,
         PSortedMap<String, MirrorLink> links) {
 
-    /** Before the first command. */
+    /** The image before the first command. */
     public static final MetadataImage EMPTY = new MetadataImage(
             0,
             0,
@@ -83,7 +83,7 @@ public record MetadataImage(
         return groupConfigs.containsKey(group);
     }
 
-    /** The configs of a group; {@link GroupConfig#DEFAULT} if it has none. */
+    /** Returns the configs of a group; {@link GroupConfig#DEFAULT} if it has none. */
     public GroupConfig groupConfig(String group) {
         return groupConfigs.getOrDefault(group, GroupConfig.DEFAULT);
     }
@@ -97,12 +97,12 @@ public record MetadataImage(
         return topics.all().stream().filter(t -> t.mode().isMirrorOf(link)).toList();
     }
 
-    /** The id of the remote store, exactly while a topic uses a prefix there or a removed prefix waits for its purge (O1). */
+    /** Returns the id of the remote store, exactly while a topic uses a prefix there or a removed prefix waits for its purge (O1). */
     public Optional<UUID> remoteStoreId() {
         return remote.storeId();
     }
 
-    /** The prefixes that wait for their purge (O14). */
+    /** Returns the prefixes that wait for their purge (O14). */
     public SortedMap<RemotePrefix, RemovedPrefix> removedPrefixes() {
         return remote.removed();
     }
@@ -123,26 +123,25 @@ public record MetadataImage(
         return topics.find(topicId, partition);
     }
 
-    /** Whether this node is registered, unfenced and not on its way out. */
+    /** Returns whether this node is registered, unfenced and not shutting down. */
     public boolean isEligible(int brokerId) {
         return broker(brokerId).map(BrokerImage::eligible).orElse(false);
     }
 
-    /** Whether this node is eligible and is not marked as stalled (P66). */
+    /** Returns whether this node is eligible and is not marked as stalled (P66). */
     public boolean isWorking(int brokerId) {
         return broker(brokerId).filter(b -> b.eligible() && !b.isStalled()).isPresent();
     }
 
-    /** This image with another position: a command that changed nothing still moves it. */
+    /** Returns this image at another index and term. Even a command that changes nothing advances them. */
     public MetadataImage at(long nextIndex, long nextTerm) {
         return new Builder().build(nextIndex, nextTerm);
     }
 
     /**
-     * The image after a delta.
+     * Returns the image after a delta.
      *
-     * @throws IllegalArgumentException if the delta does not follow this image; the caller must start again from a
-     *     whole image
+     * @throws IllegalArgumentException if the delta does not follow this image; the caller must start again from a whole image
      */
     public MetadataImage plus(MetadataDelta delta) {
         if (delta.prevIndex() != index) {
@@ -154,14 +153,14 @@ public record MetadataImage(
         return next.build(delta.index(), delta.term());
     }
 
-    /** The image with one fact added or replaced, at the same position. */
+    /** Returns this image with one record applied, at the same index. */
     public MetadataImage plus(MetadataRecord r) {
         var next = new Builder();
         next.add(r);
         return next.build(index, term);
     }
 
-    /** All facts, in the order in which they rebuild this image from {@link #EMPTY}. */
+    /** Returns all records, in the order in which they rebuild this image from {@link #EMPTY}. */
     public List<MetadataRecord> records() {
         var records = recordsBeforeTopics();
         topics.all().forEach(topic -> records.addAll(topic.records()));

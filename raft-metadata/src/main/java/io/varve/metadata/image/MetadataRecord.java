@@ -16,10 +16,10 @@ import java.util.TreeMap;
 import java.util.UUID;
 import org.pcollections.PSortedMap;
 
-/** One fact of the metadata: what commands yield, and what images consist of. *Immutable.* */
+/** One change of the metadata. Commands emit records, and images are built from them. <i>Immutable.</i> */
 public sealed interface MetadataRecord {
 
-    /** Replaces the controller before. */
+    /** Replaces the active controller. */
     record ControllerRecord(ControllerImage controller) implements MetadataRecord {}
 
     /** The cluster's feature level. */
@@ -28,7 +28,7 @@ public sealed interface MetadataRecord {
     /** Replaces the broker of the same id. */
     record BrokerRecord(BrokerImage broker) implements MetadataRecord {}
 
-    /** A node is gone for good. */
+    /** Removes a node from the cluster. */
     record BrokerRemovedRecord(int id) implements MetadataRecord {}
 
     /** Replaces name and configs of the topic of the same id; its partitions stay. */
@@ -42,18 +42,18 @@ public sealed interface MetadataRecord {
     /** Replaces the partition of the same topic and number. */
     record PartitionRecord(UUID topicId, PartitionImage partition) implements MetadataRecord {}
 
-    /** The topic and all its partitions are gone: the one record that lets a node delete files. */
+    /** Removes a topic with all its partitions, which allows nodes to delete their files. */
     record TopicRemovedRecord(UUID id) implements MetadataRecord {}
 
-    /** The first producer id that nobody has been given. */
+    /** The first producer id that has not been allocated. */
     record ProducerIdsRecord(long nextProducerId) implements MetadataRecord {}
 
     /**
-     * A partition went on under a leader that nobody knows to hold everything (P31). In deltas only: an image keeps of it
-     * what {@link PartitionImage#lastUncleanEpoch} says.
+     * Reports the election of a leader that may lack committed records (P31). It occurs only in deltas; an image keeps
+     * {@link PartitionImage#lastUncleanEpoch}.
      *
-     * @param leaderEpoch the one that begins
-     * @param reports by which it was chosen; empty if a person chose it
+     * @param leaderEpoch the epoch that the election begins
+     * @param reports the reports by which the leader was chosen; empty if an operator chose it
      */
     record UncleanElectionRecord(UUID topicId, int partition, int leader, int leaderEpoch, List<NodeReport> reports)
             implements MetadataRecord {
@@ -61,7 +61,7 @@ public sealed interface MetadataRecord {
             reports = List.copyOf(reports);
         }
 
-        /** Committed records that nobody has any more, as far as the reports show: at least so many are lost. */
+        /** Returns the number of committed records that the reports show to be lost, which is a lower bound. */
         public long knownLostRecords() {
             long end = 0;
             long highWatermark = 0;
@@ -101,9 +101,9 @@ public sealed interface MetadataRecord {
     /** Replaces the prefix of its topic, and the state of that topic's restore. */
     record TopicRemoteRecord(RemotePrefix prefix, Optional<TopicRestore> restore) implements MetadataRecord {}
 
-    /** A fact about the remote store. */
+    /** A record about the remote store. */
     sealed interface OfRemote extends MetadataRecord {
-        /** Returns the image with this fact added or replaced. */
+        /** Returns the image with this record applied. */
         RemoteImage in(RemoteImage remote);
     }
 
@@ -131,9 +131,9 @@ public sealed interface MetadataRecord {
         }
     }
 
-    /** A fact about mirror links. */
+    /** A record about mirror links. */
     sealed interface OfLinks extends MetadataRecord {
-        /** Returns the links, by name, with this fact added or replaced. */
+        /** Returns the links, by name, with this record applied. */
         PSortedMap<String, MirrorLink> in(PSortedMap<String, MirrorLink> links);
     }
 
@@ -184,9 +184,9 @@ public sealed interface MetadataRecord {
         return link;
     }
 
-    /** A fact about MQTT routes. */
+    /** A record about MQTT routes. */
     sealed interface OfMqtt extends MetadataRecord {
-        /** The routes with this fact added or replaced. */
+        /** Returns the routes with this record applied. */
         MqttRoutes in(MqttRoutes routes);
     }
 
@@ -214,14 +214,14 @@ public sealed interface MetadataRecord {
         }
     }
 
-    /** A fact about users and rules. */
+    /** A record about users, ACLs, quotas, revocations or the access mode. */
     sealed interface OfSecurity extends MetadataRecord {
 
-        /** The image with this fact added or replaced. */
+        /** Returns the image with this record applied. */
         SecurityImage in(SecurityImage image);
     }
 
-    /** Replaces the mode before. */
+    /** Replaces the access mode. */
     record AccessModeRecord(AccessMode mode, SecretBytes secret) implements OfSecurity {
         @Override
         public SecurityImage in(SecurityImage image) {
@@ -237,7 +237,7 @@ public sealed interface MetadataRecord {
         }
     }
 
-    /** A user is gone. */
+    /** Removes a user. */
     record UserRemovedRecord(String name) implements OfSecurity {
         @Override
         public SecurityImage in(SecurityImage image) {
@@ -245,7 +245,7 @@ public sealed interface MetadataRecord {
         }
     }
 
-    /** A rule is there. */
+    /** Adds an ACL. */
     record RuleRecord(AclEntry rule) implements OfSecurity {
         @Override
         public SecurityImage in(SecurityImage image) {
@@ -253,7 +253,7 @@ public sealed interface MetadataRecord {
         }
     }
 
-    /** A rule is gone. */
+    /** Removes an ACL. */
     record RuleRemovedRecord(AclEntry rule) implements OfSecurity {
         @Override
         public SecurityImage in(SecurityImage image) {
@@ -269,7 +269,7 @@ public sealed interface MetadataRecord {
         }
     }
 
-    /** A certificate opens nothing any more. */
+    /** Revokes a certificate. */
     record RevocationRecord(String serial) implements OfSecurity {
         @Override
         public SecurityImage in(SecurityImage image) {

@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.UUID;
 
 /**
- * Maps the MQTT topics that match a filter to one topic. *Immutable.*
+ * Maps the MQTT topics that match a filter to one topic. <i>Immutable.</i>
  *
  * @param filter a topic filter, in which one level may be {@link MqttFilters#KEY}; it identifies the route
  * @param topicId the topic may have been deleted, and a new one of the same name does not inherit the route
@@ -32,18 +32,18 @@ public record MqttRoute(
         this(filter, topicId, topicName, direction, startOffsets, false);
     }
 
-    /** The way that messages take, as seen from the topic. */
+    /** The direction of messages, as seen from the topic. */
     public enum Direction {
         IN,
         OUT,
         BOTH;
 
-        /** Whether devices may publish to the topic. */
+        /** Returns whether devices may publish to the topic. */
         public boolean inward() {
             return this != OUT;
         }
 
-        /** Whether the topic's records are delivered to devices. */
+        /** Returns whether the topic's records are delivered to devices. */
         public boolean outward() {
             return this != IN;
         }

@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The cluster's MQTT routes. *Immutable.*
+ * The cluster's MQTT routes. <i>Immutable.</i>
  *
  * @param version the index of the command that changed them last, so it also rises across a recovery of the quorum; 0 for none
  * @param initialized whether the default route was created or found unnecessary; it is never created afterwards

@@ -3,7 +3,7 @@ package io.varve.metadata.image;
 
 import java.util.List;
 
-/** A report with the registration under which it was given. *Immutable.* */
+/** A replica's report, with the registration of the node that sent it. <i>Immutable.</i> */
 public record NodeReport(int nodeId, long brokerEpoch, ReplicaReport report) {
 
     /**

@@ -7,14 +7,14 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * One partition: who holds it, who is in sync, who leads. *Immutable.*
+ * The replicas, the ISR and the leader of one partition. <i>Immutable.</i>
  *
- * <p>Invariants (I14), checked whenever a command changes one: {@code isr ∩ elr = ∅}, {@code isr ∪ elr ⊆ replicas},
- * {@code leader ∈ isr} unless there is none, {@code |isr| ≥ min ⇒ elr = ∅}, no fenced node in {@code isr}.
+ * <p>Invariants (I14), checked whenever a command changes one: {@code isr ∩ elr = ∅}, {@code isr ∪ elr ⊆ replicas}, {@code leader ∈ isr} unless there
+ * is none, {@code |isr| ≥ min ⇒ elr = ∅}, no fenced node in {@code isr}.
  *
- * @param partitionEpoch grows with every change of anything here
- * @param minIsr as configured; {@link #effectiveMinIsr} is what counts
- * @param lastUncleanEpoch the leader epoch that began by an unclean election, 0 for never
+ * @param partitionEpoch increases with every change of this partition
+ * @param minIsr the configured value, from which {@link #effectiveMinIsr} is derived
+ * @param lastUncleanEpoch the leader epoch of the last unclean election, or 0 if there was none
  */
 public record PartitionImage(
         int partition,
@@ -26,13 +26,13 @@ public record PartitionImage(
         Durability durability,
         int lastUncleanEpoch) {
 
-    /** In place of a node id: nobody leads. */
+    /** The leader id of a partition that has no leader. */
     public static final int NO_LEADER = 0;
 
     /**
      * @param replicas node ids, the preferred leader first
      * @param directories for each replica the directory that holds it
-     * @param move where they are on their way to; meanwhile {@code replicas} has those of both sides (P43)
+     * @param move the reassignment in progress, during which {@code replicas} has both the original and the target replicas (P43)
      * @param pinned whether an operator placed the replicas, so that healing leaves them alone (P59)
      */
     public record Assignment(List<Integer> replicas, List<UUID> directories, Optional<Move> move, boolean pinned) {
@@ -55,9 +55,9 @@ public record PartitionImage(
     }
 
     /**
-     * @param from the replicas as they were
-     * @param to the replicas as they will be, the preferred leader first
-     * @param bytesPerSecond how fast a leader sends what its moving partitions lack, over all of them; 0 for no limit
+     * @param from the original replicas
+     * @param to the target replicas, the preferred leader first
+     * @param bytesPerSecond the throttle, which all of a leader's reassigned partitions share; 0 for no limit
      * @param automatic whether healing started it
      */
     public record Move(List<Integer> from, List<Integer> to, long bytesPerSecond, boolean automatic) {
@@ -66,26 +66,26 @@ public record PartitionImage(
             to = List.copyOf(to);
         }
 
-        /** An operator's reassignment. */
+        /** Creates an operator's reassignment. */
         public Move(List<Integer> from, List<Integer> to, long bytesPerSecond) {
             this(from, to, bytesPerSecond, false);
         }
 
-        /** Node ids that it brings, in the order of its goal. */
+        /** Returns the nodes that the reassignment adds, in the order of the target replicas. */
         public List<Integer> added() {
             return to.stream().filter(node -> !from.contains(node)).toList();
         }
 
-        /** Node ids that leave when it is over. */
+        /** Returns the nodes that the reassignment removes when it completes. */
         public List<Integer> removed() {
             return from.stream().filter(node -> !to.contains(node)).toList();
         }
     }
 
     /**
-     * @param isr node ids in sync, in the order of the replicas
-     * @param elr node ids that hold every committed record although they left the isr
-     * @param lastKnownElr node ids that were the last to hold everything, but may have lost some of it
+     * @param isr the in-sync replicas, in replica order
+     * @param elr the eligible leader replicas, which have every committed record although they left the ISR
+     * @param lastKnownElr the replicas that were the last to have every committed record, but may have lost some
      */
     public record InSync(List<Integer> isr, List<Integer> elr, List<Integer> lastKnownElr) {
         public InSync {
@@ -98,7 +98,7 @@ public record PartitionImage(
     /**
      * @param leader node id, or {@link #NO_LEADER}
      * @param leaderEpoch at least 1; grows with every election and every loss of a leader
-     * @param chosen whether somebody wanted this leader, which then does not change for the sake of the preferred one
+     * @param chosen whether an operator chose this leader, so that leadership does not return to the preferred replica automatically
      */
     public record Leadership(int leader, int leaderEpoch, boolean chosen) {
         public Leadership(int leader, int leaderEpoch) {
@@ -110,7 +110,7 @@ public record PartitionImage(
         return assignment.replicas();
     }
 
-    /** Node ids as they will be when no move is under way any more. */
+    /** Returns the target replicas of the reassignment in progress, or else the current replicas. */
     public List<Integer> wantedReplicas() {
         return assignment.move().map(Move::to).orElse(assignment.replicas());
     }
@@ -123,7 +123,7 @@ public record PartitionImage(
         return assignment.pinned();
     }
 
-    /** Whether a reassignment that healing started is in progress. */
+    /** Returns whether a reassignment that healing started is in progress. */
     public boolean isHealing() {
         return move().filter(Move::automatic).isPresent();
     }
@@ -149,14 +149,14 @@ public record PartitionImage(
         return inSync.lastKnownElr();
     }
 
-    /** Replicas that should be in sync and are not. What a move adds should only when it is over. */
+    /** Returns the replicas that are not in the ISR, except those that a reassignment is still adding. */
     public List<Integer> outOfSync() {
         return assignment.move().map(Move::from).orElse(replicas()).stream()
                 .filter(node -> !isr().contains(node))
                 .toList();
     }
 
-    /** Node id, or {@link #NO_LEADER}. */
+    /** Returns the leader's node id, or {@link #NO_LEADER}. */
     public int leader() {
         return leadership.leader();
     }
@@ -170,8 +170,8 @@ public record PartitionImage(
     }
 
     /**
-     * Members that acks=all and the high watermark need: {@code min(minIsr, |replicas|)} (P25). What a move adds does not
-     * count before it is over: nobody in sync has to wait for it.
+     * Returns the ISR size that acks=all and the high watermark need: {@code min(minIsr, |replicas|)} (P25). During a reassignment, the smaller of
+     * the original and the target replica counts applies, so writes never wait for new replicas.
      */
     public int effectiveMinIsr() {
         int replicas = assignment
@@ -181,7 +181,7 @@ public record PartitionImage(
         return Math.min(minIsr, replicas);
     }
 
-    /** This partition in its next partition epoch (P1: any change bumps it). */
+    /** Returns this partition with the given state, in the next partition epoch, which every change needs (P1). */
     public PartitionImage next(InSync nextInSync, Leadership nextLeadership) {
         return new PartitionImage(
                 partition,
@@ -218,7 +218,7 @@ public record PartitionImage(
                 lastUncleanEpoch);
     }
 
-    /** With other replicas, in the next partition epoch. */
+    /** Returns this partition with another assignment, in the next partition epoch. */
     public PartitionImage nextAssignment(
             Assignment next, InSync nextInSync, Leadership nextLeadership, int nextMinIsr) {
         return new PartitionImage(
@@ -232,7 +232,7 @@ public record PartitionImage(
                 lastUncleanEpoch);
     }
 
-    /** The same state in the next partition epoch: voids every proposal made against this one (P21). */
+    /** Returns the same state in the next partition epoch, which invalidates all ISR proposals based on this one (P21). */
     public PartitionImage nextEpoch() {
         return next(inSync, leadership);
     }

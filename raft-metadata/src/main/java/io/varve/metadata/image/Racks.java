@@ -6,17 +6,14 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/**
- * Which nodes are in one rack, and how far apart replicas can be. While a node says nothing of its rack nobody knows what is
- * apart: then all are in one. *Immutable.*
- */
+/** The racks of nodes, and how evenly replicas can be spread over them. If any node has no rack, all count as one rack. <i>Immutable.</i> */
 public final class Racks {
 
     private final Map<Integer, String> racks = new HashMap<>();
-    // By number of replicas: how many of them the fullest rack must have at least.
+    // By replication factor, the number of replicas in the fullest rack when they are spread evenly.
     private final int[] most;
 
-    /** @param nodes those that keep replicas */
+    /** @param nodes the nodes that can host replicas */
     public Racks(Collection<BrokerImage> nodes) {
         if (nodes.stream().noneMatch(node -> node.rack().isEmpty())) {
             nodes.forEach(node -> racks.put(node.id(), node.rack()));
@@ -37,17 +34,17 @@ public final class Racks {
         }
     }
 
-    /** Empty for all nodes while one says nothing. */
+    /** Returns the node's rack. It is empty for all nodes if any node has no rack. */
     public String name(int node) {
         return racks.getOrDefault(node, "");
     }
 
-    /** The most replicas of one partition that a rack should have when there are so many: 1 if there are as many racks. */
+    /** Returns how many replicas of a partition with this replication factor one rack should have at most: 1 if there are enough racks. */
     public int most(int replicas) {
         return replicas < most.length ? most[replicas] : replicas;
     }
 
-    /** Whether a node can join these others as one of so many replicas, and its rack has no more than it should. */
+    /** Returns whether the node can join the other replicas without its rack exceeding the limit for this replication factor. */
     public boolean hasRoom(int node, List<Integer> others, int replicas) {
         long there =
                 others.stream().filter(other -> name(other).equals(name(node))).count();

@@ -46,7 +46,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.UUID;
 
-/** Records to messages and back. */
+/** Converts metadata records to Protobuf messages and back. */
 public final class RecordCodec {
 
     private RecordCodec() {}
@@ -113,7 +113,7 @@ public final class RecordCodec {
         return out.build();
     }
 
-    /** @throws IllegalArgumentException if it is none that this software knows */
+    /** @throws IllegalArgumentException if this release does not know the record */
     public static MetadataRecord decode(ImageRecord in) {
         return switch (in.getRecordCase()) {
             case CONTROLLER ->

@@ -4,7 +4,7 @@ package io.varve.metadata.image;
 import java.util.Comparator;
 import java.util.UUID;
 
-/** One partition, by its topic's id. *Immutable.* */
+/** One partition, by its topic's id. <i>Immutable.</i> */
 public record ReplicaId(UUID topicId, int partition) implements Comparable<ReplicaId> {
 
     private static final Comparator<ReplicaId> ORDER =

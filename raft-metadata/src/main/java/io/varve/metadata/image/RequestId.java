@@ -5,9 +5,9 @@ import java.util.Comparator;
 import java.util.UUID;
 
 /**
- * Names one attempt to change something, over all its retries. *Immutable.*
+ * Identifies one request across all its retries. <i>Immutable.</i>
  *
- * @param client drawn at random by each process that submits
+ * @param client a random id of the submitting process
  * @param sequence counts within that process, from 1
  */
 public record RequestId(UUID client, long sequence) implements Comparable<RequestId> {

@@ -6,11 +6,11 @@ import org.pcollections.PSortedMap;
 import org.pcollections.TreePMap;
 
 /**
- * Answers to commands that must not be executed twice. *Immutable.*
+ * The results of commands that must not be executed twice. <i>Immutable.</i>
  *
- * <p>Invariants: {@code byIndex} and {@code answers} hold the same answers; {@code |byIndex| ≤ LIMIT}, the oldest go
- * first. A retry that comes later than {@value #LIMIT} such commands is executed again, and then fails on its
- * preconditions (the name is taken) or wastes a block of ids.
+ * <p>Invariants: {@code byIndex} and {@code answers} contain the same requests; {@code |byIndex| ≤ LIMIT}, and the oldest are evicted first. A retry
+ * that comes later than {@value #LIMIT} such commands is executed again, and then fails on its preconditions (the name is taken) or wastes a block of
+ * ids.
  */
 public record RequestsImage(PSortedMap<Long, RequestId> byIndex, PSortedMap<RequestId, CommandResult> answers) {
 

@@ -21,7 +21,7 @@ import io.varve.proto.metadata.v1.TopicReply;
 import io.varve.proto.metadata.v1.TopicsReply;
 import java.util.Optional;
 
-/** Results of commands to messages and back. */
+/** Converts the results of commands to Protobuf messages and back. */
 public final class ResultCodec {
 
     private ResultCodec() {}
@@ -51,7 +51,7 @@ public final class ResultCodec {
         return reply.build();
     }
 
-    /** @throws IllegalArgumentException if it is none that this software knows */
+    /** @throws IllegalArgumentException if this release does not know the result */
     public static CommandResult decode(CommandReply reply) {
         return switch (reply.getResultCase()) {
             case FAILURE -> new Rejected(error(reply.getFailure()));

@@ -15,7 +15,7 @@ public final class SchemaTopic {
         return id == null ? null : image.topics().byId().get(id);
     }
 
-    /** Whether the registry is the topic's only writer (R2). */
+    /** Returns whether the registry is the topic's only writer (R2). */
     public static boolean isOwned(TopicImage topic) {
         return SchemaConfigs.role(topic.configs()).equals(SchemaConfigs.OWN);
     }

@@ -21,7 +21,7 @@ import io.varve.proto.metadata.v1.ImageRecord;
 import io.varve.proto.metadata.v1.ScramVerifier;
 import io.varve.proto.metadata.v1.SecurityRecord;
 
-/** Users and rules to messages and back. */
+/** Converts the security records, users and ACLs to Protobuf messages and back. */
 public final class SecurityCodec {
 
     private SecurityCodec() {}

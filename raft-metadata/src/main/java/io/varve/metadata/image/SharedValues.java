@@ -9,14 +9,14 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Keeps one object of equal ones while a whole image is read: thousands of partitions name the same nodes and directories, and
- * mostly all replicas are in sync. Images are a third smaller for it. *Confined to one thread.*
+ * Interns equal values while a whole image is read. Thousands of partitions name the same nodes and directories, and the ISR usually equals the
+ * replica list, so this makes an image a third smaller. <i>Confined to one thread.</i>
  */
 public final class SharedValues {
 
     private final Map<Object, Object> known = new HashMap<>();
 
-    /** An equal record. */
+    /** Returns an equal record that uses the interned values. */
     public MetadataRecord in(MetadataRecord r) {
         return r instanceof PartitionRecord p ? new PartitionRecord(one(p.topicId()), in(p.partition())) : r;
     }
@@ -39,7 +39,7 @@ public final class SharedValues {
         return values.stream().map(this::one).toList();
     }
 
-    @SuppressWarnings("unchecked") // equal to it, so of its type
+    @SuppressWarnings("unchecked") // An equal value has the same type.
     private <T> T one(T value) {
         return (T) known.computeIfAbsent(value, same -> same);
     }

@@ -4,7 +4,7 @@ package io.varve.metadata.image;
 import io.varve.metadata.image.BrokerImage.Duty;
 import java.util.stream.Stream;
 
-/** Tells from the metadata which replicas their leaders keep out of the ISR because they are slow (P53). */
+/** Derives from the metadata which replicas their leaders keep out of the ISR because they are slow (P53). */
 public final class SlowReplicas {
     private SlowReplicas() {}
 

@@ -15,7 +15,7 @@ import java.util.List;
 import java.util.zip.CRC32C;
 
 /**
- * A whole image to bytes and back. Equal images give equal bytes on every node.
+ * Converts a whole image to bytes and back. Equal images give equal bytes on every node.
  *
  * <pre>
  * magic "VarveMet"  8 bytes
@@ -44,7 +44,7 @@ public final class SnapshotCodec {
         return bytes.toByteArray();
     }
 
-    /** What comes before the records. */
+    /** Returns the bytes that precede the records: the magic number, the version and the header. */
     static byte[] beginning(MetadataImage image, int records) {
         var header = SnapshotHeader.newBuilder()
                 .setIndex(image.index())
@@ -75,12 +75,12 @@ public final class SnapshotCodec {
         }
     }
 
-    /** The CRC32C that ends the encoding of this image: equal for equal images, and hardly ever otherwise. */
+    /** Returns the CRC32C at the end of this image's snapshot. */
     public static int crc(MetadataImage image) {
         return new ImageCrc().of(image);
     }
 
-    /** @throws SnapshotException if these bytes are not what {@link #encode} made, or a newer software's */
+    /** @throws SnapshotException if the bytes are damaged, are not a snapshot, or were written in a newer format */
     public static MetadataImage decode(byte[] bytes) throws SnapshotException {
         if (bytes.length < PREAMBLE_LENGTH + CRC_LENGTH) {
             throw new SnapshotException("the metadata snapshot is too short: it has only " + bytes.length + " bytes");

@@ -22,7 +22,7 @@ import org.pcollections.TreePMap;
 import org.pcollections.TreePVector;
 
 /**
- * One topic with its partitions, which are dense from 0. *Immutable.*
+ * One topic with its partitions, which are numbered consecutively from 0. <i>Immutable.</i>
  *
  * @param configs only those that were set
  * @param dataLoss the unacknowledged data-loss notices, by partition
@@ -39,7 +39,7 @@ public record TopicImage(
         Optional<TopicRemoteRecord> remote) {
 
     public TopicImage {
-        // Already immutable when a partition changed, which is the common case.
+        // The map is already immutable when only a partition changed, which is the common case.
         configs = configs instanceof PSortedMap<String, String> ? configs : TreePMap.from(configs);
     }
 
@@ -59,27 +59,26 @@ public record TopicImage(
         return number >= 0 && number < partitions.size() ? Optional.of(partitions.get(number)) : Optional.empty();
     }
 
-    /** Of the first partition, once it has arrived where it moves to. */
+    /** Returns the replica count of the first partition, or its target count during a reassignment. */
     public int replicationFactor() {
         return partitions.isEmpty() ? 0 : partitions.get(0).wantedReplicas().size();
     }
 
-    /** Whether the topic is the cluster's own. */
     public boolean internal() {
         return TopicNames.isReserved(name);
     }
 
-    /** Whether queues hold records back until the time in their header (Q14). */
+    /** Returns whether queues hold records back until the time in their header (Q14). */
     public boolean delayedDelivery() {
         return Boolean.parseBoolean(configs.get(TopicConfigCatalog.DELAYED_DELIVERY));
     }
 
-    /** Whether a queue may name this topic as its dead-letter topic (Q22). */
+    /** Returns whether a queue may name this topic as its dead-letter topic (Q22). */
     public boolean acceptsDeadLetters() {
         return Boolean.parseBoolean(configs.get(TopicConfigCatalog.DEAD_LETTERS_ENABLE));
     }
 
-    /** Whether its leaders use the remote store. It is constant within a leader epoch (O1). */
+    /** Returns whether its leaders use the remote store. It is constant within a leader epoch (O1). */
     public boolean isTiered() {
         if (isRestoring()) { // O18, O19
             return restore().orElseThrow().phase() == Phase.LOADING && !TopicConfigCatalog.isCompacted(this);
@@ -87,34 +86,34 @@ public record TopicImage(
         return TieringConfigs.isEnabled(configs);
     }
 
-    /** Whether it has always been tiered under the same prefix, so that no record has left its disks before a manifest existed (O4). */
+    /** Returns whether it has always been tiered under the same prefix, so that no record has left its disks before a manifest existed (O4). */
     public boolean isTieredSinceCreation() {
         return isTiered()
                 && remotePrefix().number() == 0
                 && (remote.isEmpty() || restore().isPresent());
     }
 
-    /** Present if a restore created the topic. */
+    /** Returns the restore that created the topic, if any. */
     public Optional<TopicRestore> restore() {
         return remote.flatMap(TopicRemoteRecord::restore);
     }
 
-    /** Whether a restore created the topic and is not done yet. */
+    /** Returns whether a restore created the topic and is not done yet. */
     public boolean isRestoring() {
         return restore().filter(restore -> restore.phase() != Phase.DONE).isPresent();
     }
 
-    /** Whether the objects under {@link #remotePrefix} belong to it, because it is tiered or being restored. */
+    /** Returns whether the objects under {@link #remotePrefix} belong to it, because it is tiered or being restored. */
     public boolean usesRemotePrefix() {
         return TieringConfigs.isEnabled(configs);
     }
 
-    /** The prefix that it uses, or will use when tiering is enabled. It is constant within a leader epoch. */
+    /** Returns the prefix that it uses, or will use when tiering is enabled. It is constant within a leader epoch. */
     public RemotePrefix remotePrefix() {
         return remote.map(TopicRemoteRecord::prefix).orElseGet(() -> new RemotePrefix(id, 0));
     }
 
-    /** All facts about it, in the order in which they make it. */
+    /** Returns the topic's records, in the order in which they rebuild it. */
     List<MetadataRecord> records() {
         var records = new ArrayList<MetadataRecord>(recordCount());
         records.add(new TopicRecord(id, name, configs, durability));

@@ -34,11 +34,11 @@ public record TopicMode(
 
     /** Who may append. */
     public enum Kind {
-        /** Producers. */
+        /** Producers append. */
         WRITABLE,
-        /** No one: the topic was demoted (X21). */
+        /** All appends are refused, because the topic was demoted (X21). */
         READ_ONLY,
-        /** Only the copy. */
+        /** Only a mirror link or a restore appends. */
         MIRROR
     }
 

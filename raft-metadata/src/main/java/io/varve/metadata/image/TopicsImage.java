@@ -10,7 +10,7 @@ import org.pcollections.PSortedMap;
 import org.pcollections.TreePMap;
 
 /**
- * All topics, by id and by name. *Immutable.*
+ * All topics, by id and by name. <i>Immutable.</i>
  *
  * <p>Invariant: {@code names} holds exactly one entry for each topic of {@code byId}.
  *
@@ -39,14 +39,14 @@ public record TopicsImage(
         return find(replica.topicId(), replica.partition());
     }
 
-    /** In order of their ids. */
+    /** Returns the topics in the order of their ids. */
     public Collection<TopicImage> all() {
         return byId.values();
     }
 
     TopicsImage plus(TopicImage topic) {
         var nextNames = byId.containsKey(topic.id()) && names.containsKey(topic.name())
-                ? names // a name never changes
+                ? names // A topic's name never changes.
                 : names.plus(topic.name(), topic.id());
         UUID schemas = SchemaConfigs.isRegistry(topic.configs()) ? topic.id() : schemaTopicUnless(topic.id());
         return new TopicsImage(byId.plus(topic.id(), topic), nextNames, schemas);

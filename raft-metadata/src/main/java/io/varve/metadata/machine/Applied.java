@@ -7,10 +7,9 @@ import io.varve.metadata.image.MetadataImage;
 import java.util.Optional;
 
 /**
- * What applying one command gave. *Immutable.*
+ * The outcome of applying one command. <i>Immutable.</i>
  *
- * @param delta leads from the image before to {@code image}
- * @param fatal why this voter must stop at once (it does not understand the log, or its image has diverged); the image
- *     is then the one before
+ * @param delta leads from the previous image to {@code image}
+ * @param fatal why this voter must stop at once: the command is too new, or its image has diverged; {@code image} is then unchanged
  */
 public record Applied(MetadataImage image, MetadataDelta delta, CommandResult result, Optional<String> fatal) {}

@@ -30,7 +30,7 @@ import java.util.UUID;
 /** Commands about nodes: the controller, registration, fencing, producer ids. */
 final class BrokerCommands {
 
-    /** Producer ids given out at once. */
+    /** The number of producer ids in one allocation. */
     static final int PRODUCER_ID_BLOCK = 1000;
 
     private BrokerCommands() {}
@@ -45,8 +45,8 @@ final class BrokerCommands {
     }
 
     /**
-     * P28. The old incarnation is fenced first, which costs it all leadership; then
-     * the replicas that may have lost acknowledged records leave the elr as well.
+     * Registers a node (P28). Its old incarnation is fenced first and loses all leadership. Then the replicas that may have lost acknowledged records
+     * also leave the ELR.
      */
     static CommandResult register(Draft draft, RegisterBroker c) {
         var old = draft.image().broker(c.nodeId());
@@ -57,7 +57,7 @@ final class BrokerCommands {
         if (old.isPresent()
                 && old.get().identity().incarnation().equals(c.identity().incarnation())
                 && sameDirectory(old.get(), c)) {
-            // The same process once more, which never heard the answer.
+            // The same process is retrying, because it did not receive the response.
             return new BrokerRegistered(old.get().epoch());
         }
         long lastUnfenced = old.map(b -> b.liveness().lastUnfencedEpoch()).orElse(0L);
@@ -82,7 +82,7 @@ final class BrokerCommands {
                 new BrokerImage.Liveness(true, false, lastUnfenced, false, duty, rejoined, replaced, slowness),
                 c.damaged())));
         var leaving = Set.of(c.nodeId());
-        // A lower epoch than one it was unfenced under: the disk is an older copy of itself (P29).
+        // A stored epoch below the last unfenced one means that the disk was restored from an older copy (P29).
         boolean diskUnclean = otherDisk || c.previousBrokerEpoch() < lastUnfenced;
         draft.eachReplica(c.nodeId(), (id, p) -> {
             var next = IsrTransitions.without(p, leaving, draft.image()::isEligible);
@@ -149,7 +149,7 @@ final class BrokerCommands {
         return p.nextAssignment(assignment, p.inSync(), p.leadership(), p.minIsr());
     }
 
-    /** Nodes that were registered again since, or are fenced already, are left alone. */
+    /** Fences the nodes, except those that have registered again or are already fenced. */
     static CommandResult fence(Draft draft, FenceBrokers c) {
         var fenced = new TreeSet<Integer>();
         for (var ref : c.brokers()) {

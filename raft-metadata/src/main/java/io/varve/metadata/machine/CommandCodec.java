@@ -12,30 +12,30 @@ import io.varve.proto.metadata.v1.CommandType;
 import java.util.Optional;
 
 /**
- * Commands to bytes and back: the envelope.
+ * Converts commands with their envelopes to bytes and back.
  *
- * <p>Whatever the bytes are, {@link #decode} answers by a value. Bytes that a newer software wrote are told apart from
- * nonsense, because a voter may skip nonsense, which every voter skips, but never what others understand.
+ * <p>{@link #decode} reports invalid input in its result, and distinguishes a newer release's command from a malformed one. A voter may skip a
+ * malformed command, because every voter does, but it must never skip one that other voters apply.
  */
 public final class CommandCodec {
 
-    /** Of the envelope. */
+    /** The version of the envelope. */
     static final int FORMAT = 1;
 
-    /** Of the meaning of every payload so far. */
+    /** The version of the payloads' semantics, which is the same for all commands. */
     static final int VERSION = 1;
 
     private CommandCodec() {}
 
-    /** What a run of bytes is. */
+    /** The result of decoding. */
     public sealed interface Decoded {
-        /** A command. */
+        /** A valid command. */
         record Understood(MetadataCommand command) implements Decoded {}
 
-        /** A command of a newer software: a voter that meets it in the log must stop. */
+        /** A command of a newer release. A voter that finds it in the log must stop. */
         record TooNew(String why) implements Decoded {}
 
-        /** No command at all. */
+        /** Bytes that are not a valid command. */
         record Malformed(String why) implements Decoded {}
     }
 

@@ -8,12 +8,12 @@ import io.varve.proto.v1.ErrorReason;
 import java.util.Optional;
 import java.util.UUID;
 
-/** Refusals that more than one command can meet. */
+/** The refusals that several commands share. */
 final class CommandErrors {
 
     private CommandErrors() {}
 
-    /** Why a node may not speak under this epoch; empty if it may. */
+    /** Returns an error unless this is the node's current registration. */
     static Optional<MetadataError> notCurrent(MetadataImage image, BrokerRef ref) {
         var broker = image.broker(ref.nodeId());
         if (broker.isEmpty()) {

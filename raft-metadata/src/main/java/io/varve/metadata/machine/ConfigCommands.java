@@ -19,7 +19,7 @@ import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/** Changes of a topic's settings. All of a command, or none. */
+/** Changes the configs of a topic atomically. */
 final class ConfigCommands {
 
     private ConfigCommands() {}
@@ -49,9 +49,9 @@ final class ConfigCommands {
         }
         for (var p : topic.partitions()) {
             if (p.minIsr() != minIsr) {
-                // P24, P25: the elr goes in the entry that changes the minimum, also where that is raised and its
-                // members
-                // are still known to hold everything. Who was in it is still worth asking (P31).
+                // P24, P25: the entry that changes min ISR clears the ELR, even if it raises the minimum and the
+                // members still have every committed record. They move to the last known ELR, so that an unclean
+                // election waits for their reports (P31).
                 draft.emit(topic.id(), p.nextMinIsr(minIsr, IsrTransitions.withoutElr(p)));
             }
         }
@@ -60,7 +60,7 @@ final class ConfigCommands {
                 List.of(TopicResult.of(draft.image().topic(c.topicId()).orElseThrow())));
     }
 
-    /** All of them: who has mistaken two things wants to hear of both. */
+    /** Returns all problems, so that the user can correct them in one attempt. */
     private static List<String> problems(
             int level,
             TopicImage topic,
@@ -73,7 +73,7 @@ final class ConfigCommands {
         }
         if (problem(level, topic, TopicConfigCatalog.MIN_INSYNC_REPLICAS, minInsyncReplicas(configs))
                 .isPresent()) {
-            return problems; // it is no number
+            return problems; // The value is invalid, so it cannot be compared.
         }
         int minIsr = minIsr(topic, configs);
         // A reassignment can leave fewer replicas than the minimum, which must not block changes of other configs.
@@ -86,7 +86,7 @@ final class ConfigCommands {
                 .filter(p ->
                         p.minIsr() != minIsr && p.isr().isEmpty() && !p.elr().isEmpty())
                 .findFirst()
-                // P24 clears the elr with any such change, and with it the knowledge that these hold everything.
+                // The change would clear the ELR (P24), the only evidence that these replicas are complete.
                 .ifPresent(waiting -> problems.add(TopicConfigCatalog.MIN_INSYNC_REPLICAS
                         + " cannot be changed while partition " + waiting.partition()
                         + " waits for its eligible leader replicas on nodes " + waiting.elr() + " to come back"));

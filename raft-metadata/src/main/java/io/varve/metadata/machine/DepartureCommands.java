@@ -16,15 +16,12 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.IntPredicate;
 
-/** Nodes that go, or whose disk goes. Each command may come twice. */
+/** Commands for nodes that shut down, and for failed directories and damaged replicas. Each is idempotent. */
 final class DepartureCommands {
 
     private DepartureCommands() {}
 
-    /**
-     * P42. Where another member of the isr can lead, the node leaves leadership and isr; where it is the only one, it
-     * stays and leads until it stops.
-     */
+    /** Removes the node from the ISR and from leadership wherever another ISR member can lead (P42). Elsewhere, it leads until it stops. */
     static CommandResult beginShutdown(Draft draft, BeginShutdown c) {
         var refusal = CommandErrors.notCurrent(draft.image(), c.broker());
         if (refusal.isPresent()) {
@@ -40,8 +37,8 @@ final class DepartureCommands {
     }
 
     /**
-     * P36. The node leaves every isr. What it acknowledged of a `flushed` log was on disk before the failure, so there it
-     * stays in the elr; of a `written` log nobody knows.
+     * Removes the node from every ISR (P36). It can stay in the ELR of a {@code flushed} topic, whose acknowledged records were on disk before the
+     * failure. It may have lost records of a {@code written} topic.
      */
     static CommandResult takeDirectoryOffline(Draft draft, TakeDirectoryOffline c) {
         var refusal = CommandErrors.notCurrent(draft.image(), c.broker());
@@ -65,7 +62,7 @@ final class DepartureCommands {
         return new Done();
     }
 
-    /** P34. A damaged copy is nobody to wait for: in isr or elr it would block every other election for ever. */
+    /** Removes damaged replicas from the ISR and the ELR, where they would block the election of other replicas forever (P34). */
     static CommandResult reportDamage(Draft draft, ReportDamage c) {
         var refusal = CommandErrors.notCurrent(draft.image(), c.broker());
         if (refusal.isPresent()) {
@@ -97,9 +94,9 @@ final class DepartureCommands {
     }
 
     /**
-     * P34. The copy is an empty one now, and may be taken in when it is full again. What the leader learnt of the old one it
-     * must not count any more, and nothing else ends it, for the node is registered as before: so a new leader epoch
-     * begins (P4). Of a partition without a leader the old copy may be what somebody needs; its node waits.
+     * Clears the damage of replicas that were replaced with empty ones, so that they can rejoin the ISR after catching up (P34). The node keeps its
+     * registration, so a new leader epoch must make the leader forget the old replica's progress (P4). A node does not replace a replica while its
+     * partition has no leader, because the old files may still be needed.
      */
     static CommandResult reportFreshStart(Draft draft, ReportFreshStart c) {
         var refusal = CommandErrors.notCurrent(draft.image(), c.broker());

@@ -16,24 +16,23 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.UUID;
 
-/** The image in the making, and the records that made it, while one command is applied. Dropped if anything fails. */
+/** The image and the records that one command has produced so far. The draft is discarded if applying the command throws. */
 final class Draft {
 
     private final MetadataImage before;
     private final ApplyContext context;
     private final MetadataCommand command;
     private final List<MetadataRecord> records = new ArrayList<>();
-    // What the invariants need to know about the command: where a node may join that was neither in isr nor elr, and
-    // who
-    // may have lost records of what.
+    // For the invariants: the partitions whose ISR may gain a node from outside the ISR and the ELR, and the replicas
+    // that may have lost records.
     private final Set<ReplicaId> admitting = new TreeSet<>();
     private final List<Distrusted> distrusted = new ArrayList<>();
     private MetadataImage image;
 
-    /** A node whose copy of one partition counts for nothing until it joins again (P28). */
+    /** A replica that may have lost records, and must stay out of the ISR and the ELR until it has caught up (P28). */
     record Distrusted(ReplicaId replica, int node) {}
 
-    /** What becomes of one partition: the same one if nothing does. */
+    /** Returns the next state of a partition, or the same object if it does not change. */
     interface Change {
         PartitionImage next(ReplicaId id, PartitionImage p);
     }
@@ -66,7 +65,7 @@ final class Draft {
         return before;
     }
 
-    /** Nodes may join here that were not known to hold everything. */
+    /** Allows this command to add nodes to the partition's ISR that were in neither the ISR nor the ELR. */
     void admit(UUID topicId, int partition) {
         admitting.add(new ReplicaId(topicId, partition));
     }
@@ -87,7 +86,7 @@ final class Draft {
         eachReplica(Set.of(node), change);
     }
 
-    /** Those that one of these nodes holds: the others, which are most of a large cluster, cost only a look. */
+    /** Applies a change to each partition that has a replica on one of these nodes. It visits every partition. */
     void eachReplica(Set<Integer> nodes, Change change) {
         for (var topic : image.topics().all()) {
             for (var p : topic.partitions()) {
@@ -101,7 +100,7 @@ final class Draft {
         }
     }
 
-    /** As changed so far. */
+    /** Returns the image with all records that were emitted so far. */
     MetadataImage image() {
         return image;
     }
@@ -119,7 +118,7 @@ final class Draft {
         records.add(r);
     }
 
-    /** Emits a partition unless it is what the image has. */
+    /** Emits a partition unless the image already has this state. */
     void emit(UUID topicId, PartitionImage p) {
         var now = image.partition(topicId, p.partition());
         if (now.isEmpty() || !now.get().equals(p)) {

@@ -14,7 +14,7 @@ import io.varve.metadata.image.Slowness;
 import io.varve.proto.v1.ErrorReason;
 import java.util.Optional;
 
-/** Nodes that are to do less, or are gone for good. What follows from a duty, the controller sees to. */
+/** Commands that set a node's duty, mark it as slow, or unregister it. The controller acts on a changed duty. */
 final class DutyCommands {
 
     private DutyCommands() {}

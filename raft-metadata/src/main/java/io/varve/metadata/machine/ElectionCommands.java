@@ -24,7 +24,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 
-/** Elections that somebody asked for; those that follow from fencing and registration are where these are. */
+/** Explicitly requested elections. {@link IsrTransitions} has those that follow from fencing and registration. */
 final class ElectionCommands {
 
     private ElectionCommands() {}
@@ -100,7 +100,7 @@ final class ElectionCommands {
         return Optional.empty();
     }
 
-    /** P31: only where nobody who is there is known to hold everything. Who, was decided outside; here it is only checked. */
+    /** Checks and elects the submitter's candidate, if no available replica is known to have every committed record (P31). */
     private static Optional<MetadataError> unclean(Draft draft, PartitionToElect one, PartitionImage p) {
         if (p.hasLeader()) {
             return refuse(
@@ -163,8 +163,8 @@ final class ElectionCommands {
     }
 
     /**
-     * A person may give up members that hold every record and cannot lead, because they are gone or damaged. The partition
-     * epoch of the choice shows that it was made in sight of them.
+     * Returns whether an operator's choice overrides the ISR and the ELR, which requires all their members to be fenced, damaged or unregistered. The
+     * partition epoch of the choice proves that it was based on the current members.
      */
     private static boolean overrides(Draft draft, PartitionToElect one, PartitionImage p) {
         var id = new ReplicaId(one.topicId(), one.partition());
@@ -176,11 +176,11 @@ final class ElectionCommands {
                                 .orElse(true));
     }
 
-    /** A candidate that was chosen by reports must be the best by them, and they must be whole and still hold. */
+    /** Returns an error unless the reports are complete and current, and the candidate has the most complete log among them. */
     private static Optional<MetadataError> badReports(
             Draft draft, PartitionToElect one, PartitionImage p, UncleanChoice choice) {
         if (choice.reports().isEmpty()) {
-            return Optional.empty(); // a person's choice
+            return Optional.empty(); // An operator chose the candidate.
         }
         var id = new ReplicaId(one.topicId(), one.partition());
         var byNode = new TreeMap<Integer, NodeReport>();

@@ -27,8 +27,8 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * Which commands a cluster may use. A voter stops at a command that it does not know, so one that is new to any node must not
- * get into the log at all: whoever submits asks here first, and the machine asks again.
+ * Decides which commands the cluster's feature level allows. A voter stops at a command that it does not know, so such a command must never enter the
+ * log. The submitter checks here first, and the state machine checks again.
  */
 public final class FeatureLevels {
 
@@ -39,7 +39,7 @@ public final class FeatureLevels {
 
     private FeatureLevels() {}
 
-    /** Why this command must not be in the log yet; empty if it may. */
+    /** Returns why this command must not be in the log yet; empty if it may. */
     public static Optional<MetadataError> refusal(MetadataImage image, CommandBody body) {
         if (body instanceof RaiseFeatureLevel raise) {
             return refusal(image, raise.level());
@@ -81,7 +81,7 @@ public final class FeatureLevels {
         return new CommandResult.Done();
     }
 
-    /** Why the cluster cannot have a schema registry yet; empty if it can. */
+    /** Returns why the cluster cannot have a schema registry yet; empty if it can. */
     public static Optional<MetadataError> schemaRefusal(MetadataImage image) {
         return below(image, FeatureRange.SCHEMAS);
     }
@@ -90,34 +90,34 @@ public final class FeatureLevels {
         return Stream.concat(acls.added().stream(), acls.removed().stream()).anyMatch(kind);
     }
 
-    /** Why the cluster cannot have mirror links or read-only topics yet; empty if it can. */
+    /** Returns why the cluster cannot have mirror links or read-only topics yet; empty if it can. */
     public static Optional<MetadataError> mirrorRefusal(MetadataImage image) {
         return below(image, FeatureRange.MIRRORING);
     }
 
-    /** Why the cluster cannot use a remote store yet; empty if it can. */
+    /** Returns why the cluster cannot use a remote store yet; empty if it can. */
     public static Optional<MetadataError> tieringRefusal(MetadataImage image) {
         return below(image, FeatureRange.TIERING);
     }
 
-    /** Why the cluster cannot serve MQTT yet; empty if it can. */
+    /** Returns why the cluster cannot serve MQTT yet; empty if it can. */
     public static Optional<MetadataError> mqttRefusal(MetadataImage image) {
         return below(image, FeatureRange.MQTT);
     }
 
-    /** Why nothing can be done yet that nodes understand from {@link FeatureRange#MOVES} on; empty if it can. */
+    /** Returns why the cluster cannot use the features of {@link FeatureRange#MOVES} yet; empty if it can. */
     public static Optional<MetadataError> refusal(MetadataImage image) {
         return below(image, FeatureRange.MOVES);
     }
 
-    /** Why the cluster cannot have queues yet (Q23); empty if it can. */
+    /** Returns why the cluster cannot have queues yet (Q23); empty if it can. */
     public static Optional<MetadataError> queueRefusal(MetadataImage image) {
         return below(image, FeatureRange.QUEUES);
     }
 
     /**
-     * Why a topic cannot have this name or these configs until the feature level is raised; empty if the level is no obstacle. The
-     * machine refuses them too, but in the words of the previous release, which name no way out.
+     * Returns why a topic cannot have this name or these configs until the feature level is raised; empty if the level is no obstacle. The machine
+     * refuses them too, but with the previous release's message, which does not mention the upgrade.
      */
     public static Optional<MetadataError> refusal(MetadataImage image, String topic, Map<String, String> configs) {
         return TopicConfigCatalog.levels().stream()
@@ -125,7 +125,7 @@ public final class FeatureLevels {
                 .findFirst();
     }
 
-    /** The same for the configs that a link gives its mirror topics. Only the submitter asks, so the machine's answer is unchanged. */
+    /** Checks the configs that a link gives its mirror topics. Only the submitter calls this, so the machine's answer is unchanged. */
     private static Optional<MetadataError> configRefusal(MetadataImage image, MirrorCommand.SetLink set) {
         return TopicConfigCatalog.levels().stream()
                 .flatMap(needed ->
@@ -199,10 +199,7 @@ public final class FeatureLevels {
         return Optional.empty();
     }
 
-    /**
-     * The highest level that everybody understands; 0 while one of the voters has not registered, because nobody knows what it
-     * understands.
-     */
+    /** Returns the highest level that all registered nodes support, or 0 while a voter has not registered and its levels are unknown. */
     public static int common(MetadataImage image, Collection<Integer> voters) {
         return voters.isEmpty() || !image.brokers().keySet().containsAll(voters)
                 ? 0

@@ -40,14 +40,14 @@ public final class Generations {
 
     private Generations() {}
 
-    /** The number of recoveries that precede this index of the metadata log. A broker epoch is such an index. */
+    /** Returns the number of recoveries that precede this index of the metadata log. A broker epoch is such an index. */
     public static int of(long index) {
         return (int) (index / ID_STEP);
     }
 
     /**
-     * The first image of the next generation. It keeps topics, configs, users and ACLs. All nodes must register again, and no replica
-     * counts as complete, so P31 elects each leader after it has compared all logs.
+     * Returns the first image of the next generation. It keeps topics, configs, users and ACLs. All nodes must register again, and no replica counts
+     * as complete, so P31 elects each leader after it has compared all logs.
      */
     public static MetadataImage next(MetadataImage last) {
         long index = (of(last.index()) + 1) * ID_STEP;
@@ -56,7 +56,8 @@ public final class Generations {
         for (BrokerImage broker : last.brokers().values()) {
             image = image.plus(new BrokerRecord(withoutProcess(broker, index)));
         }
-        for (UserImage user : last.security().users().values()) { // Tokens that a lost entry made void stay void.
+        for (UserImage user :
+                last.security().users().values()) { // Tokens that a lost entry invalidated must stay invalid.
             image = image.plus(new UserRecord(new UserImage(user.name(), user.isSuper(), user.verifiers(), index)));
         }
         for (var topic : last.topics().all()) {
@@ -74,15 +75,15 @@ public final class Generations {
     }
 
     /**
-     * The epoch that the epochs of a new partition follow. A partition with the same topic id and number may have existed in the entries
-     * that a recovery lost, and a node may still have its log.
+     * Returns the epoch that the epochs of a new partition follow. A partition with the same topic id and number may have existed in the entries that
+     * a recovery lost, and a node may still have its log.
      */
     static int epochBase(MetadataImage image) {
         return image.featureLevel() < FeatureRange.KAFKA_TOPICS ? 0 : of(image.index()) * EPOCH_STEP;
     }
 
     /**
-     * Why the controller must not submit this command; empty if it may. The machine does not check this, because a voter of a release without
+     * Returns why the controller must not submit this command; empty if it may. The machine does not check this, because a voter of a release without
      * recoveries would apply the command.
      */
     public static Optional<MetadataError> refusal(MetadataImage image, CommandBody body) {

@@ -20,15 +20,12 @@ import io.varve.metadata.image.TopicImage;
 import java.util.List;
 import java.util.Optional;
 
-/**
- * What must hold in every image (I14), and between an image and the one before (P1). A command that would break it is
- * not applied.
- */
+/** The invariants of every image (I14) and of successive images (P1). A command that would violate one is not applied. */
 public final class ImageInvariants {
 
     private ImageInvariants() {}
 
-    /** What is wrong anywhere in this image; empty if nothing is. */
+    /** Returns the first violation in the whole image, or empty if there is none. */
     public static Optional<String> violation(MetadataImage image) {
         for (var topic : image.topics().all()) {
             for (var p : topic.partitions()) {
@@ -74,7 +71,7 @@ public final class ImageInvariants {
                 .findFirst();
     }
 
-    /** What is wrong with the changes that this draft makes; empty if nothing is. */
+    /** Returns the first violation in this draft's changes, or empty if there is none. */
     static Optional<String> violation(Draft draft) {
         var image = draft.image();
         for (var r : draft.records()) {
@@ -119,7 +116,7 @@ public final class ImageInvariants {
         return distrusted(draft);
     }
 
-    /** I24: whoever may have lost records is neither in isr nor elr after the entry that says so. */
+    /** Checks that a replica that may have lost records is in neither the ISR nor the ELR after the entry that reports it (I24). */
     private static Optional<String> distrusted(Draft draft) {
         for (var d : draft.distrusted()) {
             var p = draft.image().topics().find(d.replica());
@@ -136,7 +133,7 @@ public final class ImageInvariants {
                 && draft.before().broker(broker.id()).map(b -> !b.fenced()).orElse(false);
     }
 
-    /** I14 for one partition. */
+    /** Checks I14 for one partition. */
     private static Optional<String> violation(MetadataImage image, TopicImage topic, PartitionImage p) {
         String problem = null;
         var replicas = p.replicas();
@@ -168,7 +165,7 @@ public final class ImageInvariants {
         return notice != null && notice.leaderEpoch() != p.lastUncleanEpoch();
     }
 
-    /** What must not happen between one state of a partition and the next. */
+    /** Checks the transition from a partition's previous state to its new one. */
     private static Optional<String> badStep(Draft draft, PartitionRecord r, PartitionImage now) {
         var before = draft.before().partition(r.topicId(), now.partition());
         if (before.isEmpty()) {
@@ -177,7 +174,7 @@ public final class ImageInvariants {
         return fellBack(r, before.get(), now).or(() -> intruder(draft, r, before.get(), now));
     }
 
-    /** I24: nobody gets into isr or elr who was in neither, but by an expansion or an unclean election. */
+    /** Checks that a node outside the ISR and the ELR enters only through an ISR expansion or an unclean election (I24). */
     private static Optional<String> intruder(Draft draft, PartitionRecord r, PartitionImage was, PartitionImage now) {
         for (int node : now.elr()) {
             if (!was.isr().contains(node) && !was.elr().contains(node)) {
@@ -192,7 +189,7 @@ public final class ImageInvariants {
         return Optional.empty();
     }
 
-    /** P1: both epochs only rise; a change without a higher partition epoch would not be seen (P3). */
+    /** Checks that no epoch decreases (P1). Nodes would ignore a change without a higher partition epoch (P3). */
     private static Optional<String> fellBack(PartitionRecord r, PartitionImage was, PartitionImage now) {
         boolean rose = now.leaderEpoch() >= was.leaderEpoch()
                 && now.partitionEpoch() > was.partitionEpoch()

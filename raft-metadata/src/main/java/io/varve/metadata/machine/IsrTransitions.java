@@ -12,14 +12,14 @@ import java.util.Set;
 import java.util.function.IntPredicate;
 
 /**
- * Who is in sync and who leads, when members come and go (P24, P27). Each method gives the partition as it must be
- * next, the same one if nothing changes.
+ * Computes a partition's ISR, ELR and leader when replicas join or leave (P24, P27). A method that returns a partition returns the same object if
+ * nothing changes.
  */
 final class IsrTransitions {
 
     private IsrTransitions() {}
 
-    /** These nodes leave the isr; they stay in the elr where the rule says so. A leader among them is replaced. */
+    /** Removes these nodes from the ISR, and replaces a leader among them. They enter the ELR if the ISR is then below its minimum. */
     static PartitionImage without(PartitionImage p, Set<Integer> leaving, IntPredicate eligible) {
         var isr = remaining(p, leaving);
         boolean lost = leaving.contains(p.leader());
@@ -29,7 +29,7 @@ final class IsrTransitions {
         var leadership = lost ? new Leadership(PartitionImage.NO_LEADER, p.leaderEpoch() + 1) : p.leadership();
         var next = p.next(inSync(p, isr), leadership);
         var candidate = next.hasLeader() ? OptionalInt.empty() : candidate(next, eligible);
-        // A loss has already cost an epoch; electing in the same entry needs no second one.
+        // Losing the leader has already raised the epoch, so an election in the same entry does not.
         return candidate.isPresent()
                 ? elected(next, p.partitionEpoch() + 1, candidate.getAsInt(), p.leaderEpoch() + 1)
                 : next;
@@ -45,7 +45,7 @@ final class IsrTransitions {
         return isr;
     }
 
-    /** A node on its way out leaves the isr, and leads no more, if another member can do without it (P42). */
+    /** Removes a node that is shutting down from the ISR and from leadership, if another ISR member can lead (P42). */
     static PartitionImage handOver(PartitionImage p, int node, IntPredicate eligible) {
         if (!p.isr().contains(node)) {
             return p;
@@ -76,7 +76,7 @@ final class IsrTransitions {
         return p.leader() == node ? p.next(p.inSync(), next.leadership()) : p;
     }
 
-    /** A node that may have lost records leaves the elr too (P28); call {@link #without} first. */
+    /** Moves a node that may have lost records from the ELR to the last known ELR (P28). Call {@link #without} first. */
     static PartitionImage forget(PartitionImage p, int node) {
         if (!p.elr().contains(node)) {
             return p;
@@ -88,14 +88,14 @@ final class IsrTransitions {
         return p.next(new InSync(p.isr(), elr, inOrder(p, lastKnown)), p.leadership());
     }
 
-    /** Nobody is known to hold everything but the isr; who was remains among those to be asked (P31). */
+    /** Moves all ELR members to the last known ELR, whose reports an unclean election needs (P31). */
     static InSync withoutElr(PartitionImage p) {
         var lastKnown = new ArrayList<>(p.lastKnownElr());
         lastKnown.addAll(p.elr());
         return new InSync(p.isr(), List.of(), inOrder(p, lastKnown));
     }
 
-    /** Elects a leader if there is none and a candidate is there (P27). */
+    /** Elects a leader if the partition has none and a candidate is available (P27). */
     static PartitionImage elect(PartitionImage p, IntPredicate eligible) {
         if (p.hasLeader()) {
             return p;
@@ -106,7 +106,7 @@ final class IsrTransitions {
                 : p;
     }
 
-    /** The state of sync after the isr became this (P24). */
+    /** Returns the ISR, the ELR and the last known ELR after a change to this ISR (P24). */
     static InSync inSync(PartitionImage p, Collection<Integer> newIsr) {
         if (newIsr.size() >= p.effectiveMinIsr()) {
             return new InSync(inOrder(p, newIsr), List.of(), List.of());
@@ -119,7 +119,7 @@ final class IsrTransitions {
         return new InSync(inOrder(p, newIsr), inOrder(p, elr), inOrder(p, lastKnown));
     }
 
-    /** By replica order: an eligible member of the isr; only if that is empty, one of the elr (P27). */
+    /** Returns the first eligible ISR member in replica order or, only if the ISR is empty, the first eligible ELR member (P27). */
     static OptionalInt candidate(PartitionImage p, IntPredicate eligible) {
         var from = p.isr().isEmpty() ? p.elr() : p.isr();
         for (int node : p.replicas()) {

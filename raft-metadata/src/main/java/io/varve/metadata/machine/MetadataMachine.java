@@ -18,16 +18,16 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Applies commands to images: the same image and command give the same bytes everywhere. *Thread-safe.*
+ * Applies commands to images: the same image and command give the same bytes everywhere. <i>Thread-safe.</i>
  *
- * <p>Total: never throws. A command that fails inside answers {@code UNKNOWN_SERVER_ERROR} and changes nothing but the
- * position, because an exception here would end every voter in turn, and again at each restart.
+ * <p>It never throws. A command whose handler fails answers {@code UNKNOWN_SERVER_ERROR} and changes nothing but the index and the term, because an
+ * exception here would stop every voter in turn, and again at each restart.
  */
 public final class MetadataMachine {
 
     private final ImageCrc crc = new ImageCrc();
 
-    /** Applies a command as it stands in the log. */
+    /** Decodes and applies an entry of the log. */
     public Applied apply(MetadataImage image, ApplyContext context, byte[] bytes) {
         Decoded decoded;
         try {
@@ -91,7 +91,7 @@ public final class MetadataMachine {
         return new Applied(draft.finish(), draft.delta(), result, Optional.empty());
     }
 
-    /** A controller of another term decided this: whatever it saw may be gone. */
+    /** Refuses a decision of a controller of another term, because the state on which it was based may have changed. */
     private static Optional<MetadataError> superseded(ApplyContext context, MetadataCommand command) {
         boolean decision = command.body() instanceof ActivateController;
         if (command.controllerEpoch() == context.term()
@@ -104,13 +104,13 @@ public final class MetadataMachine {
                 "send the request to the active controller"));
     }
 
-    /** I23: the image here must be the one that the leader had at the same index. */
+    /** Checks that this voter's image equals the leader's at the same index (I23). */
     private Applied compare(MetadataImage image, ApplyContext context, NoOp noOp) {
         if (noOp.imageIndex() == 0) {
             return unchanged(image, context, new Done());
         }
         if (noOp.imageIndex() != image.index()) {
-            // Another command came between. Whoever asked must hear that nothing was compared.
+            // Another command was applied in between. The submitter must learn that the images were not compared.
             return unchanged(
                     image,
                     context,

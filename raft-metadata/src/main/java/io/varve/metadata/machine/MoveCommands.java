@@ -28,16 +28,16 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * Partitions that get other replicas (P43).
+ * Reassignments of partitions (P43).
  *
  * <pre>
- * settled -> moving    replicas are those of both sides; the new ones catch up like any follower
- * moving  -> settled   every new one is in sync, and enough of the wanted ones: the others leave, in the same entry
- * moving  -> settled   given up: the new ones leave
- * moving  -> moving    to somewhere else: those that only the old move had added leave
+ * settled -> moving    the partition has the original and the target replicas; new ones catch up like any follower
+ * moving  -> settled   all new replicas and enough target replicas are in the ISR: the others leave in the same entry
+ * moving  -> settled   cancelled: the new replicas leave
+ * moving  -> moving    new target: the replicas that only the previous target added leave
  * </pre>
  *
- * <p>Whoever leaves ends the leader epoch (P1), and nobody leaves without whom a committed record could be missing.
+ * <p>Removing a replica ends the leader epoch (P1). A replica is never removed if a committed record could be lost with it.
  */
 final class MoveCommands {
 
@@ -60,7 +60,7 @@ final class MoveCommands {
         return new Partitions(results);
     }
 
-    /** Whether a command has more than the releases below {@link FeatureRange#HEALING} understand. */
+    /** Returns whether the command uses a kind of reassignment that needs {@link FeatureRange#HEALING}. */
     static boolean needsPins(AlterReassignments c) {
         return c.partitions().stream().anyMatch(one -> one.kind() != MoveKind.OPERATOR);
     }
@@ -130,7 +130,7 @@ final class MoveCommands {
         return Optional.empty();
     }
 
-    /** Whoever leaves has no damaged copy of it any more: should it come back, that will be a new one (P34, P43). */
+    /** Emits the partition, and clears the damage of removed replicas, because a node that is added again gets a new replica (P34, P43). */
     private static void emit(Draft draft, UUID topicId, PartitionImage next) {
         var id = new ReplicaId(topicId, next.partition());
         var before =
@@ -160,7 +160,7 @@ final class MoveCommands {
                 : Optional.empty();
     }
 
-    /** Ends the moves whose last new replica a command brought into sync, in the same entry; whatever command it was. */
+    /** Completes, in the same entry, the reassignments that any command has made ready to complete. */
     static void settle(Draft draft) {
         int changes = draft.records().size();
         for (int i = 0; i < changes; i++) {
@@ -176,7 +176,7 @@ final class MoveCommands {
         }
     }
 
-    /** The partition at its goal, if it may be there now. */
+    /** Returns the partition with its target replicas, or empty if the reassignment cannot complete yet. */
     private static Optional<PartitionImage> arrived(Draft draft, TopicImage topic, PartitionImage p) {
         if (p.move().isEmpty()) {
             return Optional.empty();
@@ -196,12 +196,12 @@ final class MoveCommands {
                 : Optional.of(with(draft, p, next, minIsr));
     }
 
-    /** Why nobody may leave for this assignment: too few of those that stay are known to hold everything. */
+    /** Returns a problem if too few of the replicas in this assignment are known to have every committed record. */
     private static Optional<String> lost(PartitionImage p, Assignment next, int minIsr) {
         var staying = next.replicas();
         int enough = fewest(next, minIsr);
         boolean isUnknown =
-                p.isr().isEmpty() && p.elr().isEmpty(); // who holds everything: all that may have to be asked (P31)
+                p.isr().isEmpty() && p.elr().isEmpty(); // An unclean election then needs the last known ELR (P31).
         if (among(p.isr(), staying).size() >= enough
                 || (staying.containsAll(p.isr())
                         && staying.containsAll(p.elr())
@@ -238,7 +238,7 @@ final class MoveCommands {
         if (settled.hasLeader() || !someLeave) {
             return settled;
         }
-        // The epoch has ended already; electing in the same entry needs no second one.
+        // The leader epoch was already raised, so an election in the same entry does not raise it again.
         var leader = IsrTransitions.candidate(settled, draft.image()::isEligible);
         return leader.isEmpty() || !isr.contains(leader.getAsInt())
                 ? settled

@@ -17,12 +17,12 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 
-/** Partitions that come into being: leader epoch 1 and partition epoch 0 above the generation's base, and every ready replica in sync. */
+/** Creates partitions with leader epoch 1 and partition epoch 0 above the generation's base, and with every ready replica in the ISR. */
 final class NewPartitions {
 
     private NewPartitions() {}
 
-    /** Replicas of each new partition, or why not. */
+    /** The replicas of each new partition, or the reason why they cannot be assigned. */
     record Assignments(List<Replicas> replicas, Optional<Refusal> refusal) {}
 
     /** @param explicit whether the request named the nodes */

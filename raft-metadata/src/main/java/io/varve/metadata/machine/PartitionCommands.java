@@ -23,12 +23,12 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.function.IntPredicate;
 
-/** Commands of partition leaders: changes of the isr, and resignation. */
+/** The commands that partition leaders send: ISR changes and resignations. */
 final class PartitionCommands {
 
     private PartitionCommands() {}
 
-    /** P21: judged against committed state, each partition for itself. */
+    /** Checks each partition's ISR proposal separately against the committed state, and applies the valid ones (P21). */
     static CommandResult alter(Draft draft, AlterPartition c) {
         var stale = CommandErrors.notCurrent(draft.image(), c.leader());
         if (stale.isPresent()) {
@@ -49,7 +49,7 @@ final class PartitionCommands {
             }
             var refusal = invalid(p, proposal).or(() -> ineligible(draft, proposal));
             if (refusal.isPresent()) {
-                // The leader may go back to the old isr now, so no proposal made before may succeed later (P21).
+                // The leader may now revert to the old ISR, so no earlier proposal may succeed later (P21).
                 draft.emit(proposal.topicId(), p.nextEpoch());
             } else {
                 draft.admit(proposal.topicId(), proposal.partition());
@@ -63,13 +63,13 @@ final class PartitionCommands {
     private static PartitionImage altered(Draft draft, PartitionImage p, PartitionToAlter proposal) {
         var isr = proposal.newIsr().stream().map(BrokerRef::nodeId).toList();
         var next = p.next(IsrTransitions.inSync(p, isr), p.leadership());
-        // A leader on its way out was waiting for somebody to hand over to (P42).
+        // A leader that is shutting down hands over as soon as the ISR has a successor (P42).
         return draft.image().isEligible(p.leader())
                 ? next
                 : IsrTransitions.handOver(next, p.leader(), draft.image()::isEligible);
     }
 
-    /** In the order of checks that leaders know from Kafka. A leader that is behind must not roll back, but wait. */
+    /** Checks the epochs and the leader in the same order as Kafka. A leader that is behind must wait instead of reverting its ISR. */
     private static Optional<MetadataError> outdated(
             PartitionImage p, int leaderEpoch, int partitionEpoch, BrokerRef by) {
         if (leaderEpoch > p.leaderEpoch() || partitionEpoch > p.partitionEpoch()) {
@@ -129,7 +129,7 @@ final class PartitionCommands {
         return Optional.empty();
     }
 
-    /** A leader on its way out stays until it has somebody to hand over to; nobody else on its way out is let in. */
+    /** Returns whether the replica may be in the ISR. A node that is shutting down may only if it is the leader, which awaits a successor. */
     private static boolean mayBeInSync(Draft draft, PartitionToAlter proposal, BrokerImage member) {
         var p = draft.image()
                 .partition(proposal.topicId(), proposal.partition())
@@ -139,9 +139,8 @@ final class PartitionCommands {
     }
 
     /**
-     * A leader whose write or flush failed after it gave out offsets: within one epoch a log is never shortened, so
-     * the epoch ends. A sole replica leads again once it has reopened its log, at this call
-     * or at a second one.
+     * Ends the epoch of a leader whose write or flush failed after it assigned offsets, because a log is never truncated within an epoch. A sole
+     * replica leads again once it has reopened its log, which this command or a second one reports.
      */
     static CommandResult resign(Draft draft, ResignLeadership c) {
         var found = draft.image().partition(c.topicId(), c.partition());

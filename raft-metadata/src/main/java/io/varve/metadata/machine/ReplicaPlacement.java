@@ -14,10 +14,9 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * Chooses nodes for the replicas of new partitions. Nodes are put in a ring so that neighbours are on different racks
- * where possible; the preferred leader of each partition is one step further along it, its followers are the nodes
- * after it, at a distance that changes with every round, but for those whose rack has enough of its replicas. Nodes that may not lead now come last, and only when there
- * are not enough others; those on their way out of the cluster after them.
+ * Chooses nodes for the replicas of new partitions. The nodes form a ring in which neighbours are on different racks where possible. Each partition's
+ * preferred leader is the next node on the ring. Its followers come after it, at a distance that changes with every round, skipping racks that have
+ * enough of its replicas. If there are too few, it uses nodes that cannot lead now, and then those being decommissioned.
  */
 final class ReplicaPlacement {
 
@@ -42,12 +41,12 @@ final class ReplicaPlacement {
                 .filter(b -> !staying.contains(b) && !leading.contains(b))
                 .map(BrokerImage::id)
                 .toList();
-        // Older voters do not look at racks here, and all must choose alike.
+        // Older voters ignore rack limits here, and all voters must choose the same nodes.
         this.racks = image.featureLevel() < FeatureRange.MOVES ? Optional.empty() : Optional.of(new Racks(staying));
         this.start = ring.isEmpty() ? 0 : Math.floorMod(scramble(seed), ring.size());
     }
 
-    /** Replicas of one partition, the preferred leader first. There must be a node that may lead. */
+    /** Returns the replicas of one partition, the preferred leader first. At least one node must be eligible to lead. */
     List<Integer> replicas(int partition, int replicationFactor) {
         int nodes = ring.size();
         int leaderAt = (start + partition) % nodes;
@@ -93,7 +92,7 @@ final class ReplicaPlacement {
         return ring;
     }
 
-    /** The finaliser of SplitMix64: neighbouring seeds must not give neighbouring starts. */
+    /** Applies the finaliser of SplitMix64, so that adjacent seeds do not give adjacent start positions. */
     private static int scramble(long seed) {
         long z = seed + 0x9e3779b97f4a7c15L;
         z = (z ^ (z >>> 30)) * 0xbf58476d1ce4e5b9L;

@@ -86,7 +86,7 @@ final class SchemaGuard {
                         .findFirst());
     }
 
-    /** Links and restores do not ask, because they may bring a topic before its registry. */
+    /** Refuses validation without a registry. Links and restores skip this check, because they may create a topic before its registry. */
     static Optional<MetadataError> validationRefusal(MetadataImage image, String topic, Map<String, String> configs) {
         // Below the level, the configs are refused as unknown, in the same words as on older voters.
         return image.featureLevel() >= FeatureRange.SCHEMAS

@@ -40,13 +40,13 @@ import java.util.TreeMap;
 import java.util.regex.Pattern;
 
 /**
- * Users and rules.
+ * Commands that change users, ACLs, quotas, revocations and the access mode.
  *
  * <ul>
- *   <li>S1: only super users, whoever reads a node's disk and the cluster itself change super users and the mode, and revoke.
- *   <li>S2: names, keys and rules are what they can be.
- *   <li>S3: the index of a user only grows; the rules of one who is deleted go, too, unless they are to stay.
- *   <li>S4: there are at most so many of each.
+ *   <li>S1: only super users, the owner of a data directory and the cluster itself change super users and the mode, and revoke certificates.
+ *   <li>S2: names, keys and ACLs are valid.
+ *   <li>S3: the index of a user only increases; deleting a user deletes their ACLs, unless the command keeps them.
+ *   <li>S4: the numbers of users, ACLs, quotas and revocations are limited.
  * </ul>
  */
 public final class SecurityCommands {
@@ -54,7 +54,7 @@ public final class SecurityCommands {
     public static final int MOST_USERS = 10_000;
     public static final int MOST_RULES = 50_000;
 
-    /** Kafka's bounds for how often a password is hashed. */
+    /** Kafka's bounds for the number of SCRAM iterations. */
     public static final int LEAST_ITERATIONS = 4_096;
 
     public static final int MOST_ITERATIONS = 16_384;
@@ -63,7 +63,7 @@ public final class SecurityCommands {
     private static final int LEAST_SALT_BYTES = 8;
     private static final int MOST_SALT_BYTES = 64;
 
-    /** As Java writes the address of a caller: any other text would match nobody, and so forbid nothing. */
+    /** Java's format of a client's address. An ACL with any other text would match no client, and so deny nothing. */
     private static final Pattern HOST = Pattern.compile("\\*|N(\\.N){3}|H(:H){7}"
             .replace("N", "(25[0-5]|(2[0-4]|1\\d|[1-9])?\\d)")
             .replace("H", "(0|[1-9a-f][0-9a-f]{0,3})"));
@@ -124,7 +124,7 @@ public final class SecurityCommands {
     static CommandResult revoke(Draft draft, RevokeCertificate c) {
         String principal = draft.principal();
         var security = draft.image().security();
-        if (!security.isSuper(principal)) { // S1: it may be that of a super user, or of a node
+        if (!security.isSuper(principal)) { // S1: the certificate may belong to a super user or a node.
             return onlyForSuperUsers(principal, "revoke a certificate");
         }
         if (!c.serial().matches("0|[1-9a-f][0-9a-f]{0,39}")) {
@@ -238,7 +238,7 @@ public final class SecurityCommands {
         return new Done();
     }
 
-    /** Why there can be no such user (S2); empty if there can. */
+    /** Returns why this user is invalid (S2), or empty if it is valid. */
     public static Optional<MetadataError> problem(SetUser c) {
         return badName(c.name())
                 .or(() -> badForLogin(c))
@@ -292,7 +292,7 @@ public final class SecurityCommands {
         return text.startsWith(type) && text.length() > type.length() && text.length() <= type.length() + LONGEST_NAME;
     }
 
-    /** SCRAM as Kafka's clients speak it carries nothing but ASCII, and Basic ends a name at its colon. */
+    /** Checks the name of a user with a password. SCRAM in Kafka's clients supports only ASCII, and HTTP Basic ends a name at a colon. */
     private static Optional<MetadataError> badForLogin(SetUser c) {
         return c.verifiers().isEmpty() || c.name().matches("[ -~&&[^:]]+")
                 ? Optional.empty()
@@ -302,7 +302,7 @@ public final class SecurityCommands {
                         "use only printable ASCII characters and no colon");
     }
 
-    /** Why there can be no such ACL (S2); empty if there can. */
+    /** Returns why this ACL is invalid (S2), or empty if it is valid. */
     public static Optional<MetadataError> problem(AclEntry rule, int featureLevel) {
         boolean isRole = isPrincipal(AclWords.ROLE, rule.principal());
         if (isRole && featureLevel < FeatureRange.ENTITY_CONFIGS) {

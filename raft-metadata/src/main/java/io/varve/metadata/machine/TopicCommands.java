@@ -30,7 +30,7 @@ final class TopicCommands {
 
     private TopicCommands() {}
 
-    /** Each topic for itself: some may be created, some refused. */
+    /** Creates each topic separately, so some may be refused while others are created. */
     static CommandResult create(Draft draft, CreateTopics c) {
         var results = new ArrayList<TopicResult>();
         var caps = new PartitionCaps();
@@ -51,7 +51,7 @@ final class TopicCommands {
     static TopicResult create(Draft draft, TopicToCreate t, PartitionCaps caps) {
         var sameId = draft.image().topic(t.topicId());
         if (sameId.isPresent() && sameId.get().name().equals(t.name())) {
-            // The same command once more.
+            // The command is a retry.
             return TopicResult.of(sameId.get());
         }
         int replicationFactor = replicationFactor(draft.image(), t);
@@ -166,7 +166,7 @@ final class TopicCommands {
                         "");
     }
 
-    /** By id, so that a topic created again under the same name is safe. */
+    /** Deletes topics by id, so that a retry cannot delete a new topic of the same name. */
     static CommandResult delete(Draft draft, DeleteTopics c) {
         var results = new ArrayList<TopicResult>();
         for (var t : c.topics()) {

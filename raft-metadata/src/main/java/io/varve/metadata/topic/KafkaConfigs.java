@@ -95,12 +95,12 @@ public final class KafkaConfigs {
                 "Accepted for compatibility with Kafka. It has no effect: " + why + ".");
     }
 
-    /** By name. */
+    /** Returns the configs by name. */
     public static SortedMap<String, TopicConfigKey> all() {
         return KEYS;
     }
 
-    /** The name of a config among these that limits how much may remain unflushed; empty if none does. */
+    /** Returns the name of a config among these that limits how much may remain unflushed; empty if none does. */
     public static Optional<String> flushLimit(Map<String, String> configs) {
         String never = Long.toString(Long.MAX_VALUE);
         return Stream.of(FLUSH_MESSAGES, FLUSH_MS)
@@ -108,7 +108,7 @@ public final class KafkaConfigs {
                 .findFirst();
     }
 
-    /** Why a topic of this durability cannot honour these configs, as a sentence; empty if it can. */
+    /** Returns why a topic of this durability cannot honour these configs, as a sentence; empty if it can. */
     public static Optional<String> flushProblem(Map<String, String> configs, Durability durability) {
         return flushLimit(configs)
                 .filter(name -> durability == Durability.WRITTEN)
@@ -116,7 +116,7 @@ public final class KafkaConfigs {
                         + " chosen at creation: leave it out, or create a topic with durability=flushed");
     }
 
-    /** Completes the sentence that says when a change counts. */
+    /** Returns when a change takes effect, as the end of a sentence. */
     static String takesEffect(String name) {
         if (name.endsWith(".throttled.replicas")) {
             return "for reassignments that are submitted afterwards";

@@ -76,22 +76,22 @@ public final class TieringConfigs {
         return TRUE.equals(configs.get(DELETE_ON_DISABLE));
     }
 
-    /** Whether the topic is tiered and its total retention is suspended. */
+    /** Returns whether the topic is tiered and its total retention is suspended. */
     public static boolean isHeld(TopicImage topic) {
         return topic.isTiered() && TRUE.equals(topic.configs().get(RETENTION_HOLD));
     }
 
-    /** Whether the topic is tiered but uploads nothing. */
+    /** Returns whether the topic is tiered but uploads nothing. */
     public static boolean isCopyDisabled(TopicImage topic) {
         return topic.isTiered() && TRUE.equals(topic.configs().get(COPY_DISABLE));
     }
 
-    /** The age at which uploaded records leave the disks (O6), or {@link #NO_LIMIT} if only total retention removes them. */
+    /** Returns the age at which uploaded records leave the disks (O6), or {@link #NO_LIMIT} if only total retention removes them. */
     public static long localRetentionMillis(TopicImage topic) {
         return localRetention(topic, LOCAL_RETENTION_MS);
     }
 
-    /** The size above which uploaded records leave the disks (O6), or {@link #NO_LIMIT} if only total retention removes them. */
+    /** Returns the size above which uploaded records leave the disks (O6), or {@link #NO_LIMIT} if only total retention removes them. */
     public static long localRetentionBytes(TopicImage topic) {
         return localRetention(topic, LOCAL_RETENTION_BYTES);
     }
@@ -101,7 +101,7 @@ public final class TieringConfigs {
         return applies ? Math.max(NO_LIMIT, TopicConfigCatalog.number(topic, name)) : NO_LIMIT;
     }
 
-    /** Kafka's checks of a tiered topic's configs, one sentence for each problem. Each value must be valid by itself. */
+    /** Applies Kafka's checks to a tiered topic's configs, and returns one sentence for each problem. Each value must be valid by itself. */
     public static List<String> problems(TopicImage topic) {
         var problems = new ArrayList<String>();
         check(topic, LOCAL_RETENTION_BYTES, TopicConfigCatalog.RETENTION_BYTES, problems);

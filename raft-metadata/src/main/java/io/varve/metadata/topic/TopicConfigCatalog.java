@@ -20,7 +20,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 
-/** The settings that a topic may have. Names and meanings are Kafka's wherever the thing is the same. */
+/** The configs that a topic can have. Names and meanings are Kafka's wherever Kafka has the same concept. */
 public final class TopicConfigCatalog {
 
     public static final String CLEANUP_POLICY = "cleanup.policy";
@@ -47,7 +47,7 @@ public final class TopicConfigCatalog {
     public static final String SEGMENT_MS = "segment.ms";
     public static final String UNCLEAN_RECOVERY = "unclean.recovery";
 
-    /** Of {@link #UNCLEAN_RECOVERY}: whoever has most leads, once all who could have it were asked (P31). */
+    /** The value of {@link #UNCLEAN_RECOVERY} that elects the most complete log once the last known ELR has reported (P31). */
     public static final String BALANCED = "balanced";
 
     /** The largest batch that any topic may allow: also the bound on a request's payload. */
@@ -286,38 +286,38 @@ public final class TopicConfigCatalog {
         return new TopicConfigKey(MIN_INSYNC_REPLICAS, new WholeNumber(1, Short.MAX_VALUE), "", false, meaning);
     }
 
-    /** Varve's own configs, by name, with the values that every feature level accepts. */
+    /** Returns Varve's own configs, by name, with the values that every feature level accepts. */
     public static SortedMap<String, TopicConfigKey> all() {
         return KEYS;
     }
 
-    /** The configs of the highest feature level, which include {@link KafkaConfigs}. */
+    /** Returns the configs of the highest feature level, which include {@link KafkaConfigs}. */
     public static SortedMap<String, TopicConfigKey> accepted() {
         return ACCEPTED;
     }
 
     /**
-     * The configs of a cluster at this feature level. Refusals become part of the metadata image, so those of a lower level must
-     * keep the words of the earlier releases.
+     * Returns the configs of a cluster at this feature level. Refusals become part of the metadata image, so those of a lower level must keep the
+     * words of the earlier releases.
      */
     public static SortedMap<String, TopicConfigKey> acceptedAt(int featureLevel) {
         var level = BY_LEVEL.floorEntry(featureLevel);
         return level == null ? KEYS : level.getValue();
     }
 
-    /** The feature levels that add configs or values, in ascending order. */
+    /** Returns the feature levels that add configs or values, in ascending order. */
     public static List<Integer> levels() {
         return List.copyOf(BY_LEVEL.keySet());
     }
 
-    /** The configs that describe a topic: those of every feature level, and the others that the topic sets. */
+    /** Returns the configs that describe a topic: those of every feature level, and the others that the topic sets. */
     public static List<TopicConfigKey> of(TopicImage topic) {
         return ACCEPTED.values().stream()
                 .filter(key -> KEYS.containsKey(key.name()) || topic.configs().containsKey(key.name()))
                 .toList();
     }
 
-    /** What is wrong with these settings of a new topic, one sentence each; empty if nothing is. */
+    /** Returns one sentence for each invalid config of a new topic. */
     public static List<String> problems(int featureLevel, Map<String, String> configs) {
         var problems = new ArrayList<String>();
         new TreeMap<>(configs)
@@ -325,54 +325,54 @@ public final class TopicConfigCatalog {
         return problems;
     }
 
-    /** Why some feature level refuses this setting, as a sentence; empty if all accept it. */
+    /** Returns why some feature level refuses this config, as a sentence; empty if all accept it. */
     public static Optional<String> problem(String name, String value) {
         return problem(FeatureRange.SUPPORTED.min(), name, value);
     }
 
-    /** Why this feature level refuses this setting, as a sentence; empty if it accepts it. */
+    /** Returns why this feature level refuses this config, as a sentence; empty if it accepts it. */
     public static Optional<String> problem(int featureLevel, String name, String value) {
         var key = acceptedAt(featureLevel).get(name);
         return key == null ? Optional.of(unknown(featureLevel, name)) : key.problem(value);
     }
 
     /**
-     * The value as the metadata log has it: {@code 7d} of a time becomes the number of milliseconds. For the doors through
-     * which configs come in; behind them there are only plain numbers.
+     * Returns the value as the metadata log stores it: for example, {@code 7d} becomes milliseconds. Callers convert a value before they submit it,
+     * because the state machine accepts only plain numbers.
      */
     public static String plain(String name, String value) {
         var key = ACCEPTED.get(name);
         String plain = key == null ? value : key.plain(value);
-        // Kafka takes every negative number for no limit.
+        // Kafka treats every negative number as no limit.
         return name.equals(RETENTION_BYTES) && plain.matches("-[1-9][0-9]*") ? Long.toString(NO_LIMIT) : plain;
     }
 
-    /** Says that there is no such setting, and which name comes nearest. */
+    /** Returns the message for an unknown config, which suggests the most similar name. */
     public static String unknown(int featureLevel, String name) {
         return "unknown topic config \"" + name + "\", the nearest is \"" + nearest(featureLevel, name) + "\"";
     }
 
-    /** The value that holds for a topic, set or not. */
+    /** Returns the value that the topic sets, or else the default. */
     public static String value(TopicImage topic, String name) {
         return Optional.ofNullable(topic.configs().get(name)).orElseGet(() -> defaultValue(topic, name));
     }
 
-    /** As {@link #value}, for a setting that is a number. */
+    /** Returns the {@link #value} of a config that is a whole number. */
     public static long number(TopicImage topic, String name) {
         return Long.parseLong(value(topic, name));
     }
 
-    /** Whether segments go by age and size. */
+    /** Returns whether the cleanup policy includes {@code delete}, so that retention removes records by age and size. */
     public static boolean isDeleted(TopicImage topic) {
         return value(topic, CLEANUP_POLICY).contains("delete");
     }
 
-    /** Whether the topic cannot be deleted. */
+    /** Returns whether the topic cannot be deleted. */
     public static boolean isProtected(TopicImage topic) {
         return "true".equals(topic.configs().get(DELETION_PROTECTION));
     }
 
-    /** Whether only the last record of each key stays. */
+    /** Returns whether the cleanup policy includes {@code compact}. */
     public static boolean isCompacted(TopicImage topic) {
         return value(topic, CLEANUP_POLICY).contains("compact");
     }
@@ -412,7 +412,7 @@ public final class TopicConfigCatalog {
         };
     }
 
-    /** What holds for this topic while nothing is set. */
+    /** Returns the value that applies to this topic if it does not set the config. */
     public static String defaultValue(TopicImage topic, String name) {
         return switch (name) {
             case MIN_INSYNC_REPLICAS -> Integer.toString(defaultMinIsr(topic.replicationFactor()));
@@ -426,7 +426,7 @@ public final class TopicConfigCatalog {
         };
     }
 
-    /** A majority of the replicas. */
+    /** Returns a majority of the replicas. */
     public static int defaultMinIsr(int replicationFactor) {
         return replicationFactor / 2 + 1;
     }

@@ -10,20 +10,20 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * One config of topics or of groups. *Immutable.*
+ * One config of topics or of groups. <i>Immutable.</i>
  *
  * @param name Kafka's, wherever Kafka has it
- * @param defaultValue what holds while nothing was set; empty where it depends on the topic
+ * @param defaultValue the value while the config is not set; empty where it depends on the topic
  * @param meaning what the config does, in complete sentences
  */
 public record TopicConfigKey(String name, Kind kind, String defaultValue, boolean fixedAtCreation, String meaning) {
 
     private static final int QUOTED_MAX = 100;
 
-    /** Which values there are. */
+    /** The type of a config, which defines its valid values. */
     public sealed interface Kind {
 
-        /** For people: the words, or the bounds. */
+        /** Describes the valid values for messages and documentation. */
         String allowed();
     }
 
@@ -61,7 +61,7 @@ public record TopicConfigKey(String name, Kind kind, String defaultValue, boolea
 
     /** Replicas as Kafka's replication throttle names them. */
     public record ReplicaList() implements Kind {
-        private static final int LENGTH_MAX = Short.MAX_VALUE; // what Kafka's protocol can carry
+        private static final int LENGTH_MAX = Short.MAX_VALUE; // Kafka's protocol carries no longer string.
         private static final Pattern REPLICA = Pattern.compile("[0-9]+:[0-9]+");
 
         @Override
@@ -86,7 +86,7 @@ public record TopicConfigKey(String name, Kind kind, String defaultValue, boolea
         }
     }
 
-    /** Of the value, as its name says; empty for none. */
+    /** Returns the unit that the config's name implies, or an empty string if it has none. */
     public String unit() {
         return name.endsWith(".ms") ? "ms" : name.endsWith(".bytes") ? "bytes" : "";
     }
@@ -95,7 +95,7 @@ public record TopicConfigKey(String name, Kind kind, String defaultValue, boolea
         return kind instanceof WordList || kind instanceof ReplicaList;
     }
 
-    /** The items of a list, without the spaces around them. */
+    /** Returns the items of a list, without the spaces around them. */
     public static List<String> items(String list) {
         return list.isBlank()
                 ? List.of()
@@ -103,8 +103,8 @@ public record TopicConfigKey(String name, Kind kind, String defaultValue, boolea
     }
 
     /**
-     * The value as it is stored: a size or a time as a plain number, a list without spaces and duplicates, a word in its own letter
-     * case. An invalid value remains invalid.
+     * Returns the value as it is stored: a size or a time as a plain number, a list without spaces and duplicates, a word in its own letter case. An
+     * invalid value remains invalid.
      */
     public String plain(String value) {
         if (isList()) {
@@ -130,7 +130,7 @@ public record TopicConfigKey(String name, Kind kind, String defaultValue, boolea
         return unit().equals("ms") ? Quantities.millis(value) : Quantities.bytes(value);
     }
 
-    /** What is wrong with this value, as a sentence; empty if nothing is. */
+    /** Returns what is wrong with this value, as a sentence; empty if nothing is. */
     public Optional<String> problem(String value) {
         if (kind instanceof OneOf oneOf) {
             return oneOf.words().contains(value)
@@ -178,7 +178,7 @@ public record TopicConfigKey(String name, Kind kind, String defaultValue, boolea
         }
     }
 
-    /** A quantity with its unit is no number either: every node must decide alike, also those that know no units. */
+    /** Describes an invalid number. A quantity with a unit is invalid too, because all voters must agree, including those that parse no units. */
     private String notANumber(String value) {
         try {
             if (!unit().isEmpty()) {

@@ -5,10 +5,10 @@ import io.varve.metadata.image.FeatureRange;
 import java.util.Optional;
 import java.util.Set;
 
-/** What a topic may be called. */
+/** Validates topic names. */
 public final class TopicNames {
 
-    /** In characters. */
+    /** The maximum length of a name in characters. */
     public static final int MAX_LENGTH = 249;
 
     private static final String INTERNAL_PREFIX = "__";
@@ -24,7 +24,7 @@ public final class TopicNames {
     private TopicNames() {}
 
     /**
-     * Whether the name belongs to an internal topic, present or future. The answer does not depend on the feature level: below
+     * Returns whether the name belongs to an internal topic, present or future. The answer does not depend on the feature level: below
      * {@link FeatureRange#KAFKA_TOPICS}, no other topic whose name begins with {@code __} can exist.
      */
     public static boolean isReserved(String name) {
@@ -32,8 +32,8 @@ public final class TopicNames {
     }
 
     /**
-     * Why a client cannot create a topic of this name in a cluster at this feature level; empty if it can. Refusals become part of
-     * the metadata image, so the sentence for the lower levels must remain that of the earlier releases.
+     * Returns why a client cannot create a topic of this name in a cluster at this feature level; empty if it can. Refusals become part of the
+     * metadata image, so the sentence for the lower levels must remain that of the earlier releases.
      */
     public static Optional<String> problemAt(int featureLevel, String name) {
         if (featureLevel < FeatureRange.KAFKA_TOPICS && name.startsWith(INTERNAL_PREFIX)) {
@@ -45,7 +45,7 @@ public final class TopicNames {
     }
 
     /**
-     * What is wrong with this name, as a sentence; empty if nothing is.
+     * Returns what is wrong with this name, as a sentence; empty if nothing is.
      *
      * @param internal whether a reserved name is acceptable
      */
@@ -85,7 +85,7 @@ public final class TopicNames {
         return c > 0x20 && c < 0x7f ? "'" + (char) c + "'" : String.format("U+%04X", c);
     }
 
-    /** Safe to be printed: what is not plain ASCII could forge a line of a log. */
+    /** Replaces all characters other than printable ASCII, with which a name could forge a log line. */
     private static String printable(String name) {
         var out = new StringBuilder();
         name.codePoints().forEach(c -> out.append(c >= 0x20 && c < 0x7f ? Character.toString(c) : "?"));

@@ -38,7 +38,7 @@ class AclIndexTest {
                 random.nextInt(4) > 0);
     }
 
-    /** The rules as one reads them. */
+    /** Evaluates the ACLs one by one, as a reference for the index. */
     private static boolean isAllowed(
             SecurityImage image, ClientPrincipal who, Operation operation, Resource resource, String name) {
         boolean allowed = false;

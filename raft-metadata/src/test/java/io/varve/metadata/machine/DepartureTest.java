@@ -37,7 +37,7 @@ class DepartureTest extends ThreeNodesFixture {
         world.create("t", List.of(1, 2, 3), Map.of());
         world.apply(new BeginShutdown(world.ref(1)));
         expect(2, 2, List.of(2, 3), List.of());
-        // once more changes nothing, and nobody lets it in again
+        // A retry changes nothing, and the node cannot rejoin the ISR.
         var before = world.partition("t");
         world.apply(new BeginShutdown(world.ref(1)));
         assertThat(world.partition("t")).isEqualTo(before);
@@ -78,7 +78,7 @@ class DepartureTest extends ThreeNodesFixture {
         world.create("t", List.of(1, 2, 3), Map.of("min.insync.replicas", "3"));
         var offline = new TakeDirectoryOffline(world.ref(1), "EIO");
         world.apply(offline);
-        // of a flushed log it still has what it acknowledged
+        // The node still has the records of a flushed log that it acknowledged.
         expect(2, 2, List.of(2, 3), List.of(1));
         var before = world.partition("t");
         world.apply(offline);
@@ -128,7 +128,7 @@ class DepartureTest extends ThreeNodesFixture {
         world.restart(2, false);
         world.unfence(3);
         expect(PartitionImage.NO_LEADER, 4, List.of(), List.of());
-        // node 2 is not there yet
+        // Node 2 is still fenced.
         var refused = ErrorReason.ERROR_REASON_ELIGIBLE_LEADERS_NOT_AVAILABLE;
         assertThat(world.reasonOf(unclean(3, report(3, 2, 10, 9), report(2, 2, 5, 5))))
                 .isEqualTo(refused);
@@ -192,7 +192,7 @@ class DepartureTest extends ThreeNodesFixture {
         assertThat(world.image().broker(1).orElseThrow().damaged()).containsExactly(T0);
         assertThat(alter(3, 1, 3)).isEqualTo(ErrorReason.ERROR_REASON_INELIGIBLE_REPLICA);
         var before = world.image().topics();
-        assertThat(damaged(world.ref(1))).isEqualTo(OK); // once more changes nothing
+        assertThat(damaged(world.ref(1))).isEqualTo(OK); // A retry changes nothing.
         assertThat(world.image().topics()).isSameAs(before);
         assertThat(damaged(new BrokerRef(1, 999))).isEqualTo(ErrorReason.ERROR_REASON_STALE_BROKER_EPOCH);
         world.restart(1, true);
@@ -207,10 +207,10 @@ class DepartureTest extends ThreeNodesFixture {
         int before = world.partition("t").partitionEpoch();
         var fresh = new ReportFreshStart(world.ref(2), List.of(T0));
         assertThat(world.reasonOf(fresh)).isEqualTo(OK);
-        expect(1, 2, List.of(1, 3), List.of()); // what the old copy acknowledged was in epoch 1 (P4)
+        expect(1, 2, List.of(1, 3), List.of()); // The old replica's acknowledgements belong to epoch 1 (P4).
         assertThat(world.partition("t").partitionEpoch()).isEqualTo(before + 1);
         assertThat(world.image().broker(2).orElseThrow().damaged()).isEmpty();
-        assertThat(world.reasonOf(fresh)).isEqualTo(OK); // once more changes nothing
+        assertThat(world.reasonOf(fresh)).isEqualTo(OK); // A retry changes nothing.
         expect(1, 2, List.of(1, 3), List.of());
         assertThat(alter(1, 1, 2, 3)).isEqualTo(OK);
     }
@@ -249,11 +249,11 @@ class DepartureTest extends ThreeNodesFixture {
         world.fence(2);
         world.fence(1);
         expect(PartitionImage.NO_LEADER, 2, List.of(), List.of(1, 2));
-        // reports decide nothing about members that hold everything
+        // An automatic election cannot override the ELR.
         assertThat(world.reasonOf(unclean(3, report(3, 1, 5, 5))))
                 .isEqualTo(ErrorReason.ERROR_REASON_ELECTION_NOT_NEEDED);
         world.apply(new BeginShutdown(world.ref(1)));
-        world.unfence(1); // there, but on its way out
+        world.unfence(1); // The node is unfenced, but shutting down.
         assertThat(world.reasonOf(unclean(3))).isEqualTo(ErrorReason.ERROR_REASON_ELECTION_NOT_NEEDED);
         world.fence(1);
         assertThat(world.reasonOf(unclean(3))).isEqualTo(OK);

@@ -37,9 +37,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /**
- * Bytes that a Raft directory may hold for years. A difference here is a directory that can no longer be read, or that
- * two versions of the software understand differently. {@code -Dupdate-golden=true} writes new ones, for a new version
- * of the format only.
+ * Pins the bytes that a Raft directory may hold for years. A difference means that a directory can no longer be read, or that two releases interpret
+ * it differently. Use {@code -Dupdate-golden=true} only to record a new version of the format.
  */
 class GoldenFormatTest {
 
@@ -81,7 +80,7 @@ class GoldenFormatTest {
                 new CommandBody.NoOp(0xCAFEBABE, 9));
     }
 
-    /** Added later; the files of those above stay as they were. */
+    /** Returns commands with a golden file of their own, so that the earlier files remain unchanged. */
     private static List<CommandBody> laterCommands() {
         var ref = new BrokerRef(1, 2);
         var report = new NodeReport(1, 1, new ReplicaReport(4, 900, 950));
@@ -99,13 +98,11 @@ class GoldenFormatTest {
                 new CommandBody.TakeDirectoryOffline(ref, "EIO"));
     }
 
-    /** Later still. */
     private static List<CommandBody> damageCommands() {
         var ref = new BrokerRef(1, 2);
         return List.of(new CommandBody.ReportDamage(ref, List.of(new ReplicaId(uuid("orders"), 1)), "bad checksum"));
     }
 
-    /** Later still. */
     private static List<CommandBody> freshStartCommands() {
         var ref = new BrokerRef(1, 2);
         return List.of(new CommandBody.ReportFreshStart(ref, List.of(new ReplicaId(uuid("orders"), 1))));

@@ -16,7 +16,7 @@ class ImageCrcTest {
 
     private final ImageCrc crc = new ImageCrc();
 
-    /** The one that stands at the end of a snapshot, of all that is before it. */
+    /** Returns the CRC at the end of the image's snapshot. */
     private static int ofBytes(MetadataImage image) {
         byte[] bytes = SnapshotCodec.encode(image);
         return ByteBuffer.wrap(bytes).getInt(bytes.length - Integer.BYTES);

@@ -26,7 +26,7 @@ import java.util.TreeSet;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** What holds for every sequence of commands, from many seeds; a failure names its seed. */
+/** Checks the properties of random sequences of commands. A failure names its seed. */
 @Tag("slow")
 class MachinePropertyTest {
 
@@ -158,7 +158,7 @@ class MachinePropertyTest {
         return Optional.of(ErrorReason.ERROR_REASON_UNKNOWN_SERVER_ERROR);
     }
 
-    /** I24: until an expansion under its new epoch, a node that may have lost records is outside isr and elr. */
+    /** I24: until an expansion under its new epoch, a node that may have lost records is outside the ISR and the ELR. */
     private static void shouldNotTrustUncleanRestart(int seed, CommandBody body, Applied applied) {
         if (!(body instanceof CommandBody.RegisterBroker r)
                 || applied.result().rejection().isPresent()
@@ -196,7 +196,7 @@ class MachinePropertyTest {
         }
     }
 
-    /** P24: whoever leaves the isr below the minimum is remembered, until something says that it may have lost records. */
+    /** P24: a replica that leaves an ISR below its minimum stays in the ELR until a command reports that it may have lost records. */
     private static void shouldKeepElrByRule(int seed, CommandBody body, MetadataImage before, MetadataImage after) {
         boolean distrusts = body instanceof CommandBody.RegisterBroker
                 || body instanceof CommandBody.TakeDirectoryOffline

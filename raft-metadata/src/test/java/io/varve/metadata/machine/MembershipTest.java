@@ -39,7 +39,7 @@ class MembershipTest extends ThreeNodesFixture {
         expect(3, 3, List.of(3), List.of(2));
         world.fence(3);
         expect(PartitionImage.NO_LEADER, 4, List.of(), List.of(2, 3));
-        // node 1 was out before the minimum was lost: it may lack records
+        // Node 1 left before the ISR fell below its minimum, so it may lack records.
         world.restart(1, false);
         world.unfence(1);
         expect(PartitionImage.NO_LEADER, 4, List.of(), List.of(2, 3));
@@ -91,10 +91,9 @@ class MembershipTest extends ThreeNodesFixture {
     @Test
     void shouldDistrustOlderImageOfDisk() {
         world.create("t", List.of(1), Map.of());
-        // when it names no epoch although it was unfenced under one
+        // The node registers without a stored epoch, although it was unfenced before.
         world.apply(World.registration(1, uuid("later"), 0, true, List.of()));
         world.unfence(1);
-        // then
         expect(PartitionImage.NO_LEADER, 2, List.of(), List.of());
         assertThat(world.partition("t").lastKnownElr()).containsExactly(1);
     }
@@ -104,7 +103,7 @@ class MembershipTest extends ThreeNodesFixture {
         var other = World.registration(1, "otherDir", "i", FeatureRange.SUPPORTED, 0, true);
         world.create("t", List.of(1, 2, 3), Map.of());
         assertThat(world.reasonOf(other)).isEqualTo(ErrorReason.ERROR_REASON_DUPLICATE_BROKER_REGISTRATION);
-        // but once it is fenced, the disk may be replaced, and everything on it is gone
+        // Once the node is fenced, its disk may be replaced.
         world.fence(1);
         assertThat(world.reasonOf(other)).isEqualTo(OK);
         assertThat(world.partition("t").assignment().directories())
@@ -153,7 +152,7 @@ class MembershipTest extends ThreeNodesFixture {
         world.apply(World.setConfig("t", "min.insync.replicas", "1"));
         expect(3, 2, List.of(3), List.of());
         assertThat(world.partition("t").partitionEpoch()).isEqualTo(epoch + 1);
-        // with nobody in sync the elr is the only memory of who has everything
+        // With an empty ISR, only the ELR shows which replicas have every committed record.
         world.fence(3);
         assertThat(world.reasonOf(World.setConfig("t", "min.insync.replicas", "3")))
                 .isEqualTo(ErrorReason.ERROR_REASON_INVALID_CONFIG);
@@ -164,7 +163,7 @@ class MembershipTest extends ThreeNodesFixture {
         world.create("t", List.of(1, 2, 3), Map.of());
         world.fence(1, 2);
         world.apply(World.setConfig("t", "min.insync.replicas", "3"));
-        // node 1 and node 2 still hold everything: the rule forgets more than it would have to
+        // Nodes 1 and 2 still have every committed record, but P24 clears the ELR anyway.
         expect(3, 2, List.of(3), List.of());
         assertThat(world.partition("t").lastKnownElr()).containsExactly(1, 2);
         world.fence(3);

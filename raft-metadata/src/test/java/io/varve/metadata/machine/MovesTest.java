@@ -20,7 +20,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** P43: partitions that get other replicas, and nodes that get none. */
+/** Reassignments (P43) and decommissioned nodes. */
 class MovesTest {
 
     private static final ErrorReason OK = ErrorReason.UNRECOGNIZED;
@@ -51,7 +51,7 @@ class MovesTest {
         expect(List.of(1, 2, 3, 4, 5), 1, 1, List.of(1, 2, 3));
         assertThat(inSync(1, 2, 3, 4)).isEqualTo(OK);
         expect(List.of(1, 2, 3, 4, 5), 1, 1, List.of(1, 2, 3, 4));
-        // the last one arrives: the others leave in the same entry, and with them the leader
+        // The last new replica joins the ISR, so the old ones, including the leader, leave in the same entry.
         assertThat(inSync(1, 2, 3, 4, 5)).isEqualTo(OK);
         expect(List.of(4, 5, 3), 4, 2, List.of(4, 5, 3));
         assertThat(world.partition("t").move()).isEmpty();
@@ -90,10 +90,10 @@ class MovesTest {
         inSync(1, 2, 3, 4, 5);
         world.fence(1, 2);
         assertThat(world.partition("t").isr()).containsExactly(3, 4, 5);
-        // when what is in sync of the old ones is less than the minimum
+        // Fewer original replicas than min ISR are in the ISR.
         assertThat(move()).isEqualTo(ErrorReason.ERROR_REASON_INELIGIBLE_REPLICA);
         assertThat(move(1, 2, 6)).isEqualTo(ErrorReason.ERROR_REASON_INELIGIBLE_REPLICA);
-        // then it can still arrive
+        // The reassignment can still complete.
         assertThat(inSync(3, 4, 5, 6)).isEqualTo(OK);
         expect(List.of(4, 5, 6), 4, 3, List.of(4, 5, 6));
     }
@@ -119,7 +119,7 @@ class MovesTest {
         assertThat(world.image().broker(3).orElseThrow().isDamaged(id)).isTrue();
         assertThat(move(1, 2)).isEqualTo(OK);
         assertThat(world.image().broker(3).orElseThrow().isDamaged(id)).isFalse();
-        // when it comes back it is a new one, and may be in sync
+        // A node that is added again has a new replica, which may join the ISR.
         move(1, 2, 3);
         assertThat(inSync(1, 2, 3)).isEqualTo(OK);
     }
@@ -130,7 +130,7 @@ class MovesTest {
         world.fence(1, 2);
         assertThat(move(2)).isEqualTo(OK);
         assertThat(world.partition("t").move()).isPresent();
-        // when the one that stays is back, it leads, and no leader has anything to ask for
+        // The remaining replica is elected when it returns, so no ISR change follows.
         world.unfence(2);
         expect(List.of(2), 2, world.partition("t").leaderEpoch(), List.of(2));
         assertThat(world.partition("t").move()).isEmpty();
@@ -186,7 +186,7 @@ class MovesTest {
         old.create("t", List.of(1, 2), Map.of());
         var wanted = new AlterReassignments(List.of(new PartitionToMove(uuid("t"), 0, List.of(3, 2), 0)));
         assertThat(old.reasonOf(wanted)).isEqualTo(ErrorReason.ERROR_REASON_UNSUPPORTED_VERSION);
-        // and the level does not rise while these nodes understand only the first one
+        // The level cannot be raised while these nodes support only level 1.
         assertThat(old.reasonOf(new CommandBody.RaiseFeatureLevel(FeatureRange.MOVES)))
                 .isEqualTo(ErrorReason.ERROR_REASON_UNSUPPORTED_VERSION);
     }

@@ -12,7 +12,7 @@ import java.util.Map;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** New partitions in clusters with racks: a node is in the rack of its number's rest. */
+/** The placement of new partitions on racks. A node's rack is its id modulo the number of racks. */
 class RacksTest {
 
     private static World world(int nodes, int racks, int level) {
@@ -32,7 +32,7 @@ class RacksTest {
         return world;
     }
 
-    /** How many of them are on so many racks. */
+    /** Counts the partitions whose replicas span the wanted number of racks. */
     private static long onRacks(World world, int racks, int wanted) {
         return world.image().topic("t").orElseThrow().partitions().stream()
                 .filter(p -> p.replicas().stream()
@@ -65,7 +65,7 @@ class RacksTest {
                 .allSatisfy(p -> assertThat(p.replicas()).hasSize(5).doesNotHaveDuplicates());
     }
 
-    /** Until all voters know better: they must choose alike. */
+    /** Older voters ignore rack limits, and all voters must choose the same nodes. */
     @Test
     void shouldChooseAsBeforeBelowTheLevelOfMoves() {
         var world = world(6, 3, FeatureRange.GROUPS);

@@ -46,7 +46,7 @@ class SecurityCommandsTest {
         return world.image().security();
     }
 
-    /** The reason for a refusal; UNRECOGNIZED for none. */
+    /** Returns the reason for a refusal; UNRECOGNIZED for none. */
     private ErrorReason as(String principal, OfSecurity body) {
         return world.applied(new MetadataCommand(0, Optional.empty(), 0, principal, body))
                 .result()

@@ -46,7 +46,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Tiering in the metadata, through {@link Controller}. Every command and record is encoded and decoded on its way. */
+/** Tiering in the metadata, through {@link Controller}. Every command and record is encoded and decoded. */
 class TieringCommandsTest {
     private static final UUID STORE = uuid("store");
     private static final RemotePrefix SOURCE = new RemotePrefix(uuid("source"), 3);

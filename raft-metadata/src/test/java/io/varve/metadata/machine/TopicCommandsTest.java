@@ -124,9 +124,9 @@ class TopicCommandsTest {
     @Test
     void shouldRefuseSecondTopicOfSameNameButRepeatSameCreation() {
         world.create("orders", 2, 1, Map.of());
-        // when the same command comes again
+        // A retry of the same command succeeds.
         assertThat(world.create("orders", 2, 1, Map.of()).error()).isEmpty();
-        // and another one wants the name
+        // A topic with another id cannot take the name.
         var other = new io.varve.metadata.command.CommandBody.TopicToCreate(
                 "orders", uuid("other"), 1, 1, new TreeMap<>(), Placement.seeded(1), false);
         assertThat(reason(world.create(other))).contains(ErrorReason.ERROR_REASON_TOPIC_ALREADY_EXISTS);

@@ -35,10 +35,10 @@ import java.util.TreeMap;
 import java.util.UUID;
 import java.util.stream.Stream;
 
-/** An image and the commands that make it, for tests. */
+/** A test fixture that applies commands to an image. */
 public final class World {
 
-    /** As nodes of the first release register: what golden files hold does not change with what this one understands. */
+    /** Nodes register as the first release did, so that the golden files do not change with new feature levels. */
     private static final FeatureRange FIRST_LEVEL = new FeatureRange(1, 1);
 
     private final MetadataMachine machine = new MetadataMachine();
@@ -108,7 +108,7 @@ public final class World {
                 damaged);
     }
 
-    /** Registers and unfences. */
+    /** Registers and unfences these nodes. */
     public World nodes(int... ids) {
         for (int id : ids) {
             long previous = image.broker(id).map(b -> b.epoch()).orElse(0L);
@@ -123,7 +123,7 @@ public final class World {
         return apply(registration(id, uuid("incarnation" + id + "-" + index), epoch(id), clean, List.of(damaged)));
     }
 
-    /** Comes back, fenced, with an empty disk. */
+    /** Registers the node again with an empty disk, and leaves it fenced. */
     public CommandResult replaceDisk(int id) {
         var identity = new Identity(uuid("dir" + id + "-" + index), uuid("incarnation" + id + "-" + index));
         return apply(new RegisterBroker(id, identity, List.of(), "", FIRST_LEVEL, 0, false, List.of()));
@@ -144,7 +144,7 @@ public final class World {
         atLevel(FeatureRange.STALLS).apply(new CommandBody.SetSlowness(ref(id), Optional.of(mark)));
     }
 
-    /** As if everybody had been upgraded, and a command had said so. */
+    /** Sets the feature level without checking that the nodes support it. */
     public World atLevel(int level) {
         image = image.plus(new FeatureRecord(level));
         return this;
@@ -169,7 +169,7 @@ public final class World {
                 false));
     }
 
-    /** One partition on these nodes, in this order. */
+    /** Creates a topic with one partition on these nodes, in this order. */
     public TopicResult create(String name, List<Integer> replicas, Map<String, String> configs) {
         return create(new TopicToCreate(
                 name,
@@ -195,7 +195,9 @@ public final class World {
         return ((CommandResult.Partitions) result).partitions().get(0);
     }
 
-    /** The registration of a process, without endpoints, a rack or damage. The directory and the process are given by the names of their ids. */
+    /**
+     * Returns the registration of a process, without endpoints, a rack or damage. The directory and the process are given by the names of their ids.
+     */
     public static RegisterBroker registration(
             int id, String directory, String process, FeatureRange features, long previous, boolean clean) {
         return new RegisterBroker(

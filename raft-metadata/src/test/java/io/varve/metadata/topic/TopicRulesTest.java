@@ -71,7 +71,7 @@ class TopicRulesTest {
         assertThat(TopicConfigCatalog.plain("retention.bytes", "4 gib")).isEqualTo("4294967296");
         assertThat(TopicConfigCatalog.plain("min.insync.replicas", "2k")).isEqualTo("2k");
         assertThat(TopicConfigCatalog.plain("cleanup.policy", "compact")).isEqualTo("compact");
-        // What reaches the metadata log is decided upon by nodes that know no units, too.
+        // Voters that parse no units also validate the values in the metadata log.
         assertThat(TopicConfigCatalog.problem("retention.ms", "7d"))
                 .contains("retention.ms = \"7d\" is not a whole number");
         assertThat(TopicConfigCatalog.problem("retention.ms", TopicConfigCatalog.plain("retention.ms", "7 years")))
