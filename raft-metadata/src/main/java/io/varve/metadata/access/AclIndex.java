@@ -20,32 +20,34 @@ import java.util.function.Consumer;
  */
 public final class AclIndex {
 
-    private static final String EVERYBODY = ClientPrincipal.USER + AclEntry.ANY;
+    private static final String ALL_USERS = ClientPrincipal.USER + AclEntry.ANY;
 
     private final SecurityImage image;
     private final Roles roles;
-    private final Map<Place, List<AclEntry>> byPlace = new HashMap<>();
+    private final Map<ResourcePattern, List<AclEntry>> byPattern = new HashMap<>();
     private final Map<Resource, TreeSet<Integer>> prefixLengths = new HashMap<>();
     private final Map<String, List<AclEntry>> mqttByPrincipal = new HashMap<>();
 
-    private record Place(Resource resource, String name, boolean isPrefix) {}
+    private record ResourcePattern(Resource resource, String name, boolean isPrefix) {}
 
     public AclIndex(SecurityImage image) {
         this.image = image;
         this.roles = new Roles(image.roles());
-        for (var rule : image.rules()) {
-            if (rule.isForMqtt()) {
+        for (var acl : image.rules()) {
+            if (acl.isForMqtt()) {
                 mqttByPrincipal
-                        .computeIfAbsent(rule.principal(), p -> new ArrayList<>())
-                        .add(rule);
+                        .computeIfAbsent(acl.principal(), p -> new ArrayList<>())
+                        .add(acl);
                 continue;
             }
-            byPlace.computeIfAbsent(new Place(rule.resource(), rule.name(), rule.isPrefix()), p -> new ArrayList<>())
-                    .add(rule);
-            if (rule.isPrefix()) {
+            byPattern
+                    .computeIfAbsent(
+                            new ResourcePattern(acl.resource(), acl.name(), acl.isPrefix()), p -> new ArrayList<>())
+                    .add(acl);
+            if (acl.isPrefix()) {
                 prefixLengths
-                        .computeIfAbsent(rule.resource(), r -> new TreeSet<>())
-                        .add(rule.name().length());
+                        .computeIfAbsent(acl.resource(), r -> new TreeSet<>())
+                        .add(acl.name().length());
             }
         }
     }
@@ -61,12 +63,12 @@ public final class AclIndex {
     /** @param rule the ACL that decided; empty for a super user, or if no ACL matches */
     public record Decision(boolean isAllowed, Optional<AclEntry> rule) {}
 
-    public Decision decide(ClientPrincipal who, Operation operation, Resource resource, String name) {
-        if (image.isSuper(who.principal())) {
+    public Decision decide(ClientPrincipal client, Operation operation, Resource resource, String name) {
+        if (image.isSuper(client.principal())) {
             return new Decision(true, Optional.empty());
         }
-        var verdict = new Verdict(who, roles.of(who), operation);
-        each(resource, name, verdict);
+        var verdict = new Verdict(client, roles.of(client), operation);
+        forEachMatch(resource, name, verdict);
         return verdict.decision();
     }
 
@@ -74,86 +76,88 @@ public final class AclIndex {
      * Authorizes an MQTT topic name or a subscription's filter. An ACL applies only if it covers the whole filter, so a subscription may include
      * denied names, and each delivery must be checked too.
      */
-    public Decision decideMqtt(ClientPrincipal who, Operation operation, String nameOrFilter, String clientId) {
-        if (image.isSuper(who.principal())) {
+    public Decision decideMqtt(ClientPrincipal client, Operation operation, String nameOrFilter, String clientId) {
+        if (image.isSuper(client.principal())) {
             return new Decision(true, Optional.empty());
         }
         String wanted = operation == Operation.OPERATION_READ ? MqttFilters.unshared(nameOrFilter) : nameOrFilter;
-        var verdict = new Verdict(who, roles.of(who), operation);
-        eachMqtt(who.principal(), wanted, clientId, verdict);
+        var verdict = new Verdict(client, roles.of(client), operation);
+        forEachMqttMatch(client.principal(), wanted, clientId, verdict);
         for (String role : verdict.roles) {
-            eachMqtt(role, wanted, clientId, verdict);
+            forEachMqttMatch(role, wanted, clientId, verdict);
         }
-        eachMqtt(EVERYBODY, wanted, clientId, verdict);
+        forEachMqttMatch(ALL_USERS, wanted, clientId, verdict);
         return verdict.decision();
     }
 
-    private void eachMqtt(String principal, String wanted, String clientId, Verdict verdict) {
+    private void forEachMqttMatch(String principal, String wanted, String clientId, Verdict verdict) {
         for (AclEntry acl : mqttByPrincipal.getOrDefault(principal, List.of())) {
-            if (MqttAclMatcher.covers(acl, wanted, verdict.who.principal(), clientId)) {
+            if (MqttAclMatcher.covers(acl, wanted, verdict.client.principal(), clientId)) {
                 verdict.accept(acl);
             }
         }
     }
 
     /** Returns whether the ACLs allow the client this operation on at least one resource of this type. */
-    public boolean mayToAny(ClientPrincipal who, Operation operation, Resource resource) {
-        return decideForAny(who, operation, resource).isAllowed();
+    public boolean isAllowedOnAny(ClientPrincipal client, Operation operation, Resource resource) {
+        return decideForAny(client, operation, resource).isAllowed();
     }
 
-    /** Decides like {@link #mayToAny}, and also returns the ACL that decided. */
-    public Decision decideForAny(ClientPrincipal who, Operation operation, Resource resource) {
-        if (image.isSuper(who.principal())) {
+    /** Decides like {@link #isAllowedOnAny}, and also returns the ACL that decided. */
+    public Decision decideForAny(ClientPrincipal client, Operation operation, Resource resource) {
+        if (image.isSuper(client.principal())) {
             return new Decision(true, Optional.empty());
         }
-        var everything = new Verdict(who, roles.of(who), operation);
-        at(resource, AclEntry.ANY, false, everything);
+        var everything = new Verdict(client, roles.of(client), operation);
+        forEachOfPattern(resource, AclEntry.ANY, false, everything);
         if (everything.denied.isPresent()) {
             return everything.decision();
         }
         Optional<AclEntry> allowing = image.rules().stream()
                 .filter(r -> r.resource() == resource && r.allows() && allows(r, operation) && everything.applies(r))
-                .filter(r -> !isCovered(r, new Verdict(who, everything.roles, operation)))
+                .filter(r -> !isFullyDenied(r, new Verdict(client, everything.roles, operation)))
                 .findFirst();
         return new Decision(allowing.isPresent(), allowing);
     }
 
     /** Returns whether another ACL denies everything that this one allows. */
-    private boolean isCovered(AclEntry rule, Verdict verdict) {
-        if (!rule.isPrefix()) {
-            at(rule.resource(), rule.name(), false, verdict);
+    private boolean isFullyDenied(AclEntry acl, Verdict verdict) {
+        if (!acl.isPrefix()) {
+            forEachOfPattern(acl.resource(), acl.name(), false, verdict);
         }
-        prefixes(rule.resource(), rule.name(), verdict);
+        forEachPrefixMatch(acl.resource(), acl.name(), verdict);
         return verdict.denied.isPresent();
     }
 
-    private void each(Resource resource, String name, Consumer<AclEntry> action) {
-        at(resource, name, false, action);
+    private void forEachMatch(Resource resource, String name, Consumer<AclEntry> action) {
+        forEachOfPattern(resource, name, false, action);
         if (resource == Resource.RESOURCE_TOPIC && TopicNames.isReserved(name)) {
             return;
         }
         if (!name.equals(AclEntry.ANY)) {
-            at(resource, AclEntry.ANY, false, action);
+            forEachOfPattern(resource, AclEntry.ANY, false, action);
         }
-        prefixes(resource, name, action);
+        forEachPrefixMatch(resource, name, action);
     }
 
-    private void prefixes(Resource resource, String name, Consumer<AclEntry> action) {
+    private void forEachPrefixMatch(Resource resource, String name, Consumer<AclEntry> action) {
         var lengths = prefixLengths.get(resource);
         if (lengths != null) {
             for (int length : lengths.headSet(name.length(), true)) {
-                at(resource, name.substring(0, length), true, action);
+                forEachOfPattern(resource, name.substring(0, length), true, action);
             }
         }
     }
 
-    private void at(Resource resource, String name, boolean isPrefix, Consumer<AclEntry> action) {
-        byPlace.getOrDefault(new Place(resource, name, isPrefix), List.of()).forEach(action);
+    private void forEachOfPattern(Resource resource, String name, boolean isPrefix, Consumer<AclEntry> action) {
+        byPattern
+                .getOrDefault(new ResourcePattern(resource, name, isPrefix), List.of())
+                .forEach(action);
     }
 
     /** Returns whether the ACL includes the operation. Permission to read or change a resource implies permission to describe it. */
-    private static boolean allows(AclEntry rule, Operation wanted) {
-        var given = rule.operation();
+    private static boolean allows(AclEntry acl, Operation wanted) {
+        var given = acl.operation();
         return given == wanted
                 || given == Operation.OPERATION_ALL
                 || switch (wanted) {
@@ -167,41 +171,41 @@ public final class AclIndex {
                 };
     }
 
-    private static boolean forbids(AclEntry rule, Operation wanted) {
-        return rule.operation() == wanted || rule.operation() == Operation.OPERATION_ALL;
+    private static boolean denies(AclEntry acl, Operation wanted) {
+        return acl.operation() == wanted || acl.operation() == Operation.OPERATION_ALL;
     }
 
     /** Collects the first matching ACL that denies and the first that allows. */
     private static final class Verdict implements Consumer<AclEntry> {
-        private final ClientPrincipal who;
+        private final ClientPrincipal client;
         private final Set<String> roles;
         private final Operation operation;
         private Optional<AclEntry> denied = Optional.empty();
         private Optional<AclEntry> allowed = Optional.empty();
 
-        Verdict(ClientPrincipal who, Set<String> roles, Operation operation) {
-            this.who = who;
+        Verdict(ClientPrincipal client, Set<String> roles, Operation operation) {
+            this.client = client;
             this.roles = roles;
             this.operation = operation;
         }
 
-        boolean applies(AclEntry rule) {
-            String principal = rule.principal();
-            return (principal.equals(who.principal()) || principal.equals(EVERYBODY) || roles.contains(principal))
-                    && (rule.host().equals(AclEntry.ANY) || rule.host().equals(who.host()));
+        boolean applies(AclEntry acl) {
+            String principal = acl.principal();
+            return (principal.equals(client.principal()) || principal.equals(ALL_USERS) || roles.contains(principal))
+                    && (acl.host().equals(AclEntry.ANY) || acl.host().equals(client.host()));
         }
 
         @Override
-        public void accept(AclEntry rule) {
-            if (!applies(rule)) {
+        public void accept(AclEntry acl) {
+            if (!applies(acl)) {
                 return;
             }
-            if (rule.allows()) {
-                if (allowed.isEmpty() && allows(rule, operation)) {
-                    allowed = Optional.of(rule);
+            if (acl.allows()) {
+                if (allowed.isEmpty() && allows(acl, operation)) {
+                    allowed = Optional.of(acl);
                 }
-            } else if (denied.isEmpty() && forbids(rule, operation)) {
-                denied = Optional.of(rule);
+            } else if (denied.isEmpty() && denies(acl, operation)) {
+                denied = Optional.of(acl);
             }
         }
 

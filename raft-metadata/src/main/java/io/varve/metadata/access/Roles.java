@@ -44,10 +44,10 @@ public final class Roles {
     }
 
     /** Returns the client's roles as ACLs name them. It allocates nothing for a client without roles. */
-    Set<String> of(ClientPrincipal who) {
-        Set<String> roles = plus(Set.of(), byPrincipal.getOrDefault(who.principal(), List.of()));
+    Set<String> of(ClientPrincipal client) {
+        Set<String> roles = plus(Set.of(), byPrincipal.getOrDefault(client.principal(), List.of()));
         if (!byGroup.isEmpty()) {
-            for (String group : who.groups()) {
+            for (String group : client.groups()) {
                 roles = plus(roles, byGroup.getOrDefault(group, List.of()));
             }
         }
@@ -64,11 +64,11 @@ public final class Roles {
     }
 
     /** Returns the member through which the client has a role, which is named as in an ACL; empty if it does not have it. */
-    public Optional<String> member(String role, ClientPrincipal who) {
-        if (byPrincipal.getOrDefault(who.principal(), List.of()).contains(role)) {
-            return Optional.of(who.principal());
+    public Optional<String> member(String role, ClientPrincipal client) {
+        if (byPrincipal.getOrDefault(client.principal(), List.of()).contains(role)) {
+            return Optional.of(client.principal());
         }
-        return who.groups().stream()
+        return client.groups().stream()
                 .filter(group -> byGroup.getOrDefault(group, List.of()).contains(role))
                 .sorted()
                 .findFirst()

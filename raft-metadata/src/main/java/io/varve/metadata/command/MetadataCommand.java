@@ -51,8 +51,8 @@ public record MetadataCommand(
                 controllerEpoch, Optional.of(id), nowMillis, principal, body, validateOnly, storeCheck);
     }
 
-    public MetadataCommand by(String who) {
-        return new MetadataCommand(controllerEpoch, requestId, nowMillis, who, body, validateOnly, storeCheck);
+    public MetadataCommand by(String requester) {
+        return new MetadataCommand(controllerEpoch, requestId, nowMillis, requester, body, validateOnly, storeCheck);
     }
 
     public MetadataCommand at(long wallMillis) {

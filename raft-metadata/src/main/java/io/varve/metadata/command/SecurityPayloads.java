@@ -26,7 +26,7 @@ public final class SecurityPayloads {
             payload -> {
                 var in = io.varve.proto.metadata.v1.SetAccessMode.parseFrom(payload);
                 return new SetAccessMode(
-                        SecurityCodec.mode(in.getMode()), SecurityCodec.hidden(in.getSecret()), in.getOnlyFirst());
+                        SecurityCodec.mode(in.getMode()), SecurityCodec.secret(in.getSecret()), in.getOnlyFirst());
             });
 
     public static final BodyCodec<SetUser> SET_USER = new BodyCodec<>(

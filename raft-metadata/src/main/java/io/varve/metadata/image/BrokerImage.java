@@ -177,7 +177,7 @@ public record BrokerImage(
     }
 
     /** Returns this node with these replicas removed from its damaged ones. */
-    public BrokerImage startedAfresh(Collection<ReplicaId> fresh) {
+    public BrokerImage withoutDamage(Collection<ReplicaId> fresh) {
         var rest = damaged.stream().filter(id -> !fresh.contains(id)).toList();
         return new BrokerImage(id, epoch, identity, endpoints, rack, features, liveness, rest);
     }

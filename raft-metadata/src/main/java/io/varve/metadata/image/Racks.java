@@ -46,8 +46,8 @@ public final class Racks {
 
     /** Returns whether the node can join the other replicas without its rack exceeding the limit for this replication factor. */
     public boolean hasRoom(int node, List<Integer> others, int replicas) {
-        long there =
+        long inSameRack =
                 others.stream().filter(other -> name(other).equals(name(node))).count();
-        return there < most(replicas);
+        return inSameRack < most(replicas);
     }
 }

@@ -26,10 +26,10 @@ public final class SecurityCodec {
 
     private SecurityCodec() {}
 
-    static void encode(OfSecurity fact, ImageRecord.Builder out) {
-        if (fact instanceof AccessModeRecord m) {
+    static void encode(OfSecurity record, ImageRecord.Builder out) {
+        if (record instanceof AccessModeRecord m) {
             out.setSecurity(SecurityRecord.newBuilder().setMode(mode(m.mode())).setSecret(bytes(m.secret())));
-        } else if (fact instanceof UserRecord u) {
+        } else if (record instanceof UserRecord u) {
             out.setUser(io.varve.proto.metadata.v1.UserRecord.newBuilder()
                     .setName(u.user().name())
                     .setSuperUser(u.user().isSuper())
@@ -37,19 +37,19 @@ public final class SecurityCodec {
                             .map(SecurityCodec::verifier)
                             .toList())
                     .setIndex(u.user().index()));
-        } else if (fact instanceof UserRemovedRecord u) {
+        } else if (record instanceof UserRemovedRecord u) {
             out.setUserRemoved(
                     io.varve.proto.metadata.v1.UserRemovedRecord.newBuilder().setName(u.name()));
-        } else if (fact instanceof RuleRecord r) {
+        } else if (record instanceof RuleRecord r) {
             out.setRule(rule(r.rule()));
-        } else if (fact instanceof RuleRemovedRecord r) {
+        } else if (record instanceof RuleRemovedRecord r) {
             out.setRuleRemoved(rule(r.rule()));
-        } else if (fact instanceof QuotaRecord q) {
+        } else if (record instanceof QuotaRecord q) {
             out.getQuotaBuilder()
                     .setPrincipal(q.principal())
                     .setProduceBytesPerSecond(q.quota().produce())
                     .setConsumeBytesPerSecond(q.quota().consume());
-        } else if (fact instanceof RevocationRecord r) {
+        } else if (record instanceof RevocationRecord r) {
             out.getRevokedCertificateBuilder().setSerial(r.serial());
         }
     }
@@ -59,7 +59,7 @@ public final class SecurityCodec {
             case SECURITY ->
                 new AccessModeRecord(
                         mode(in.getSecurity().getMode()),
-                        hidden(in.getSecurity().getSecret()));
+                        secret(in.getSecurity().getSecret()));
             case USER ->
                 new UserRecord(new UserImage(
                         in.getUser().getName(),
@@ -96,10 +96,10 @@ public final class SecurityCodec {
     public static Verifier verifier(ScramVerifier v) {
         return new Verifier(
                 mechanism(v.getMechanism()),
-                hidden(v.getSalt()),
+                secret(v.getSalt()),
                 v.getIterations(),
-                hidden(v.getStoredKey()),
-                hidden(v.getServerKey()));
+                secret(v.getStoredKey()),
+                secret(v.getServerKey()));
     }
 
     public static io.varve.proto.metadata.v1.ScramMechanism mechanism(ScramMechanism m) {
@@ -158,11 +158,11 @@ public final class SecurityCodec {
                 r.getAllows());
     }
 
-    public static ByteString bytes(SecretBytes hidden) {
-        return ByteString.copyFrom(hidden.bytes());
+    public static ByteString bytes(SecretBytes secret) {
+        return ByteString.copyFrom(secret.bytes());
     }
 
-    public static SecretBytes hidden(ByteString bytes) {
+    public static SecretBytes secret(ByteString bytes) {
         return SecretBytes.of(bytes.toByteArray());
     }
 }

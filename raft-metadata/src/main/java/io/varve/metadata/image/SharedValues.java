@@ -18,16 +18,20 @@ public final class SharedValues {
 
     /** Returns an equal record that uses the interned values. */
     public MetadataRecord in(MetadataRecord r) {
-        return r instanceof PartitionRecord p ? new PartitionRecord(one(p.topicId()), in(p.partition())) : r;
+        return r instanceof PartitionRecord p ? new PartitionRecord(intern(p.topicId()), in(p.partition())) : r;
     }
 
     private PartitionImage in(PartitionImage p) {
-        var assignment = new Assignment(each(p.replicas()), each(p.assignment().directories()), p.move(), p.pinned());
+        var assignment =
+                new Assignment(internAll(p.replicas()), internAll(p.assignment().directories()), p.move(), p.pinned());
         var replicas = assignment.replicas();
         return new PartitionImage(
                 p.partition(),
                 assignment,
-                new InSync(p.isr().equals(replicas) ? replicas : each(p.isr()), each(p.elr()), each(p.lastKnownElr())),
+                new InSync(
+                        p.isr().equals(replicas) ? replicas : internAll(p.isr()),
+                        internAll(p.elr()),
+                        internAll(p.lastKnownElr())),
                 p.leadership(),
                 p.partitionEpoch(),
                 p.minIsr(),
@@ -35,12 +39,12 @@ public final class SharedValues {
                 p.lastUncleanEpoch());
     }
 
-    private <T> List<T> each(List<T> values) {
-        return values.stream().map(this::one).toList();
+    private <T> List<T> internAll(List<T> values) {
+        return values.stream().map(this::intern).toList();
     }
 
     @SuppressWarnings("unchecked") // An equal value has the same type.
-    private <T> T one(T value) {
+    private <T> T intern(T value) {
         return (T) known.computeIfAbsent(value, same -> same);
     }
 }

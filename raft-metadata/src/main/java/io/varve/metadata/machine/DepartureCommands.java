@@ -110,7 +110,7 @@ final class DepartureCommands {
         if (fresh.isEmpty()) {
             return new Done();
         }
-        draft.emit(new BrokerRecord(broker.startedAfresh(fresh)));
+        draft.emit(new BrokerRecord(broker.withoutDamage(fresh)));
         for (var id : fresh) {
             draft.image().topics().find(id).filter(p -> p.hasLeader()).ifPresent(p -> {
                 var next = new Leadership(p.leader(), p.leaderEpoch() + 1);

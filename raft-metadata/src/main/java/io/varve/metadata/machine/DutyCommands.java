@@ -64,15 +64,15 @@ final class DutyCommands {
                     "node " + node + " is running and would register again",
                     "stop it first"));
         }
-        var held = held(draft, node);
-        if (held.isPresent()) {
-            return new Rejected(held.get());
+        var replicasRefusal = replicasRefusal(draft, node);
+        if (replicasRefusal.isPresent()) {
+            return new Rejected(replicasRefusal.get());
         }
         draft.emit(new BrokerRemovedRecord(node));
         return new Done();
     }
 
-    private static Optional<MetadataError> held(Draft draft, int node) {
+    private static Optional<MetadataError> replicasRefusal(Draft draft, int node) {
         int count = 0;
         String first = "";
         for (var topic : draft.image().topics().all()) {

@@ -132,12 +132,12 @@ final class ElectionCommands {
         }
         int node = choice.candidate().nodeId();
         var broker = draft.image().broker(node);
-        boolean able = p.replicas().contains(node)
+        boolean canLead = p.replicas().contains(node)
                 && broker.isPresent()
                 && broker.get().eligible()
                 && broker.get().epoch() == choice.candidate().brokerEpoch()
                 && !broker.get().isDamaged(new ReplicaId(one.topicId(), one.partition()));
-        if (!able) {
+        if (!canLead) {
             return refuse(
                     ErrorReason.ERROR_REASON_ELIGIBLE_LEADERS_NOT_AVAILABLE,
                     draft,
@@ -145,9 +145,9 @@ final class ElectionCommands {
                     "node " + node + " with node epoch " + choice.candidate().brokerEpoch()
                             + " cannot become the leader");
         }
-        var badReports = badReports(draft, one, p, choice);
-        if (badReports.isPresent()) {
-            return badReports;
+        var reportsRefusal = reportsRefusal(draft, one, p, choice);
+        if (reportsRefusal.isPresent()) {
+            return reportsRefusal;
         }
         int epoch = p.leaderEpoch() + 1;
         draft.admit(one.topicId(), one.partition());
@@ -177,7 +177,7 @@ final class ElectionCommands {
     }
 
     /** Returns an error unless the reports are complete and current, and the candidate has the most complete log among them. */
-    private static Optional<MetadataError> badReports(
+    private static Optional<MetadataError> reportsRefusal(
             Draft draft, PartitionToElect one, PartitionImage p, UncleanChoice choice) {
         if (choice.reports().isEmpty()) {
             return Optional.empty(); // An operator chose the candidate.
@@ -188,12 +188,12 @@ final class ElectionCommands {
         for (int node : p.lastKnownElr()) {
             var broker = draft.image().broker(node);
             var report = byNode.get(node);
-            boolean holds = broker.isPresent()
+            boolean isCurrent = broker.isPresent()
                     && !broker.get().fenced()
                     && (broker.get().isDamaged(id)
                             || (report != null
                                     && report.brokerEpoch() == broker.get().epoch()));
-            if (!holds) {
+            if (!isCurrent) {
                 return refuse(
                         ErrorReason.ERROR_REASON_ELIGIBLE_LEADERS_NOT_AVAILABLE,
                         draft,
@@ -203,7 +203,7 @@ final class ElectionCommands {
             }
         }
         var chosen = byNode.get(choice.candidate().nodeId());
-        if (chosen != null && chosen.report().isEmpty() && !allHeard(draft, p, byNode)) {
+        if (chosen != null && chosen.report().isEmpty() && !allReported(draft, p, byNode)) {
             return refuse(
                     ErrorReason.ERROR_REASON_ELIGIBLE_LEADERS_NOT_AVAILABLE,
                     draft,
@@ -223,7 +223,7 @@ final class ElectionCommands {
                                 + choice.reports());
     }
 
-    private static boolean allHeard(Draft draft, PartitionImage p, Map<Integer, NodeReport> byNode) {
+    private static boolean allReported(Draft draft, PartitionImage p, Map<Integer, NodeReport> byNode) {
         return p.replicas().stream().allMatch(node -> {
             var report = byNode.get(node);
             var broker = draft.image().broker(node);

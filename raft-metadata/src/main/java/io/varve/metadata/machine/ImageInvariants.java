@@ -101,7 +101,8 @@ public final class ImageInvariants {
                 var topic = image.topic(p.topicId());
                 var now = image.partition(p.topicId(), p.partition().partition());
                 if (topic.isPresent() && now.isPresent()) {
-                    var problem = violation(image, topic.get(), now.get()).or(() -> badStep(draft, p, now.get()));
+                    var problem =
+                            violation(image, topic.get(), now.get()).or(() -> transitionViolation(draft, p, now.get()));
                     if (problem.isPresent()) {
                         return problem;
                     }
@@ -166,16 +167,17 @@ public final class ImageInvariants {
     }
 
     /** Checks the transition from a partition's previous state to its new one. */
-    private static Optional<String> badStep(Draft draft, PartitionRecord r, PartitionImage now) {
+    private static Optional<String> transitionViolation(Draft draft, PartitionRecord r, PartitionImage now) {
         var before = draft.before().partition(r.topicId(), now.partition());
         if (before.isEmpty()) {
             return Optional.empty();
         }
-        return fellBack(r, before.get(), now).or(() -> intruder(draft, r, before.get(), now));
+        return epochViolation(r, before.get(), now).or(() -> unadmittedMember(draft, r, before.get(), now));
     }
 
     /** Checks that a node outside the ISR and the ELR enters only through an ISR expansion or an unclean election (I24). */
-    private static Optional<String> intruder(Draft draft, PartitionRecord r, PartitionImage was, PartitionImage now) {
+    private static Optional<String> unadmittedMember(
+            Draft draft, PartitionRecord r, PartitionImage was, PartitionImage now) {
         for (int node : now.elr()) {
             if (!was.isr().contains(node) && !was.elr().contains(node)) {
                 return Optional.of("node " + node + " entered the ELR without being eligible: " + was + " to " + now);
@@ -190,7 +192,7 @@ public final class ImageInvariants {
     }
 
     /** Checks that no epoch decreases (P1). Nodes would ignore a change without a higher partition epoch (P3). */
-    private static Optional<String> fellBack(PartitionRecord r, PartitionImage was, PartitionImage now) {
+    private static Optional<String> epochViolation(PartitionRecord r, PartitionImage was, PartitionImage now) {
         boolean rose = now.leaderEpoch() >= was.leaderEpoch()
                 && now.partitionEpoch() > was.partitionEpoch()
                 && (now.leader() == was.leader() || now.leaderEpoch() > was.leaderEpoch());

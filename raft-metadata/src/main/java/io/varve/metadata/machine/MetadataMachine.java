@@ -119,15 +119,15 @@ public final class MetadataMachine {
                             "the image before entry " + context.index() + " is at index " + image.index()
                                     + ", not at index " + noOp.imageIndex())));
         }
-        int here = crc.of(image);
-        return here == noOp.imageCrc()
+        int localCrc = crc.of(image);
+        return localCrc == noOp.imageCrc()
                 ? unchanged(image, context, new Done())
                 : fatal(
                         image,
                         context,
                         String.format(
                                 "the metadata image at index %d has CRC %08x, but the leader's has %08x",
-                                image.index(), here, noOp.imageCrc()));
+                                image.index(), localCrc, noOp.imageCrc()));
     }
 
     private static Applied unchanged(MetadataImage image, ApplyContext context, CommandResult result) {

@@ -82,7 +82,7 @@ final class MoveCommands {
         if (p.move().isEmpty() && p.replicas().equals(one.replicas())) {
             setPin(draft, topic, p, pinned); // Nothing moves, but the operator has chosen these replicas.
         }
-        return one.replicas().isEmpty() ? giveUp(draft, topic, p, pinned) : begin(draft, topic, p, one, pinned);
+        return one.replicas().isEmpty() ? cancel(draft, topic, p, pinned) : begin(draft, topic, p, one, pinned);
     }
 
     /** A reassignment in progress continues, and is the operator's from then on. */
@@ -113,7 +113,7 @@ final class MoveCommands {
         return Optional.empty();
     }
 
-    private static Optional<MetadataError> giveUp(Draft draft, TopicImage topic, PartitionImage p, boolean pinned) {
+    private static Optional<MetadataError> cancel(Draft draft, TopicImage topic, PartitionImage p, boolean pinned) {
         if (p.move().isEmpty()) {
             return refuse(
                     topic,
@@ -141,7 +141,7 @@ final class MoveCommands {
                 draft.image()
                         .broker(node)
                         .filter(b -> b.isDamaged(id))
-                        .ifPresent(b -> draft.emit(new BrokerRecord(b.startedAfresh(List.of(id)))));
+                        .ifPresent(b -> draft.emit(new BrokerRecord(b.withoutDamage(List.of(id)))));
             }
         }
     }
@@ -170,14 +170,14 @@ final class MoveCommands {
                 draft.image()
                         .topic(changed.topicId())
                         .ifPresent(topic -> topic.partition(number)
-                                .flatMap(now -> arrived(draft, topic, now))
+                                .flatMap(now -> completed(draft, topic, now))
                                 .ifPresent(next -> emit(draft, topic.id(), next)));
             }
         }
     }
 
     /** Returns the partition with its target replicas, or empty if the reassignment cannot complete yet. */
-    private static Optional<PartitionImage> arrived(Draft draft, TopicImage topic, PartitionImage p) {
+    private static Optional<PartitionImage> completed(Draft draft, TopicImage topic, PartitionImage p) {
         if (p.move().isEmpty()) {
             return Optional.empty();
         }

@@ -59,9 +59,9 @@ public final class SecurityCommands {
 
     public static final int MOST_ITERATIONS = 16_384;
 
-    private static final int LONGEST_NAME = 255;
-    private static final int LEAST_SALT_BYTES = 8;
-    private static final int MOST_SALT_BYTES = 64;
+    private static final int MAX_NAME_LENGTH = 255;
+    private static final int MIN_SALT_BYTES = 8;
+    private static final int MAX_SALT_BYTES = 64;
 
     /** Java's format of a client's address. An ACL with any other text would match no client, and so deny nothing. */
     private static final Pattern HOST = Pattern.compile("\\*|N(\\.N){3}|H(:H){7}"
@@ -161,7 +161,7 @@ public final class SecurityCommands {
                     "to change the password, run varve user password " + c.name());
         }
         if (c.mustExist() && before.isEmpty()) {
-            return nobody(c.name());
+            return unknownUser(c.name());
         }
         boolean wasSuper = before.filter(UserImage::isSuper).isPresent();
         boolean isSuper = c.isSuper().orElse(wasSuper);
@@ -192,7 +192,7 @@ public final class SecurityCommands {
         var security = draft.image().security();
         var user = security.user(c.name());
         if (user.isEmpty()) {
-            return nobody(c.name());
+            return unknownUser(c.name());
         }
         if (user.get().isSuper() && !security.isSuper(principal)) {
             return onlyForSuperUsers(principal, "delete a super user");
@@ -200,8 +200,8 @@ public final class SecurityCommands {
         draft.emit(new UserRemovedRecord(c.name()));
         if (!c.keepRules()) {
             security.rules().stream()
-                    .filter(rule -> rule.principal().equals(ClientPrincipal.USER + c.name()))
-                    .forEach(rule -> draft.emit(new RuleRemovedRecord(rule)));
+                    .filter(acl -> acl.principal().equals(ClientPrincipal.USER + c.name()))
+                    .forEach(acl -> draft.emit(new RuleRemovedRecord(acl)));
             if (security.quotas().containsKey(ClientPrincipal.USER + c.name())) {
                 draft.emit(new QuotaRecord(ClientPrincipal.USER + c.name(), Quota.NONE));
             }
@@ -241,14 +241,14 @@ public final class SecurityCommands {
     /** Returns why this user is invalid (S2), or empty if it is valid. */
     public static Optional<MetadataError> problem(SetUser c) {
         return badName(c.name())
-                .or(() -> badForLogin(c))
+                .or(() -> badNameForPassword(c))
                 .or(() -> c.verifiers().stream().flatMap(v -> bad(v).stream()).findFirst());
     }
 
     private static Optional<MetadataError> badName(String name) {
         boolean isLegal = !name.isBlank()
                 && name.equals(name.strip())
-                && name.length() <= LONGEST_NAME
+                && name.length() <= MAX_NAME_LENGTH
                 && name.codePoints().noneMatch(Character::isISOControl)
                 && !name.equals(AclEntry.ANY)
                 && !ClientPrincipal.ANONYMOUS.equals(ClientPrincipal.USER + name)
@@ -258,7 +258,7 @@ public final class SecurityCommands {
                 : bad(
                         ErrorReason.ERROR_REASON_UNACCEPTABLE_CREDENTIAL,
                         "\"" + name + "\" is not a valid user name",
-                        "use 1 to " + LONGEST_NAME
+                        "use 1 to " + MAX_NAME_LENGTH
                                 + " characters without leading or trailing spaces; *, ANONYMOUS and OWNER are reserved");
     }
 
@@ -270,15 +270,15 @@ public final class SecurityCommands {
                     "the password was hashed with " + v.iterations() + " iterations, which is out of range",
                     "use " + LEAST_ITERATIONS + " to " + MOST_ITERATIONS + " iterations");
         }
-        if (v.salt().length() < LEAST_SALT_BYTES
-                || v.salt().length() > MOST_SALT_BYTES
+        if (v.salt().length() < MIN_SALT_BYTES
+                || v.salt().length() > MAX_SALT_BYTES
                 || v.storedKey().length() != keyLength
                 || v.serverKey().length() != keyLength) {
             return bad(
                     ErrorReason.ERROR_REASON_UNACCEPTABLE_CREDENTIAL,
                     "the salt or the keys have the wrong length for "
                             + v.mechanism().word(),
-                    "use " + LEAST_SALT_BYTES + " to " + MOST_SALT_BYTES + " bytes for the salt and " + keyLength
+                    "use " + MIN_SALT_BYTES + " to " + MAX_SALT_BYTES + " bytes for the salt and " + keyLength
                             + " bytes for each key");
         }
         return Optional.empty();
@@ -289,11 +289,13 @@ public final class SecurityCommands {
     }
 
     private static boolean isPrincipal(String type, String text) {
-        return text.startsWith(type) && text.length() > type.length() && text.length() <= type.length() + LONGEST_NAME;
+        return text.startsWith(type)
+                && text.length() > type.length()
+                && text.length() <= type.length() + MAX_NAME_LENGTH;
     }
 
     /** Checks the name of a user with a password. SCRAM in Kafka's clients supports only ASCII, and HTTP Basic ends a name at a colon. */
-    private static Optional<MetadataError> badForLogin(SetUser c) {
+    private static Optional<MetadataError> badNameForPassword(SetUser c) {
         return c.verifiers().isEmpty() || c.name().matches("[ -~&&[^:]]+")
                 ? Optional.empty()
                 : bad(
@@ -303,8 +305,8 @@ public final class SecurityCommands {
     }
 
     /** Returns why this ACL is invalid (S2), or empty if it is valid. */
-    public static Optional<MetadataError> problem(AclEntry rule, int featureLevel) {
-        boolean isRole = isPrincipal(AclWords.ROLE, rule.principal());
+    public static Optional<MetadataError> problem(AclEntry acl, int featureLevel) {
+        boolean isRole = isPrincipal(AclWords.ROLE, acl.principal());
         if (isRole && featureLevel < FeatureRange.ENTITY_CONFIGS) {
             return bad(
                     ErrorReason.ERROR_REASON_INVALID_REQUEST,
@@ -312,33 +314,33 @@ public final class SecurityCommands {
                             + ", and the cluster is at level " + featureLevel,
                     "when every node runs the new release, run varve cluster upgrade");
         }
-        if (!(isRole || isPrincipal(rule.principal()))
-                || !HOST.matcher(rule.host()).matches()) {
+        if (!(isRole || isPrincipal(acl.principal()))
+                || !HOST.matcher(acl.host()).matches()) {
             return bad(
                     ErrorReason.ERROR_REASON_INVALID_REQUEST,
-                    "an ACL for principal \"" + rule.principal() + "\" and host \"" + rule.host() + "\" is not valid",
+                    "an ACL for principal \"" + acl.principal() + "\" and host \"" + acl.host() + "\" is not valid",
                     "use the principal User:NAME, User:* or Role:NAME, and as the host * or one address in numeric form,"
                             + " not a host name or a range");
         }
-        boolean isKnown = rule.resource() != Resource.RESOURCE_UNSPECIFIED
-                && rule.resource() != Resource.UNRECOGNIZED
-                && rule.operation() != Operation.OPERATION_UNSPECIFIED
-                && rule.operation() != Operation.UNRECOGNIZED;
-        if (!isKnown || rule.name().isEmpty() || rule.name().length() > LONGEST_NAME) {
+        boolean isKnown = acl.resource() != Resource.RESOURCE_UNSPECIFIED
+                && acl.resource() != Resource.UNRECOGNIZED
+                && acl.operation() != Operation.OPERATION_UNSPECIFIED
+                && acl.operation() != Operation.UNRECOGNIZED;
+        if (!isKnown || acl.name().isEmpty() || acl.name().length() > MAX_NAME_LENGTH) {
             return bad(
                     ErrorReason.ERROR_REASON_INVALID_REQUEST,
-                    "the ACL for \"" + rule.name() + "\" lacks a resource type, an operation or a valid resource name",
-                    "give all three, with a name of 1 to " + LONGEST_NAME + " characters");
+                    "the ACL for \"" + acl.name() + "\" lacks a resource type, an operation or a valid resource name",
+                    "give all three, with a name of 1 to " + MAX_NAME_LENGTH + " characters");
         }
-        if (rule.isForMqtt()) {
-            return AclProblems.ofMqttFilter(rule.name(), rule.isPrefix())
+        if (acl.isForMqtt()) {
+            return AclProblems.ofMqttFilter(acl.name(), acl.isPrefix())
                     .flatMap(cause -> bad(
                             ErrorReason.ERROR_REASON_INVALID_REQUEST,
-                            "the ACL for the MQTT topic filter " + AclWords.shell(rule.name()) + " can never match: "
+                            "the ACL for the MQTT topic filter " + AclWords.shell(acl.name()) + " can never match: "
                                     + cause,
                             "use a filter such as 'dev/%u/#'"));
         }
-        if (rule.isPrefix() && rule.name().equals(AclEntry.ANY)) {
+        if (acl.isPrefix() && acl.name().equals(AclEntry.ANY)) {
             return bad(
                     ErrorReason.ERROR_REASON_INVALID_REQUEST,
                     "a prefixed ACL with the prefix * matches nothing",
@@ -351,7 +353,7 @@ public final class SecurityCommands {
         return Optional.of(MetadataError.of(reason, message, hint));
     }
 
-    private static CommandResult nobody(String name) {
+    private static CommandResult unknownUser(String name) {
         return refused(
                 ErrorReason.ERROR_REASON_RESOURCE_NOT_FOUND,
                 "user " + name + " does not exist",
@@ -365,9 +367,9 @@ public final class SecurityCommands {
                 "authenticate as a super user or, if you can read a node's storage directory, add --owner DIRECTORY");
     }
 
-    private static CommandResult tooMany(String what, int most, String hint) {
+    private static CommandResult tooMany(String what, int limit, String hint) {
         return refused(
-                ErrorReason.ERROR_REASON_POLICY_VIOLATION, "there would be more than " + most + " " + what, hint);
+                ErrorReason.ERROR_REASON_POLICY_VIOLATION, "there would be more than " + limit + " " + what, hint);
     }
 
     private static CommandResult refused(ErrorReason reason, String message, String hint) {

@@ -40,11 +40,11 @@ final class TieringInvariants {
     /** Returns what is wrong with the change that one record of this draft makes. */
     static Optional<String> violation(Draft draft, MetadataRecord record) {
         if (record instanceof TopicRecord topic) {
-            return badStep(draft, topic.id());
+            return transitionViolation(draft, topic.id());
         } else if (record instanceof TopicRemoteRecord topic) {
-            return badStep(draft, topic.prefix().topicId());
+            return transitionViolation(draft, topic.prefix().topicId());
         } else if (record instanceof TopicRemovedRecord topic) {
-            return badStep(draft, topic.id());
+            return transitionViolation(draft, topic.id());
         }
         return record instanceof RemoteStoreRecord ? violation(draft.image()) : Optional.empty();
     }
@@ -60,7 +60,7 @@ final class TieringInvariants {
                         + " and the restore " + topic.restore());
     }
 
-    private static Optional<String> badStep(Draft draft, UUID topicId) {
+    private static Optional<String> transitionViolation(Draft draft, UUID topicId) {
         TopicImage was = draft.before().topic(topicId).orElse(null);
         TopicImage now = draft.image().topic(topicId).orElse(null);
         if (was != null && was.usesRemotePrefix()) {

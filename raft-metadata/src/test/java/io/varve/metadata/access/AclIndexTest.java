@@ -26,7 +26,7 @@ class AclIndexTest {
         return of.get(random.nextInt(of.size()));
     }
 
-    private static AclEntry rule(Random random) {
+    private static AclEntry acl(Random random) {
         boolean isPrefix = random.nextInt(3) == 0;
         return new AclEntry(
                 random.nextInt(4) == 0 ? "User:*" : one(random, PRINCIPALS),
@@ -40,13 +40,13 @@ class AclIndexTest {
 
     /** Evaluates the ACLs one by one, as a reference for the index. */
     private static boolean isAllowed(
-            SecurityImage image, ClientPrincipal who, Operation operation, Resource resource, String name) {
+            SecurityImage image, ClientPrincipal client, Operation operation, Resource resource, String name) {
         boolean allowed = false;
         for (AclEntry r : image.rules()) {
             boolean isOwnTopic = resource == Resource.RESOURCE_TOPIC && name.equals("__varve");
             boolean matches = r.resource() == resource
-                    && (r.principal().equals("User:*") || r.principal().equals(who.principal()))
-                    && (r.host().equals("*") || r.host().equals(who.host()))
+                    && (r.principal().equals("User:*") || r.principal().equals(client.principal()))
+                    && (r.host().equals("*") || r.host().equals(client.host()))
                     && ((!r.isPrefix() && r.name().equals(name))
                             || (!isOwnTopic && !r.isPrefix() && r.name().equals("*"))
                             || (!isOwnTopic && r.isPrefix() && name.startsWith(r.name())));
@@ -69,28 +69,28 @@ class AclIndexTest {
     }
 
     @Test
-    void shouldDecideAsRulesRead() {
+    void shouldAgreeWithTheReferenceEvaluation() {
         int allowed = 0;
         int asked = 0;
         for (int seed = 0; seed < 500; seed++) {
             var random = new Random(seed);
             var image = SecurityImage.EMPTY;
             for (int i = random.nextInt(12); i >= 0; i--) {
-                image = image.plus(rule(random));
+                image = image.plus(acl(random));
             }
             var rules = new AclIndex(image);
             for (int i = 0; i < 50; i++) {
-                var who = new ClientPrincipal(one(random, PRINCIPALS), one(random, HOSTS));
+                var client = new ClientPrincipal(one(random, PRINCIPALS), one(random, HOSTS));
                 var operation = one(random, OPERATIONS);
                 var resource = random.nextBoolean() ? Resource.RESOURCE_TOPIC : Resource.RESOURCE_GROUP;
                 String name = one(random, NAMES);
-                boolean expected = isAllowed(image, who, operation, resource, name);
-                assertThat(rules.decide(who, operation, resource, name).isAllowed())
-                        .as("seed %d: %s %s %s %s in %s", seed, who, operation, resource, name, image.rules())
+                boolean expected = isAllowed(image, client, operation, resource, name);
+                assertThat(rules.decide(client, operation, resource, name).isAllowed())
+                        .as("seed %d: %s %s %s %s in %s", seed, client, operation, resource, name, image.rules())
                         .isEqualTo(expected);
                 if (expected && !name.equals("__varve")) {
-                    assertThat(rules.mayToAny(who, operation, resource))
-                            .as("seed %d: %s %s any %s in %s", seed, who, operation, resource, image.rules())
+                    assertThat(rules.isAllowedOnAny(client, operation, resource))
+                            .as("seed %d: %s %s any %s in %s", seed, client, operation, resource, image.rules())
                             .isTrue();
                 }
                 allowed += expected ? 1 : 0;
@@ -101,29 +101,30 @@ class AclIndexTest {
     }
 
     @Test
-    void shouldNotCountARuleAllOfWhichIsForbidden() {
+    void shouldIgnoreAnAclThatIsFullyDenied() {
         var allow = new AclEntry("User:x", "*", Resource.RESOURCE_TOPIC, "ab", true, Operation.OPERATION_WRITE, true);
         var image = SecurityImage.EMPTY.plus(allow);
-        var who = new ClientPrincipal("User:x", "10.0.0.1");
-        assertThat(new AclIndex(image).mayToAny(who, Operation.OPERATION_WRITE, Resource.RESOURCE_TOPIC))
+        var client = new ClientPrincipal("User:x", "10.0.0.1");
+        assertThat(new AclIndex(image).isAllowedOnAny(client, Operation.OPERATION_WRITE, Resource.RESOURCE_TOPIC))
                 .isTrue();
         for (String covering : List.of("a", "ab")) {
             var deny = new AclEntry(
                     "User:*", "*", Resource.RESOURCE_TOPIC, covering, true, Operation.OPERATION_ALL, false);
-            assertThat(new AclIndex(image.plus(deny)).mayToAny(who, Operation.OPERATION_WRITE, Resource.RESOURCE_TOPIC))
+            assertThat(new AclIndex(image.plus(deny))
+                            .isAllowedOnAny(client, Operation.OPERATION_WRITE, Resource.RESOURCE_TOPIC))
                     .as(covering)
                     .isFalse();
         }
     }
 
     @Test
-    void shouldLetSuperUsersPassWhateverIsForbidden() {
+    void shouldAllowSuperUsersDespiteDenials() {
         var deny = new AclEntry("User:*", "*", Resource.RESOURCE_TOPIC, "*", false, Operation.OPERATION_ALL, false);
         var image = SecurityImage.EMPTY.plus(deny).plus(new UserImage("root", true, List.of(), 1));
         var rules = new AclIndex(image);
-        for (String who : List.of("User:root", ClientPrincipal.OWNER, ClientPrincipal.CLUSTER)) {
+        for (String client : List.of("User:root", ClientPrincipal.OWNER, ClientPrincipal.CLUSTER)) {
             assertThat(rules.decide(
-                                    new ClientPrincipal(who, ""),
+                                    new ClientPrincipal(client, ""),
                                     Operation.OPERATION_READ,
                                     Resource.RESOURCE_TOPIC,
                                     "t")

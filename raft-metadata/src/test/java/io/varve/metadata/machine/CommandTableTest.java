@@ -99,7 +99,7 @@ class CommandTableTest {
 
     @Test
     void shouldKeepTheBytesOfTheSamples() throws IOException {
-        GoldenFormatTest.shouldWriteAsEver(samples(), SAMPLES_FILE);
+        GoldenFormatTest.assertGoldenCommands(samples(), SAMPLES_FILE);
     }
 
     @Test

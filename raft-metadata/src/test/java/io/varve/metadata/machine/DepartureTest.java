@@ -49,7 +49,7 @@ class DepartureTest extends ThreeNodesFixture {
     }
 
     @Test
-    void shouldStayLeaderOnItsWayOutUntilSomebodyCanTakeOver() {
+    void shouldKeepAStoppingLeaderUntilItHasASuccessor() {
         world.create("t", List.of(1, 2, 3), Map.of());
         world.fence(2, 3);
         expect(1, 1, List.of(1), List.of(2, 3));
@@ -61,7 +61,7 @@ class DepartureTest extends ThreeNodesFixture {
     }
 
     @Test
-    void shouldElectFromElrWhenLastMemberOnItsWayOutIsFenced() {
+    void shouldElectFromTheElrWhenTheLastStoppingMemberIsFenced() {
         world.create("t", List.of(1, 2, 3), Map.of());
         world.fence(3);
         world.fence(2);
@@ -74,7 +74,7 @@ class DepartureTest extends ThreeNodesFixture {
     }
 
     @Test
-    void shouldTakeNodeWithFailedDirectoryOutOfEverything() {
+    void shouldFenceANodeWithAFailedDirectoryUntilItRestarts() {
         world.create("t", List.of(1, 2, 3), Map.of("min.insync.replicas", "3"));
         var offline = new TakeDirectoryOffline(world.ref(1), "EIO");
         world.apply(offline);
@@ -120,7 +120,7 @@ class DepartureTest extends ThreeNodesFixture {
     }
 
     @Test
-    void shouldElectUncleanlyOnlyBestOfWholeReports() {
+    void shouldElectUncleanlyOnlyTheBestLogOfCompleteReports() {
         world.create("t", List.of(1, 2, 3), Map.of("durability", "written"));
         world.fence(1);
         world.fence(2);
@@ -151,7 +151,7 @@ class DepartureTest extends ThreeNodesFixture {
     }
 
     @Test
-    void shouldNotElectEmptyLogUncleanlyUnlessAllReplicasWereHeard() {
+    void shouldNotElectAnEmptyLogUntilAllReplicasHaveReported() {
         world.create("t", List.of(2, 1, 3), Map.of("min.insync.replicas", "1"));
         world.fence(1, 3);
         world.fence(2);
@@ -183,7 +183,7 @@ class DepartureTest extends ThreeNodesFixture {
     }
 
     @Test
-    void shouldElectAnotherThanLeaderWhoseCopyIsDamaged() {
+    void shouldReplaceALeaderWhoseReplicaIsDamaged() {
         world.create("t", List.of(1, 2, 3), Map.of("min.insync.replicas", "2"));
         world.fence(2);
         assertThat(damaged(world.ref(1))).isEqualTo(OK);
@@ -200,7 +200,7 @@ class DepartureTest extends ThreeNodesFixture {
     }
 
     @Test
-    void shouldTakeCopyInAgainThatStartedAfreshInEpochOfItsOwn() {
+    void shouldReadmitAResetReplicaInANewLeaderEpoch() {
         world.create("t", List.of(1, 2, 3), Map.of("min.insync.replicas", "2"));
         assertThat(damaged(world.ref(2))).isEqualTo(OK);
         expect(1, 1, List.of(1, 3), List.of());
@@ -239,7 +239,7 @@ class DepartureTest extends ThreeNodesFixture {
     }
 
     @Test
-    void shouldLetPersonGiveUpOnlyMembersThatCannotLead() {
+    void shouldLetAnOperatorOverrideOnlyMembersThatCannotLead() {
         world.create("t", List.of(1, 2, 3), Map.of("min.insync.replicas", "2"));
         world.fence(3);
         world.fence(2);

@@ -109,21 +109,21 @@ class GoldenFormatTest {
     }
 
     @Test
-    void shouldWriteGroupConfigsAsEver() throws IOException {
+    void shouldKeepTheBytesOfGroupConfigs() throws IOException {
         var changes = new TreeMap<String, Optional<String>>(
                 Map.of("queue.locks", Optional.empty(), "queue.order", Optional.of("key")));
         List<CommandBody> commands = Stream.of(CommandBody.AlterGroupConfigs.Mode.values())
                 .<CommandBody>map(mode -> new CommandBody.AlterGroupConfigs("mailers", mode, changes))
                 .toList();
-        shouldWriteAsEver(commands, "commands-v1-group-configs.txt");
+        assertGoldenCommands(commands, "commands-v1-group-configs.txt");
 
         commands.forEach(world.atLevel(6)::apply);
-        shouldWriteSnapshotAsEver("snapshot-v1-group-configs.txt");
+        assertGoldenSnapshot("snapshot-v1-group-configs.txt");
         assertThat(world.image().groupConfig("mailers").isOrdered()).isTrue();
     }
 
     @Test
-    void shouldWriteMqttRoutesAsEver() throws IOException {
+    void shouldKeepTheBytesOfMqttRoutes() throws IOException {
         var topic = new TopicToCreate("mqtt", uuid("mqtt"), 2, 1, new TreeMap<>(), Placement.seeded(1), false);
         var commands = new ArrayList<CommandBody>(List.of(new CommandBody.CreateDefaultMqttRoute(topic)));
         for (var direction : MqttRoute.Direction.values()) {
@@ -131,15 +131,15 @@ class GoldenFormatTest {
                     new MqttRoute(direction + "/{key}", uuid("mqtt"), "mqtt", direction, List.of(5L, 7L))));
         }
         commands.add(new CommandBody.RemoveMqttRoute("BOTH/{key}"));
-        shouldWriteAsEver(commands, "commands-v1-mqtt-routes.txt");
+        assertGoldenCommands(commands, "commands-v1-mqtt-routes.txt");
 
         commands.forEach(world.atLevel(7)::apply);
-        shouldWriteSnapshotAsEver("snapshot-v1-mqtt-routes.txt");
+        assertGoldenSnapshot("snapshot-v1-mqtt-routes.txt");
         assertThat(world.image().mqttRoutes().list()).hasSize(3);
     }
 
     @Test
-    void shouldWriteMirrorLinksAsEver() throws IOException {
+    void shouldKeepTheBytesOfMirrorLinks() throws IOException {
         var spec = new LinkSpec(
                 List.of("old:9092"),
                 new LinkSpec.Selection(List.of("*"), List.of("tmp*")),
@@ -164,16 +164,16 @@ class GoldenFormatTest {
                 new MirrorCommand.SetReadOnly(List.of(uuid("c")), true, 50),
                 new MirrorCommand.PauseLink("old", true),
                 new MirrorCommand.DeleteLink("other"));
-        shouldWriteAsEver(commands, "commands-v1-mirroring.txt");
+        assertGoldenCommands(commands, "commands-v1-mirroring.txt");
 
         commands.forEach(world.atLevel(10)::apply);
-        shouldWriteSnapshotAsEver("snapshot-v1-mirroring.txt");
+        assertGoldenSnapshot("snapshot-v1-mirroring.txt");
         assertThat(world.image().mirrorTopics("old")).hasSize(2);
         assertThat(world.image().link("old").orElseThrow().promotedTopics()).containsOnlyKeys("c");
     }
 
     @Test
-    void shouldWriteRestoresAndPrefixesAsEver() throws IOException {
+    void shouldKeepTheBytesOfRestoresAndPrefixes() throws IOException {
         var source = new RemotePrefix(uuid("source"), 2);
         var configs = new TreeMap<>(Map.of("cleanup.policy", "compact"));
         var topic = new TopicToCreate("a", uuid("a"), 1, 1, configs, Placement.seeded(1), false);
@@ -182,24 +182,24 @@ class GoldenFormatTest {
                 new CommandBody.LoadRestore(uuid("a"), 7),
                 new CommandBody.FinishRestore(uuid("a")),
                 new CommandBody.ForgetPrefix(source));
-        shouldWriteAsEver(commands, "commands-v1-tiering.txt");
+        assertGoldenCommands(commands, "commands-v1-tiering.txt");
 
         world.nodes(1).atLevel(11);
         commands.forEach(
                 body -> world.applied(MetadataCommand.unfenced(body).checked(StoreCheck.passed(uuid("store")))));
-        shouldWriteSnapshotAsEver("snapshot-v1-tiering.txt");
+        assertGoldenSnapshot("snapshot-v1-tiering.txt");
         assertThat(world.image().removedPrefixes()).containsOnlyKeys(new RemotePrefix(uuid("a"), 0));
     }
 
     @Test
-    void shouldWriteCommandsAsEver() throws IOException {
-        shouldWriteAsEver(commands(), "commands-v1.txt");
-        shouldWriteAsEver(laterCommands(), "commands-v1-later.txt");
-        shouldWriteAsEver(damageCommands(), "commands-v1-damage.txt");
-        shouldWriteAsEver(freshStartCommands(), "commands-v1-fresh-start.txt");
+    void shouldKeepTheBytesOfCommands() throws IOException {
+        assertGoldenCommands(commands(), "commands-v1.txt");
+        assertGoldenCommands(laterCommands(), "commands-v1-later.txt");
+        assertGoldenCommands(damageCommands(), "commands-v1-damage.txt");
+        assertGoldenCommands(freshStartCommands(), "commands-v1-fresh-start.txt");
     }
 
-    static void shouldWriteAsEver(List<CommandBody> commands, String file) throws IOException {
+    static void assertGoldenCommands(List<CommandBody> commands, String file) throws IOException {
         var lines = new ArrayList<String>();
         for (var body : commands) {
             var command = MetadataCommand.decidedBy(1, body)
@@ -213,23 +213,23 @@ class GoldenFormatTest {
     }
 
     @Test
-    void shouldWriteSnapshotAsEver() throws IOException {
+    void shouldKeepTheBytesOfSnapshot() throws IOException {
         for (var body : commands()) {
             world.applied(MetadataCommand.decidedBy(1, body).once(new RequestId(uuid("r" + body), 1)));
         }
-        shouldWriteSnapshotAsEver("snapshot-v1.txt");
+        assertGoldenSnapshot("snapshot-v1.txt");
     }
 
     @Test
-    void shouldWriteSnapshotWithDirectoryOfflineAsEver() throws IOException {
+    void shouldKeepTheBytesOfSnapshotWithDirectoryOffline() throws IOException {
         laterCommands().forEach(world::apply);
         assertThat(world.image().broker(1).orElseThrow().liveness())
                 .isEqualTo(new BrokerImage.Liveness(true, true, 2, true, BrokerImage.Duty.ALL));
-        shouldWriteSnapshotAsEver("snapshot-v1-later.txt");
+        assertGoldenSnapshot("snapshot-v1-later.txt");
     }
 
     @Test
-    void shouldWriteUncleanElectionAsEver() throws IOException {
+    void shouldKeepTheBytesOfUncleanElection() throws IOException {
         var record = new MetadataRecord.UncleanElectionRecord(
                 uuid("orders"), 1, 2, 7, List.of(new NodeReport(2, 9, new ReplicaReport(4, 900, 950))));
         assertThat(record.knownLostRecords()).isEqualTo(50);
@@ -239,7 +239,7 @@ class GoldenFormatTest {
         assertThat(RecordCodec.decode(encoded)).isEqualTo(record);
     }
 
-    private void shouldWriteSnapshotAsEver(String file) throws IOException {
+    private void assertGoldenSnapshot(String file) throws IOException {
         byte[] bytes = SnapshotCodec.encode(world.image());
         var lines = List.of(HexFormat.of().formatHex(bytes).split("(?<=\\G.{120})"));
         assertThat(lines).isEqualTo(golden(file, lines));

@@ -21,7 +21,7 @@ class MetadataMachineTest {
     private final MetadataImage image = new World().nodes(1).image();
 
     @Test
-    void shouldAnswerInternalErrorForPoisonAndOnlyMove() {
+    void shouldRefuseAMalformedCommandAndOnlyAdvanceTheIndex() {
         byte[] poison = Command.newBuilder()
                 .setFormat(1)
                 .setTypeValue(2)

@@ -45,7 +45,7 @@ class MovesTest {
     }
 
     @Test
-    void shouldHaveBothSidesUntilEveryNewReplicaIsInSync() {
+    void shouldKeepTheOldReplicasUntilEveryNewOneIsInSync() {
         world.create("t", List.of(1, 2, 3), Map.of());
         assertThat(move(4, 5, 3)).isEqualTo(OK);
         expect(List.of(1, 2, 3, 4, 5), 1, 1, List.of(1, 2, 3));
@@ -73,7 +73,7 @@ class MovesTest {
     }
 
     @Test
-    void shouldGoBackWhenGivenUp() {
+    void shouldRestoreTheOriginalReplicasWhenCancelled() {
         world.create("t", List.of(1, 2, 3), Map.of());
         assertThat(move()).isEqualTo(ErrorReason.ERROR_REASON_NO_REASSIGNMENT_IN_PROGRESS);
         move(4, 5, 6);
@@ -99,7 +99,7 @@ class MovesTest {
     }
 
     @Test
-    void shouldNotLeaveThoseThatMayHaveToBeAsked() {
+    void shouldNotRemoveTheLastKnownElr() {
         world.create("t", List.of(1, 2, 3), Map.of("durability", "written"));
         move(4, 5, 6);
         inSync(1, 2, 3, 4, 5);
@@ -125,7 +125,7 @@ class MovesTest {
     }
 
     @Test
-    void shouldArriveAlsoWhenNobodyHasToBeTakenIn() {
+    void shouldCompleteWithoutAnIsrExpansion() {
         world.create("t", List.of(1, 2), Map.of("min.insync.replicas", "1"));
         world.fence(1, 2);
         assertThat(move(2)).isEqualTo(OK);
@@ -192,7 +192,7 @@ class MovesTest {
     }
 
     @Test
-    void shouldForgetANodeOnlyWhenItHasNothingAndIsGone() {
+    void shouldUnregisterOnlyAFencedNodeWithoutReplicas() {
         world.create("t", List.of(1, 2, 3), Map.of());
         assertThat(world.reasonOf(new UnregisterBroker(world.ref(6))))
                 .isEqualTo(ErrorReason.ERROR_REASON_INVALID_REQUEST);

@@ -75,7 +75,7 @@ class RacksTest {
     }
 
     @Test
-    void shouldAskOfTheFullestRackNoMoreThanItMust() {
+    void shouldComputeTheLowestPossibleLimitPerRack() {
         var racks = new Racks(world(6, 3, 1).image().brokers().values());
         assertThat(IntStream.rangeClosed(1, 7).map(racks::most)).containsExactly(1, 1, 1, 2, 2, 2, 7);
         var unknown = new Racks(new World().nodes(1, 2, 3).image().brokers().values());

@@ -71,12 +71,12 @@ class SecurityCommandsTest {
         return new SetUser(name, isSuper, List.of(verifier(ScramMechanism.SHA_256, 4096, 32)), Set.of(), false, false);
     }
 
-    private static AclEntry rule(String who, String topic) {
-        return new AclEntry("User:" + who, "*", Resource.RESOURCE_TOPIC, topic, false, Operation.OPERATION_READ, true);
+    private static AclEntry acl(String user, String topic) {
+        return new AclEntry("User:" + user, "*", Resource.RESOURCE_TOPIC, topic, false, Operation.OPERATION_READ, true);
     }
 
     @Test
-    void shouldLetOnlySuperUsersMakeOthersAndChangeTheMode() { // S1
+    void shouldLetOnlySuperUsersCreateSuperUsersAndChangeTheMode() { // S1
         assertThat(as("User:alice", user("root", Optional.of(true)))).isEqualTo(REFUSED);
         assertThat(as(ClientPrincipal.ANONYMOUS, mode(AccessMode.ENFORCE))).isEqualTo(REFUSED);
         assertThat(as("", mode(AccessMode.ENFORCE))).isEqualTo(ErrorReason.ERROR_REASON_INVALID_REQUEST);
@@ -91,7 +91,7 @@ class SecurityCommandsTest {
     }
 
     @Test
-    void shouldRefuseWhatCannotBe() { // S2
+    void shouldRefuseInvalidNamesCredentialsAndAcls() { // S2
         for (String name : List.of("", " ", " a", "a\n", "*", "ANONYMOUS", "OWNER", "x".repeat(256))) {
             assertThat(as(ClientPrincipal.OWNER, user(name, Optional.empty())))
                     .as(name)
@@ -109,8 +109,9 @@ class SecurityCommandsTest {
         }
         var prefixOfAnything =
                 new AclEntry("User:a", "*", Resource.RESOURCE_TOPIC, "*", true, Operation.OPERATION_READ, true);
-        var nobody = new AclEntry("a", "*", Resource.RESOURCE_TOPIC, "t", false, Operation.OPERATION_READ, true);
-        for (AclEntry bad : List.of(prefixOfAnything, nobody)) {
+        var withoutPrincipalType =
+                new AclEntry("a", "*", Resource.RESOURCE_TOPIC, "t", false, Operation.OPERATION_READ, true);
+        for (AclEntry bad : List.of(prefixOfAnything, withoutPrincipalType)) {
             assertThat(as(ClientPrincipal.OWNER, new ChangeRules(List.of(bad), List.of())))
                     .isEqualTo(ErrorReason.ERROR_REASON_INVALID_REQUEST);
         }
@@ -119,23 +120,23 @@ class SecurityCommandsTest {
     }
 
     @Test
-    void shouldTakeTheRulesOfAUserAlongAndNeverTurnTheirIndexBack() { // S3
+    void shouldDeleteAclsWithTheirUserAndNeverLowerTheUsersIndex() { // S3
         as(ClientPrincipal.OWNER, user("alice", Optional.empty()));
         long first = security().user("alice").orElseThrow().index();
-        as(ClientPrincipal.OWNER, new ChangeRules(List.of(rule("alice", "t"), rule("bob", "t")), List.of()));
+        as(ClientPrincipal.OWNER, new ChangeRules(List.of(acl("alice", "t"), acl("bob", "t")), List.of()));
         as(ClientPrincipal.OWNER, new DeleteUser("alice", false));
-        assertThat(security().rules()).containsExactly(rule("bob", "t"));
+        assertThat(security().rules()).containsExactly(acl("bob", "t"));
         as(ClientPrincipal.OWNER, user("alice", Optional.empty()));
         assertThat(security().user("alice").orElseThrow().index()).isGreaterThan(first);
-        as(ClientPrincipal.OWNER, new ChangeRules(List.of(rule("alice", "t")), List.of()));
+        as(ClientPrincipal.OWNER, new ChangeRules(List.of(acl("alice", "t")), List.of()));
         as(ClientPrincipal.OWNER, new DeleteUser("alice", true));
-        assertThat(security().rules()).contains(rule("alice", "t"));
+        assertThat(security().rules()).contains(acl("alice", "t"));
         assertThat(as(ClientPrincipal.OWNER, new DeleteUser("alice", true)))
                 .isEqualTo(ErrorReason.ERROR_REASON_RESOURCE_NOT_FOUND);
     }
 
     @Test
-    void shouldForgetAUserWhoHasNothingLeft() {
+    void shouldDeleteAUserWithoutCredentials() {
         as(ClientPrincipal.OWNER, user("alice", Optional.empty()));
         as(
                 ClientPrincipal.OWNER,
@@ -147,22 +148,22 @@ class SecurityCommandsTest {
     }
 
     @Test
-    void shouldHaveAtMostSoManyRules() { // S4
+    void shouldLimitTheNumberOfAcls() { // S4
         var most = new ArrayList<AclEntry>();
         for (int i = 0; i < SecurityCommands.MOST_RULES; i++) {
-            most.add(rule("alice", "t" + i));
+            most.add(acl("alice", "t" + i));
         }
         assertThat(as(ClientPrincipal.OWNER, new ChangeRules(most, List.of()))).isEqualTo(DONE);
-        assertThat(as(ClientPrincipal.OWNER, new ChangeRules(List.of(rule("alice", "one more")), List.of())))
+        assertThat(as(ClientPrincipal.OWNER, new ChangeRules(List.of(acl("alice", "one more")), List.of())))
                 .isEqualTo(ErrorReason.ERROR_REASON_POLICY_VIOLATION);
         assertThat(as(
                         ClientPrincipal.OWNER,
-                        new ChangeRules(List.of(rule("alice", "one more")), List.of(rule("alice", "t1")))))
+                        new ChangeRules(List.of(acl("alice", "one more")), List.of(acl("alice", "t1")))))
                 .isEqualTo(DONE);
     }
 
     @Test
-    void shouldRefuseAllOfItWhileANodeWouldStopAtIt() {
+    void shouldRefuseUsersBelowTheirFeatureLevel() {
         var old = new World().nodes(1).atLevel(FeatureRange.MOVES);
         assertThat(old.reasonOf(user("alice", Optional.empty())))
                 .isEqualTo(ErrorReason.ERROR_REASON_UNSUPPORTED_VERSION);
@@ -210,10 +211,10 @@ class SecurityCommandsTest {
             case 0 -> mode(AccessMode.values()[random.nextInt(3)]);
             case 1 -> user(name, random.nextBoolean() ? Optional.empty() : Optional.of(random.nextBoolean()));
             case 2 -> new DeleteUser(name, random.nextBoolean());
-            case 3 -> new ChangeRules(List.of(rule(name, "t" + random.nextInt(5))), List.of());
+            case 3 -> new ChangeRules(List.of(acl(name, "t" + random.nextInt(5))), List.of());
             case 4 -> new SetQuota("User:" + name, OptionalLong.of(random.nextInt(2)), OptionalLong.empty());
             case 5 -> new RevokeCertificate(name);
-            default -> new ChangeRules(List.of(), List.of(rule(name, "t" + random.nextInt(5))));
+            default -> new ChangeRules(List.of(), List.of(acl(name, "t" + random.nextInt(5))));
         };
     }
 

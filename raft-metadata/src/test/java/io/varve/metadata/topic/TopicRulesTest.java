@@ -55,7 +55,8 @@ class TopicRulesTest {
         assertThat(TopicConfigCatalog.problem("segment.bytes", "5"))
                 .contains("segment.bytes = 5 is out of range: 1024 to 2147483647");
         assertThat(TopicConfigCatalog.problem("segment.bytes", "big"))
-                .hasValueSatisfying(told -> assertThat(told).startsWith("segment.bytes = 'big' is not a size: write "));
+                .hasValueSatisfying(
+                        message -> assertThat(message).startsWith("segment.bytes = 'big' is not a size: write "));
         assertThat(TopicConfigCatalog.problem("durability", "yes"))
                 .contains("durability = \"yes\" is not one of: flushed, written");
         assertThat(TopicConfigCatalog.problems(1, Map.of("a", "1", "retention.ms", "-2")))
@@ -64,7 +65,7 @@ class TopicRulesTest {
     }
 
     @Test
-    void shouldTakeSizesAndTimesWithTheirUnitsAtTheDoorOnly() {
+    void shouldAcceptUnitsOnlyBeforeSubmission() {
         assertThat(TopicConfigCatalog.plain("retention.ms", "7d")).isEqualTo("604800000");
         assertThat(TopicConfigCatalog.plain("retention.ms", " 10 ")).isEqualTo("10");
         assertThat(TopicConfigCatalog.plain("retention.ms", "-1")).isEqualTo("-1");
@@ -92,7 +93,7 @@ class TopicRulesTest {
     }
 
     @Test
-    void shouldKnowTheWaysToCleanUp() {
+    void shouldValidateTheCleanupConfigs() {
         for (var policy : List.of("delete", "compact", "compact,delete", "delete,compact")) {
             assertThat(TopicConfigCatalog.problem("cleanup.policy", policy)).isEmpty();
         }
