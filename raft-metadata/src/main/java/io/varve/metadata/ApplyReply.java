@@ -3,5 +3,5 @@ package io.varve.metadata;
 
 import io.varve.metadata.image.CommandResult;
 
-/** What became of a command, and where it stands in the metadata log. *Immutable.* */
+/** The result of a command and its position in the metadata log. <i>Immutable.</i> */
 public record ApplyReply(long index, long term, CommandResult result) {}

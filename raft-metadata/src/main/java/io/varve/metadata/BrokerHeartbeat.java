@@ -6,15 +6,15 @@ import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
- * A sign of life. *Immutable.*
+ * A node's heartbeat to the controller. <i>Immutable.</i>
  *
- * @param appliedIndex the index of the metadata log that all partition loops and I/O of the node have applied
+ * @param appliedIndex the metadata index that all partition loops and I/O threads of the node have applied
  * @param wantFence whether the node asks not to be unfenced yet
- * @param wantShutdown whether it is about to stop and asks that others lead what it leads (P42)
- * @param directoryFailed whether its data directory failed, so that nothing more may be written there (P36)
- * @param diskNearlyFull whether it is to get no more than it has
+ * @param wantShutdown whether the node is about to stop and asks for its leaderships to be moved (P42)
+ * @param directoryFailed whether its storage directory has failed and may no longer be written (P36)
+ * @param diskNearlyFull whether its disk is too full to take on more load
  * @param latencies empty until the node has measured for long enough
- * @param partitionLimitBytes the heap that partitions may take on the node; empty if it sets no limit
+ * @param partitionLimitBytes the heap that partitions may use on the node; empty if it sets no limit
  */
 public record BrokerHeartbeat(
         BrokerRef broker,

@@ -55,12 +55,11 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The active controller, wherever it is, for nodes and administrators: makes commands of what they want. *Thread-safe.*
+ * Turns the requests of nodes and administrators into commands, and sends them to the active controller. <i>Thread-safe.</i>
  *
- * <p>Every future fails with a {@link MetadataRejection} when the call failed as a whole; its outcome says whether it may
- * have been applied all the same. Batch calls complete normally with an error per item. When a future completes normally
- * the change is committed and in this node's image; other nodes may not have it yet. Names are looked up in this node's
- * image. Callbacks run on threads that others wait for: do not block.
+ * <p>A future fails with a {@link MetadataRejection} if the whole call failed; its outcome says whether the command may still have been applied.
+ * Batch calls complete normally with an error per item. When a future completes normally, the change is committed and in this node's image; other
+ * nodes may not have it yet. Names are resolved in this node's image. Callbacks run on shared threads and must not block.
  */
 public final class Controller {
 
@@ -73,9 +72,9 @@ public final class Controller {
     private @Nullable MetadataCommand lastReport; // guarded by this
 
     /**
-     * @param commands carries them to the active controller; completes when this node's image has what they did
-     * @param image the newest of this node, in which names are looked up
-     * @param ids gives random ones
+     * @param commands sends a command to the active controller, and completes when this node's image includes its effect
+     * @param image supplies this node's newest image
+     * @param ids supplies random ids
      */
     public Controller(
             Function<MetadataCommand, CompletableFuture<ApplyReply>> commands,
@@ -113,7 +112,7 @@ public final class Controller {
         storeCheck.set(check);
     }
 
-    /** One result for each topic, in the same order. */
+    /** Creates topics. Completes with one result per topic, in request order. */
     public CompletableFuture<List<TopicResult>> createTopics(List<NewTopicSpec> topics, boolean validateOnly) {
         var body = TopicRequests.create(topics, ids, seed());
         return validateOnly
@@ -121,7 +120,7 @@ public final class Controller {
                 : execute(once(body)).thenApply(Controller::topics);
     }
 
-    /** One result for each name, in the same order. */
+    /** Deletes topics. Completes with one result per name, in request order. */
     public CompletableFuture<List<TopicResult>> deleteTopics(List<String> names) {
         var deletion = TopicRequests.delete(image.get(), names);
         return deletion.found().isEmpty()
@@ -132,7 +131,7 @@ public final class Controller {
     /**
      * Adds partitions until there are {@code totalPartitions}.
      *
-     * @param assignments node ids for each new one, the preferred leader first; empty: the cluster decides
+     * @param assignments node ids for each new partition, the preferred leader first; empty for automatic placement
      */
     public CompletableFuture<TopicResult> createPartitions(
             String topic, int totalPartitions, List<List<Integer>> assignments, boolean validateOnly) {
@@ -140,7 +139,7 @@ public final class Controller {
         return onTopic(topic, id -> new CreatePartitions(id, totalPartitions, placement), validateOnly);
     }
 
-    /** All changes or none; an empty value goes back to the default. */
+    /** Applies all changes or none. An empty value resets a config to its default. */
     public CompletableFuture<TopicResult> alterConfigs(
             String topic, SortedMap<String, Optional<String>> changes, boolean validateOnly) {
         return onTopic(topic, id -> new AlterConfigs(id, changes), validateOnly);
@@ -248,13 +247,13 @@ public final class Controller {
                 .thenApply(reply -> image.get().index() >= reply.index());
     }
 
-    /** A block of producer ids that nobody else gets. */
+    /** Allocates a block of producer ids exclusively to one node. */
     public CompletableFuture<ProducerIds> allocateProducerIds(int brokerId, long brokerEpoch) {
         return execute(once(new AllocateProducerIds(new BrokerRef(brokerId, brokerEpoch))))
                 .thenApply(ProducerIds.class::cast);
     }
 
-    /** One result for each partition, in the same order, with the state that now holds. */
+    /** Proposes ISR changes. Completes with the resulting state of each partition, in request order. */
     public CompletableFuture<List<PartitionResult>> alterPartition(AlterPartition proposal) {
         return execute(MetadataCommand.unfenced(proposal)).thenApply(Controller::partitions);
     }
@@ -265,10 +264,10 @@ public final class Controller {
     }
 
     /**
-     * Completes when the controller knows of damaged copies, or of replicas that begin anew. {@code STALE_BROKER_EPOCH}: the node was registered again since.
+     * Reports damaged or recreated replicas. Fails with {@code STALE_BROKER_EPOCH} if the node has registered again.
      *
-     * <p>A report that is said again is the same request: committed once more, and late, it would else undo the next one, and a copy would be out of the
-     * in-sync set for ever, or in it although it is damaged.
+     * <p>A retried report keeps its request id. Otherwise a late duplicate could undo the next report, and leave a healthy replica out of the ISR
+     * or a damaged one in it.
      *
      * @param report a {@link CommandBody.ReportDamage} or a {@link CommandBody.ReportFreshStart}
      */
@@ -291,7 +290,7 @@ public final class Controller {
         return execute(MetadataCommand.unfenced(notices)).thenApply(r -> null);
     }
 
-    /** One result for each partition, in the same order, with the state that now holds. */
+    /** Starts, changes or cancels reassignments. Completes with the resulting state of each partition, in request order. */
     public CompletableFuture<List<PartitionResult>> alterReassignments(AlterReassignments moves) {
         return execute(MetadataCommand.unfenced(moves)).thenApply(Controller::partitions);
     }
@@ -301,7 +300,7 @@ public final class Controller {
                 .thenApply(r -> null);
     }
 
-    /** Forgets a node as it is registered now. */
+    /** Removes a node, provided that this registration is still current. */
     public CompletableFuture<Void> unregister(BrokerRef broker) {
         return execute(once(new UnregisterBroker(broker))).thenApply(r -> null);
     }
@@ -323,7 +322,7 @@ public final class Controller {
         return MetadataCommand.unfenced(body).once(new RequestId(requester, requests.incrementAndGet()));
     }
 
-    /** Completes with what the machine did, fails with what it refused. */
+    /** Completes with the state machine's result, or fails if it refused the command. */
     private CompletableFuture<CommandResult> execute(MetadataCommand command) {
         // During an upgrade, the active controller may be of a release that cannot decode the command to refuse it.
         var refusal = FeatureLevels.senderRefusal(image.get(), command.body());

@@ -2,12 +2,12 @@
 package io.varve.metadata;
 
 /**
- * @param controllerEpoch ignore answers with a lower one than the highest seen
- * @param fenced as the controller knows it
- * @param mayStop the answer to {@link BrokerHeartbeat#wantShutdown}: it leads nothing that another could lead, and all live
- *     nodes know
- * @param fencedIndex no entry above this one has fenced this registration, as far as the controller knows. A node that has
- *     not applied it yet may act on a leadership that is over, and this is no answer that it may go on (P32)
+ * The controller's response to an accepted heartbeat.
+ *
+ * @param controllerEpoch the node ignores a response whose epoch is below the highest that it has seen
+ * @param mayStop whether a node that wants to shut down leads nothing that another node could lead, and all live nodes know that
+ * @param fencedIndex no later entry has fenced this registration, as far as the controller knows. A node that has not applied this index may act on
+ *     a stale leadership, so the response does not renew its lease (P32)
  * @param refusedPartitionBytes the largest growth that the node's limit for partitions has refused since its previous heartbeat, or 0
  */
 public record HeartbeatReply(

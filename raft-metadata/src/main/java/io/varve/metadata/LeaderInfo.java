@@ -2,7 +2,7 @@
 package io.varve.metadata;
 
 /**
- * Who leads the metadata quorum, as this voter sees it. May be out of date the moment it is read. *Immutable.*
+ * The leader of the metadata quorum, as this voter sees it. It may be stale. <i>Immutable.</i>
  *
  * @param nodeId 0 while no leader is known
  * @param self whether this node leads and is ready, i.e. has applied everything of earlier terms

@@ -5,10 +5,7 @@ import io.varve.metadata.image.MetadataError;
 import io.varve.proto.v1.ErrorReason;
 import io.varve.proto.v1.Outcome;
 
-/**
- * A call that failed as a whole. Without a stack trace: it says what a user did or what the cluster is like, not where
- * the code was.
- */
+/** The failure of a whole metadata call. It has no stack trace, because it describes the request or the cluster's state, not a bug. */
 public final class MetadataRejection extends RuntimeException {
 
     private static final long serialVersionUID = 1L;
@@ -38,7 +35,7 @@ public final class MetadataRejection extends RuntimeException {
         return error.reason();
     }
 
-    /** Whether it may have been applied, now or later. */
+    /** Returns whether the command may have been applied, or may still be applied later. */
     public Outcome outcome() {
         return outcome;
     }

@@ -8,11 +8,11 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * A topic to be created. *Immutable.* Unchecked: what is wrong with it comes back as an error of its own.
+ * A topic to be created. <i>Immutable.</i> It is not validated here; an invalid topic gets an error in its own result.
  *
  * @param replicationFactor 0 for the default, min(3, nodes)
- * @param assignments node ids of each partition, the preferred leader first; empty: the cluster decides
- * @param internal whether the cluster itself asks, for a reserved name
+ * @param assignments node ids of each partition, the preferred leader first; empty for automatic placement
+ * @param internal whether this is an internal topic, which may have a reserved name
  */
 public record NewTopicSpec(
         String name,
@@ -31,7 +31,7 @@ public record NewTopicSpec(
         return new NewTopicSpec(name, partitions, replicationFactor, new TreeMap<>(configs), List.of(), false);
     }
 
-    /** The same topic with its replicas where they are wanted; partitions and replication factor may be left at 0. */
+    /** Returns a copy with explicit replica assignments. The partition count and replication factor may then be 0. */
     public NewTopicSpec assigned(List<List<Integer>> wanted) {
         int count = partitions == 0 ? wanted.size() : partitions;
         return new NewTopicSpec(name, count, replicationFactor, configs, wanted, internal);

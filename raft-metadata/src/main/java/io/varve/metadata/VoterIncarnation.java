@@ -2,27 +2,27 @@
 package io.varve.metadata;
 
 /**
- * The lives of a voter's directory, by which the other voters recognise an older copy of it. One begins with each start
- * and, so that a copy of a node that runs for months grows old as well, every minute after that. It is a number: the upper
- * half counts, the lower one is made up by chance, so that two copies of a directory never go on with the same life.
+ * Incarnation numbers of a voter's directory, by which the other voters recognize an older copy of it. A new incarnation begins at each start and
+ * every minute after that, so that a copy of a long-running node also becomes outdated. The upper 32 bits are a counter. The lower 32 bits are
+ * random, so that two copies of a directory do not continue with the same incarnation.
  */
 public final class VoterIncarnation {
 
-    /** Of a directory that has not lived yet. */
+    /** The value for a directory that has had no incarnation yet. */
     public static final long NONE = 0;
 
     private VoterIncarnation() {}
 
-    /** The life after this one. */
+    /** Returns the next incarnation. */
     public static long after(long life, int chance) {
         return (life >>> Integer.SIZE) + 1 << Integer.SIZE | Integer.toUnsignedLong(chance);
     }
 
     /**
-     * Whether who noted a life of a voter knows by it that the voter now begins another one from an older copy. The one
-     * that begins may be noted already: its voter did not hear the answer.
+     * Returns whether the incarnation recorded for a voter shows that it is starting from an older copy of its directory. The new incarnation may
+     * already be recorded if the voter missed the response.
      *
-     * @param last the last one with which the voter took part, as its directory knows
+     * @param last the voter's last admitted incarnation, according to its directory
      */
     public static boolean isOlderCopy(long noted, long last, long begins) {
         return noted >>> Integer.SIZE > last >>> Integer.SIZE && noted != begins;

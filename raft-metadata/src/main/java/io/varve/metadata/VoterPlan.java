@@ -11,23 +11,23 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * What the leader does next so that the voters become those that somebody wants. It looks again after each step, so nothing is
- * lost when a change is interrupted. *Stateless.*
+ * Computes the leader's next step in a change of voters. Each step is derived from the current state, so an interrupted change can be resumed.
+ * <i>Stateless.</i>
  */
 public final class VoterPlan {
 
     private VoterPlan() {}
 
     /**
-     * What somebody wants; one of the two may be missing.
+     * A request to remove a voter, add one, or both.
      *
      * @param remove node id, 0 for none
-     * @param add node id, 0 for none; the same as {@code remove} if the node lost the disk with its vote
-     * @param again whether it was wanted before, and begun
+     * @param add node id, 0 for none; the same as {@code remove} if the node has lost its Raft disk
+     * @param again whether this resumes a change that has already begun
      */
     public record Wish(int remove, int add, boolean again) {
 
-        /** Whether it is the same, be it wanted again or not. */
+        /** Returns whether both requests name the same nodes. */
         public boolean isSame(Wish other) {
             return remove == other.remove && add == other.add;
         }
@@ -43,11 +43,11 @@ public final class VoterPlan {
     }
 
     /**
-     * What the leader sees.
+     * The leader's view of the quorum.
      *
-     * @param self its own name
-     * @param reachable node ids of the voters that answered it lately, and its own
-     * @param newcomer as whom the node votes, or is ready to vote, that is to get a vote; empty if none is
+     * @param self the leader's voter name
+     * @param reachable node ids of the leader and of the voters that have responded recently
+     * @param newcomer the current or prepared voter identity of the node to add; empty if none is added
      */
     public record View(VoterSet voters, String self, Set<Integer> reachable, Optional<Voter> newcomer) {}
 
@@ -57,16 +57,16 @@ public final class VoterPlan {
     /** There is nothing left to do. */
     public record Done(String message) implements Step {}
 
-    /** It must not be done. */
+    /** The change is not allowed. */
     public record Refused(MetadataError why) implements Step {}
 
-    /** The leader cannot remove itself before another one leads. */
+    /** Transfer the leadership first, because the leader cannot remove itself. */
     public record HandOver(Voter to) implements Step {}
 
-    /** These vote from now on. */
+    /** Replace the set of voters. */
     public record Change(List<Voter> to) implements Step {}
 
-    /** Why it cannot even begin, whatever the node says that is to get a vote; empty if it may. */
+    /** Returns why the change cannot begin, regardless of the new voter's state, or empty if it can. */
     public static Optional<MetadataError> refusal(Wish wish, VoterSet voters) {
         Optional<Voter> leaving = voters.on(wish.remove());
         if (wish.add() == 0 && wish.remove() == 0) {
@@ -118,7 +118,7 @@ public final class VoterPlan {
                             + " is already a voter of the metadata quorum, but with a disk that it no longer has",
                     "make it a voter with its current disk: varve quorum replace " + wish.add()));
         }
-        // A node that votes with the disk that it has, has not lost it.
+        // A node that already votes with its current disk needs no replacement.
         Optional<Voter> removed = now.voters().stream()
                 .filter(voter -> voter.nodeId() == wish.remove())
                 .filter(voter -> !view.newcomer().map(Voter::name).equals(Optional.of(voter.name())))
@@ -127,9 +127,8 @@ public final class VoterPlan {
             return done(wish, now);
         }
         List<Voter> to = new ArrayList<>(now.voters());
-        // Ratis changes less than half of the voters at once. With three it takes no step between, in which one more
-        // would
-        // have to run.
+        // Ratis changes fewer than half of the voters at once. With three or more, a single step avoids a temporarily
+        // larger majority.
         boolean atOnce = now.voters().size() > 2 || added.isEmpty();
         added.ifPresent(to::add);
         if (atOnce) {

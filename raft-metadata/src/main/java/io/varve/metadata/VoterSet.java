@@ -6,14 +6,14 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Who votes, as the quorum has decided it at an index of its log. *Immutable.*
+ * The voters as of an index of the metadata log. <i>Immutable.</i>
  *
- * @param index {@link #NONE}'s is below that of any that was decided
- * @param voters by node id
+ * @param index negative only for {@link #NONE}
+ * @param voters sorted by node id
  */
 public record VoterSet(long index, List<Voter> voters) {
 
-    /** Before the quorum has decided anything. */
+    /** The value before any set of voters is committed. */
     public static final VoterSet NONE = new VoterSet(-1, List.of());
 
     public VoterSet {
@@ -23,11 +23,11 @@ public record VoterSet(long index, List<Voter> voters) {
     }
 
     /**
-     * A node with a disk; with another disk it is another voter.
+     * A node with a specific disk. The same node with another disk is a different voter.
      *
-     * @param name never given twice
-     * @param raft host and port for the other voters
-     * @param peer host and port for all nodes; empty for a voter of the quorum's formation, whose nodes all know it
+     * @param name a name that is never reused
+     * @param raft the host and port of its Raft server
+     * @param peer the host and port of its peer listener; empty for an initial voter, whose address every node knows
      */
     public record Voter(String name, int nodeId, String raft, String peer) {}
 
@@ -35,7 +35,7 @@ public record VoterSet(long index, List<Voter> voters) {
         return voters.stream().anyMatch(voter -> voter.name().equals(name));
     }
 
-    /** The voter on this node; empty if the node does not vote. */
+    /** Returns the voter on a node, or empty if the node is not a voter. */
     public Optional<Voter> on(int nodeId) {
         return voters.stream().filter(voter -> voter.nodeId() == nodeId).findFirst();
     }
@@ -44,7 +44,6 @@ public record VoterSet(long index, List<Voter> voters) {
         return index >= 0;
     }
 
-    /** How many of so many voters decide. */
     public static int majority(int voters) {
         return voters / 2 + 1;
     }

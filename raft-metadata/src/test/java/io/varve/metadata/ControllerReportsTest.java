@@ -16,7 +16,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/** What nodes say of damaged copies may be committed twice, and late. */
+/** Damage reports may be committed twice, and late. */
 class ControllerReportsTest {
     private static final BrokerRef SELF = new BrokerRef(1, 9);
     private static final List<ReplicaId> REPLICA = List.of(new ReplicaId(new UUID(1, 1), 2));

@@ -8,10 +8,9 @@ import java.util.Comparator;
 import java.util.stream.IntStream;
 
 /**
- * Nodes exchange a large partition for a small one until they hold about the same bytes; how many replicas and preferred
- * leaders they have stays as it is. Two nodes may differ by a fifth of what nodes have on average: sizes change all the time,
- * and that is not worth copying anything. Without racks, and when everything may move, none differ by more than that or the
- * largest partition. *Confined to one thread.*
+ * Balances bytes by swapping a large partition for a small one, which preserves each node's replica and preferred leader counts. Nodes may differ
+ * by a fifth of the average, because sizes change constantly and such a difference is not worth copying. Without racks, and if every partition may
+ * move, nodes end up differing by at most that or the largest partition. <i>Confined to one thread.</i>
  */
 final class EvenBytes {
 
@@ -26,7 +25,7 @@ final class EvenBytes {
         this.nodes = layout.nodes();
     }
 
-    /** Whether anything was moved. */
+    /** Returns whether any replica was moved. */
     boolean run() {
         var taking = nodes.taking();
         if (taking.length < 2) {
@@ -46,9 +45,8 @@ final class EvenBytes {
 
     private boolean exchangeAll(Holdings holdings) {
         boolean any = false;
-        // Pairs in which nothing helped, until one of the two changes. That is too much where racks are kept apart, for
-        // others
-        // may change what is possible between two: so the end is only believed when all have been tried again.
+        // A pair with no useful swap is skipped until one of its nodes changes. With racks, swaps between other nodes
+        // can also open new options, so the loop ends only after all pairs have been tried again.
         var futile = new BitSet();
         boolean found = true;
         while (found) {
@@ -96,14 +94,15 @@ final class EvenBytes {
         }
     }
 
-    /** A partition of the fuller node for a smaller one of the emptier. */
+    /** A swap of a partition on the fuller node for a smaller one on the emptier node. */
     private static final class Exchange {
         private final Layout layout;
         private final Holdings holdings;
         private final int full;
         private final int empty;
         private final long gap;
-        // Partitions that both hold and one leads: it may give the lead to the other, so that the counts come out even.
+        // Partitions that both nodes host and one leads. Passing their leadership to the other node keeps the leader
+        // counts unchanged.
         private int ledByFull = NONE;
         private int ledByEmpty = NONE;
         private long bestGain;
@@ -119,7 +118,7 @@ final class EvenBytes {
         }
 
         boolean make() {
-            // Where racks are kept apart there may be none, and then nothing is to be looked for.
+            // Rack constraints may leave no candidates.
             int[] given = passing(full, empty);
             int[] taken = given.length == 0 ? given : passing(empty, full);
             if (taken.length == 0) {
@@ -135,7 +134,7 @@ final class EvenBytes {
                 lookFrom(given, middle, 1, one);
                 lookFrom(given, middle - 1, -1, one);
                 if (bestGiven != NONE && bestGain >= gap / 4) {
-                    break; // good enough, and later ones would be larger: more to copy
+                    break; // This is good enough, and later candidates are larger to copy.
                 }
             }
             if (bestGiven == NONE) {
@@ -161,7 +160,7 @@ final class EvenBytes {
             }
         }
 
-        /** From the best size on, as long as it would be better than the best so far. */
+        /** Searches outwards from the ideal size while a candidate could still beat the best one so far. */
         private void lookFrom(int[] given, int start, int step, int taken) {
             for (int i = start; i >= 0 && i < given.length; i += step) {
                 long difference = layout.size(given[i]) - layout.size(taken);

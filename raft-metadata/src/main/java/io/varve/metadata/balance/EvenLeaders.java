@@ -4,9 +4,9 @@ package io.varve.metadata.balance;
 import static io.varve.metadata.balance.Layout.NONE;
 
 /**
- * Spreads preferred leaders, and leaves as it is how many replicas nodes hold. Other leaders among those that hold a
- * partition cost nothing; only where that does not do, as where one node has all partitions without a second replica, nodes
- * exchange two. Without racks nodes then differ by one at most. *Confined to one thread.*
+ * Balances preferred leaders without changing replica counts. It first picks other leaders among a partition's replicas, which copies nothing.
+ * Nodes swap partitions only if that is not enough, for example if one node has all unreplicated partitions. Without racks, nodes then differ by at
+ * most one leader. <i>Confined to one thread.</i>
  */
 final class EvenLeaders {
 
@@ -18,7 +18,7 @@ final class EvenLeaders {
         this.nodes = layout.nodes();
     }
 
-    /** Whether anything was changed. */
+    /** Returns whether the layout changed. */
     boolean run() {
         boolean any = !isEven() && new LeaderPaths(layout).run();
         return !isEven() && exchangeAll() || any;
@@ -52,7 +52,7 @@ final class EvenLeaders {
         return any;
     }
 
-    /** One that the first leads for one that the other only follows; the smallest there are. */
+    /** Swaps the smallest movable partition that {@code from} leads for the smallest that {@code to} follows. */
     private boolean exchange(Holdings holdings, int from, int to) {
         int given = NONE;
         for (int p : holdings.of(from)) {

@@ -4,8 +4,8 @@ package io.varve.metadata.balance;
 import static io.varve.metadata.balance.Layout.NONE;
 
 /**
- * Moves replicas from nodes that hold more of them to nodes that hold fewer, until none that may move would even anything
- * out. In a cluster without racks, or with racks of one size, nodes then differ by one at most. *Confined to one thread.*
+ * Moves replicas from nodes that hold more of them to nodes that hold fewer, until none that may move would even anything out. In a cluster without
+ * racks, or with racks of one size, nodes then differ by one at most. <i>Confined to one thread.</i>
  */
 final class EvenReplicas {
 
@@ -18,7 +18,7 @@ final class EvenReplicas {
         this.nodes = layout.nodes();
     }
 
-    /** Whether anything was moved. */
+    /** Returns whether any replica was moved. */
     boolean run() {
         if (nodes.taking().length == 0) {
             return false;
@@ -30,7 +30,7 @@ final class EvenReplicas {
         int low = (int) (all / nodes.taking().length);
         int high = all % nodes.taking().length == 0 ? low : low + 1;
         fewest = fewest();
-        // What is too much goes where too little is; only then anything else. So no replica moves that need not.
+        // Moves from nodes with a surplus to nodes with a deficit come first, which avoids unnecessary moves.
         boolean any = spread(high + 1, low - 1);
         any |= spread(high + 1, high - 1);
         any |= spread(high, low - 1);
@@ -38,8 +38,8 @@ final class EvenReplicas {
     }
 
     /**
-     * @param giving the fewest replicas that a node has to have so that it gives one away
-     * @param taking the most that a node may have so that it gets one
+     * @param giving the minimum replica count of a source node
+     * @param taking the maximum replica count of a target node
      */
     private boolean spread(int giving, int taking) {
         boolean any = false;
@@ -61,7 +61,7 @@ final class EvenReplicas {
         int from = NONE;
         int to = NONE;
         var replicas = layout.replicas(p);
-        for (int at = replicas.length - 1; at >= 0; at--) { // rather not the leader
+        for (int at = replicas.length - 1; at >= 0; at--) { // Prefer moving a follower.
             int node = replicas[at];
             int held = layout.held(node);
             if (nodes.takes(node)

@@ -5,16 +5,16 @@ import io.varve.metadata.image.TopicImage;
 import java.util.Set;
 
 /**
- * What a plan is to reach. *Immutable.*
+ * The goal of a reassignment plan. <i>Immutable.</i>
  *
- * @param topics names; none for all topics. Replicas of others stay where they are, and count.
- * @param leaving ids of nodes that are to hold nothing, beside those whose duty is to leave
- * @param onlyLeaving whether only what must move does, and nothing for the sake of balance
- * @param replicationFactor replicas that each partition of the topics is to have; 0 for as many as it has
+ * @param topics topic names, or empty for all; replicas of other topics do not move, but count towards the balance
+ * @param leaving ids of nodes to empty, in addition to those being decommissioned
+ * @param onlyLeaving whether to plan only the required moves, without balancing
+ * @param replicationFactor the new replication factor of the topics, or 0 to keep it
  */
 public record Goal(Set<String> topics, Set<Integer> leaving, boolean onlyLeaving, int replicationFactor) {
 
-    /** Everything even, and nothing on nodes whose duty is to leave. */
+    /** Balances all topics and empties the nodes that are being decommissioned. */
     public static final Goal EVEN = new Goal(Set.of(), Set.of(), false, 0);
 
     public Goal {

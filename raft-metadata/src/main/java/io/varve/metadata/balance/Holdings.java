@@ -3,10 +3,7 @@ package io.varve.metadata.balance;
 
 import java.util.Arrays;
 
-/**
- * For each node the partitions that it holds and the plan may change, the smallest first, and exchanges of them: one for
- * another, so that nobody holds more than before. *Confined to one thread.*
- */
+/** The movable partitions of each node, smallest first. <i>Confined to one thread.</i> */
 final class Holdings {
 
     private final Layout layout;
@@ -31,12 +28,12 @@ final class Holdings {
         }
     }
 
-    /** Not to be changed. */
+    /** Returns the node's partitions. The caller must not modify the array. */
     int[] of(int node) {
         return lists[node];
     }
 
-    /** Each gets the other's, and its role. */
+    /** Swaps two replicas, including their roles, between two nodes. */
     void exchange(int a, int ofA, int b, int ofB) {
         layout.pass(ofA, a, b);
         layout.pass(ofB, b, a);

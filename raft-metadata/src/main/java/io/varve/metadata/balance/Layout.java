@@ -14,10 +14,9 @@ import java.util.List;
 import java.util.function.ToLongFunction;
 
 /**
- * Who holds and leads what, while a plan is made. Partitions are numbered by size, the smallest first. *Confined to one
- * thread.*
+ * The replica assignment during planning. Partitions are numbered by size, smallest first. <i>Confined to one thread.</i>
  *
- * <p>Invariants: no node twice in a partition; the counts of a node are those of the partitions.
+ * <p>Invariants: no node appears twice in a partition, and the per-node counts match the assignment.
  */
 final class Layout {
 
@@ -35,7 +34,7 @@ final class Layout {
 
     private final NodeTable nodes;
     private final List<Origin> origins;
-    // Numbers of nodes, the preferred leader first.
+    // Node numbers by partition, the preferred leader first.
     private final int[][] replicas;
     private final BitSet free = new BitSet();
     private final int[] held;
@@ -95,8 +94,8 @@ final class Layout {
     }
 
     /**
-     * All partitions in an order of which every part has sizes and topics as they are in the whole: whoever gets the first
-     * ones that fit gets neither all large ones nor a whole topic.
+     * Maps a position to a partition in a scattered order, so that a node that takes the first partitions that fit gets neither all large ones nor
+     * a whole topic.
      */
     int mixed(int position) {
         return (int) ((long) position * stride % replicas.length);
@@ -106,7 +105,7 @@ final class Layout {
         return origins.get(p);
     }
 
-    /** Whether the plan may change this partition. */
+    /** Returns whether the plan may change this partition. */
     boolean isFree(int p) {
         return free.get(p);
     }
@@ -115,7 +114,7 @@ final class Layout {
         free.set(p);
     }
 
-    /** Numbers of the nodes that hold it, the preferred leader first. Not to be changed. */
+    /** Returns the numbers of the partition's nodes, the preferred leader first. The caller must not modify the array. */
     int[] replicas(int p) {
         return replicas[p];
     }
@@ -144,7 +143,7 @@ final class Layout {
         return new Share(held[node], led[node], bytes[node]);
     }
 
-    /** The place of a node among the replicas, or {@link #NONE}. */
+    /** Returns the node's position among the replicas, or {@link #NONE}. */
     int placeOf(int p, int node) {
         var these = replicas[p];
         for (int at = 0; at < these.length; at++) {
@@ -167,7 +166,7 @@ final class Layout {
         return found;
     }
 
-    /** How far above the fewest possible the rack of this node would be, if it held the partition in place of another. */
+    /** Returns by how many replicas the node's rack would exceed its share if the node replaced {@code instead}. */
     int crowding(int p, int instead, int node) {
         int rack = nodes.rack(node);
         int others = inRack(p, rack) - (instead != NONE && nodes.rack(instead) == rack ? 1 : 0);
@@ -175,12 +174,12 @@ final class Layout {
         return Math.max(0, others + 1 - nodes.mostInRack(replicasThen));
     }
 
-    /** Whether a node may get a partition in place of another for the sake of balance: racks stay as far apart as they are. */
+    /** Returns whether a replica can move between these nodes without worsening its partition's spread over racks. */
     boolean mayPass(int p, int from, int to) {
         return !holds(to, p) && (nodes.rack(from) == nodes.rack(to) || crowding(p, from, to) == 0);
     }
 
-    /** One node in place of another, and in its role. */
+    /** Moves a replica to another node, which takes over its role. */
     void pass(int p, int from, int to) {
         int at = placeOf(p, from);
         replicas[p][at] = to;
@@ -200,7 +199,7 @@ final class Layout {
         count(p, node, 1);
     }
 
-    /** The next one becomes the preferred leader if this one was. */
+    /** Removes a replica. If it was the preferred leader, the next replica takes that role. */
     void drop(int p, int node) {
         int leader = leader(p);
         replicas[p] = Arrays.stream(replicas[p]).filter(n -> n != node).toArray();

@@ -6,23 +6,23 @@ import static io.varve.metadata.balance.Layout.NONE;
 import java.util.Arrays;
 
 /**
- * Gives partitions other preferred leaders among the nodes that hold them, which moves no replica. A node that leads too much
- * gives one partition to a follower, that one perhaps another one to the next, until one is reached that leads at least two
- * fewer. Where no such path begins, none can be made by other paths either. *Confined to one thread.*
+ * Balances preferred leaders without moving replicas, by augmenting paths. An overloaded node passes a leadership to a follower, which may pass on
+ * another one, until the path reaches a node that leads at least two fewer partitions. A node without such a path cannot gain one through other
+ * paths. <i>Confined to one thread.</i>
  */
 final class LeaderPaths {
 
     private final Layout layout;
     private final NodeTable nodes;
-    // The free partitions that each node leads, as lists.
+    // Linked lists of the movable partitions that each node leads.
     private final int[] first;
     private final int[] next;
     private final int[] previous;
-    // Of one search: by which partition a node was reached.
+    // The partition through which the current search reached each node.
     private final int[] reachedBy;
     private final int[] queue;
     private int reached;
-    // Nodes from which no path to one that leads fewer begins; no path through them is of use to others.
+    // Nodes that have no path to a less loaded node. Later searches skip them.
     private final boolean[] done;
 
     LeaderPaths(Layout layout) {
@@ -42,7 +42,7 @@ final class LeaderPaths {
         }
     }
 
-    /** Whether anything was changed. */
+    /** Returns whether the layout changed. */
     boolean run() {
         boolean any = false;
         for (int from = busiest(); from != NONE; from = busiest()) {
@@ -76,7 +76,7 @@ final class LeaderPaths {
         return found;
     }
 
-    /** The nearest node that leads at least two fewer, or {@link Layout#NONE}. */
+    /** Returns the nearest node that leads at least two fewer partitions, or {@link Layout#NONE}. */
     private int search(int from) {
         Arrays.fill(reachedBy, NONE);
         reached = 0;

@@ -9,19 +9,18 @@ import java.util.List;
 import java.util.PriorityQueue;
 
 /**
- * Puts moves in an order in which each can be done by itself: the fullest nodes get rid of something first, and no node gets
- * a replica that makes it hold more than it does before and after all of them, unless nothing else is left to do first. A
- * node holds a new replica before others let go of theirs. *Confined to one thread.*
+ * Orders moves to limit peak disk use. The fullest nodes shed replicas first, and no node exceeds the larger of its initial and final size unless
+ * no other move can go first. A new replica is counted before the old one is removed. <i>Confined to one thread.</i>
  */
 final class MoveOrder {
 
     /**
-     * One partition that moves.
+     * The move of one partition.
      *
-     * @param index in the list that is put in order
-     * @param bytes of one replica; at least 1, for a replica without records is one, too
-     * @param gets numbers of nodes that are new
-     * @param loses numbers of nodes that leave
+     * @param index its position in the unordered list
+     * @param bytes the size of one replica; at least 1, so that empty replicas count too
+     * @param gets numbers of the nodes that gain a replica
+     * @param loses numbers of the nodes that lose one
      */
     record Step(int index, long bytes, int[] gets, int[] loses) {}
 
@@ -43,11 +42,11 @@ final class MoveOrder {
         }
     }
 
-    /** Indexes of the steps, as they should be done. */
+    /** Returns the indexes of the steps in execution order. */
     static List<Integer> of(List<Step> steps, long[] before, long[] after) {
         var one = new MoveOrder(steps.size(), before, after);
         fullestFirst(steps, before).forEach(one::attempt);
-        // What is left waits for each other, in circles: the smallest make the least trouble.
+        // The remaining steps wait for each other in cycles. Forcing the smallest first causes the least overshoot.
         steps.stream()
                 .sorted(Comparator.comparingLong(Step::bytes).thenComparingInt(Step::index))
                 .filter(step -> !one.done[step.index()])
@@ -55,7 +54,7 @@ final class MoveOrder {
         return one.order;
     }
 
-    /** By what the node that loses it has at that time, if all its others go one after the other. */
+    /** Sorts the steps by how full the source node is when the step's turn comes, fullest first. */
     private static List<Step> fullestFirst(List<Step> steps, long[] before) {
         var left = before.clone();
         var fullness = new long[steps.size()];
@@ -75,7 +74,7 @@ final class MoveOrder {
         wake();
     }
 
-    /** Does it, or lets it wait for the first node that has no room for it. */
+    /** Schedules the step, or queues it on the first target node that has no room for it. */
     private void enter(Step step) {
         for (int node : step.gets()) {
             if (now[node] + step.bytes() > most[node]) {

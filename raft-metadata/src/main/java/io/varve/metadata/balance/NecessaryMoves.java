@@ -14,9 +14,8 @@ import java.util.Map;
 import java.util.function.Predicate;
 
 /**
- * What has to be done whether it evens anything out or not: leaving nodes get rid of what they have, partitions get the
- * number of replicas that was asked for, racks are kept apart. Partitions that may be moved are free from then on. *Confined
- * to one thread.*
+ * Plans the moves that are required regardless of balance: emptying decommissioned nodes, changing the replication factor, and spreading replicas
+ * over racks. It also marks the partitions that later steps may move. <i>Confined to one thread.</i>
  */
 final class NecessaryMoves {
 
@@ -31,7 +30,7 @@ final class NecessaryMoves {
         this.goal = goal;
     }
 
-    /** Gives one problem for each partition that cannot go where it should. */
+    /** Applies the moves to the layout, and returns an error for each partition that cannot be placed. */
     static List<MetadataError> make(Layout layout, Goal goal, Predicate<PartitionImage> movable) {
         var moves = new NecessaryMoves(layout, goal);
         for (int i = 0; i < layout.partitions(); i++) {
@@ -143,7 +142,7 @@ final class NecessaryMoves {
                         hint));
     }
 
-    /** Out of racks that have more of its replicas than they must. */
+    /** Moves replicas out of racks that have more than their share of the partition. */
     private void separate(int p) {
         for (int from = crowded(p); from != NONE; from = crowded(p)) {
             int to = best(p, from);
@@ -167,14 +166,14 @@ final class NecessaryMoves {
         return found;
     }
 
-    /** Who should get a replica: racks first, then what nodes hold, then what they lead if it is for a leader, then bytes. */
+    /** Returns the best target node, comparing rack spread, replica count, leader count (for a leader) and bytes, in that order. */
     private int best(int p, int instead) {
         boolean leads = instead == layout.leader(p);
         int found = NONE;
         int foundCrowding = 0;
         for (int node : nodes.taking()) {
             if (found != NONE && foundCrowding == 0 && !isEmptier(node, found, leads)) {
-                continue; // most are, and this is what costs least to see
+                continue; // This cheap check rules out most nodes.
             }
             if (layout.holds(node, p)) {
                 continue;
@@ -198,7 +197,7 @@ final class NecessaryMoves {
                 || (held == 0 && led == 0 && layout.bytes(node) < layout.bytes(other));
     }
 
-    /** Who should lose its replica when there are too many. */
+    /** Returns the node whose replica should be removed when the partition has too many. */
     private int leastUseful(int p) {
         int found = NONE;
         int foundScore = 0;

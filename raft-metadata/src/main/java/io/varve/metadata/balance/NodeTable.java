@@ -13,16 +13,16 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/** The nodes of a plan, numbered from 0 in the order of their ids. *Immutable.* */
+/** The nodes of a plan, numbered from 0 in the order of their ids. <i>Immutable.</i> */
 final class NodeTable {
 
     /** What a plan may do with a node. */
     enum Role {
-        /** It is alive and does everything: what there is is spread over these. */
+        /** The node is available, and takes part in the balancing. */
         TAKES,
-        /** It is away or spared for a while: it keeps what it has, and gets nothing. */
+        /** The node is unavailable or spared. It keeps its replicas and gets no new ones. */
         KEEPS,
-        /** It must end with nothing. */
+        /** The node must be emptied. */
         LEAVES
     }
 
@@ -67,12 +67,12 @@ final class NodeTable {
         return nodes.size();
     }
 
-    /** Numbers of those that take replicas. Not to be changed. */
+    /** Returns the numbers of the nodes that accept replicas. The caller must not modify the array. */
     int[] taking() {
         return taking;
     }
 
-    /** Ids of those that would take replicas at another time, for people. */
+    /** Returns the ids of the nodes that temporarily accept no replicas, for display. */
     String keeping() {
         return IntStream.range(0, roles.length)
                 .filter(i -> roles[i] == Role.KEEPS)

@@ -5,11 +5,11 @@ import io.varve.metadata.image.MetadataError;
 import java.util.List;
 
 /**
- * What to move. *Immutable.*
+ * A reassignment plan. <i>Immutable.</i>
  *
- * @param moves in the order in which they should be done
- * @param nodes all that are registered, by id
- * @param problems one for each partition that cannot go where it should
+ * @param moves the moves in execution order
+ * @param nodes all registered nodes, sorted by id
+ * @param problems an error for each partition that cannot be placed
  */
 public record Plan(List<PlannedMove> moves, List<NodeShares> nodes, List<MetadataError> problems) {
 
@@ -20,11 +20,11 @@ public record Plan(List<PlannedMove> moves, List<NodeShares> nodes, List<Metadat
     }
 
     /**
-     * Other replicas, or only another order of the same.
+     * A change of a partition's replicas, or only of their order.
      *
-     * @param from node ids now, the preferred leader first
-     * @param to node ids then, the preferred leader first
-     * @param bytes to be copied, over all new replicas
+     * @param from the current node ids, the preferred leader first
+     * @param to the target node ids, the preferred leader first
+     * @param bytes the total to copy to all new replicas
      */
     public record PlannedMove(String topic, int partition, List<Integer> from, List<Integer> to, long bytes) {
         public PlannedMove {
@@ -36,6 +36,6 @@ public record Plan(List<PlannedMove> moves, List<NodeShares> nodes, List<Metadat
     /** @param rack empty for none */
     public record NodeShares(int node, String rack, Share before, Share after) {}
 
-    /** What one node has. Partitions that move already count as if they had arrived. */
+    /** One node's load. Reassignments in flight count as completed. */
     public record Share(int replicas, int preferredLeaders, long bytes) {}
 }

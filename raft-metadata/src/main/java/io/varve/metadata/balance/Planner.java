@@ -15,9 +15,8 @@ import java.util.Set;
 import java.util.function.ToLongFunction;
 
 /**
- * Plans who is to hold and lead what. Nodes that are alive and do everything come to hold about as many replicas, then to be
- * preferred by about as many partitions, then to store about as many bytes; what is said first counts more where they
- * contradict each other, for no later step takes back what an earlier one reached:
+ * Plans the assignment of replicas and preferred leaders. It balances replica counts, then preferred leaders, then bytes across the
+ * available nodes. Earlier goals take priority, because no step undoes the result of an earlier one:
  *
  * <pre>
  * {@link NecessaryMoves}   leaving nodes, numbers of replicas, racks
@@ -26,9 +25,8 @@ import java.util.function.ToLongFunction;
  * {@link EvenBytes}        and by a fifth of the average, or the largest partition
  * </pre>
  *
- * <p>Each step changes nothing where it finds its goal reached, and they are repeated until none does: so the plan that
- * follows a plan is empty. Racks, and partitions that stay where they are, may leave more of a difference; then no single
- * move or exchange would make it less. Stateless, and the same for the same arguments.
+ * <p>The steps repeat until none changes anything, so planning again after a completed plan yields no moves. Racks and unmovable
+ * partitions may leave a larger difference, which no single move or swap can reduce. The planner is stateless and deterministic.
  */
 public final class Planner {
 

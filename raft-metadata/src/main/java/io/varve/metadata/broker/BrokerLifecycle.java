@@ -25,26 +25,25 @@ import java.util.OptionalLong;
 import java.util.UUID;
 
 /**
- * The life of one node's registration. *Confined to one loop of its shell.*
+ * The state machine of one node's registration. <i>Confined to one loop of its shell.</i>
  *
  * <pre>
  * REGISTERING -> STORING       a controller registered it
- * STORING     -> FENCED        its epoch is durable; from now on heartbeats go out
- * FENCED      -> UNFENCED      the image says so, after a heartbeat that said that it has caught up
- * UNFENCED    -> FENCED        the image says so; the next heartbeat brings it back
- * UNFENCED    -> LEAVING       it is asked to stop: its heartbeats ask the controller to relieve it (P42)
+ * STORING     -> FENCED        its epoch is durable; heartbeats begin
+ * FENCED      -> UNFENCED      the image says so, after a heartbeat has reported that the node has caught up
+ * UNFENCED    -> FENCED        the image says so; the next heartbeat gets it unfenced
+ * UNFENCED    -> LEAVING       it is asked to stop: its heartbeats ask the controller to move its leaderships (P42)
  * LEAVING     -> FLUSHING      it leads nothing any more, or has waited long enough; also from every earlier state but UNFENCED
- * FLUSHING    -> STOPPED       the proof of a clean stop is written, or that took too long
- * any         -> STORING       its own registration was repeated on its way: the epoch in the image is its epoch
- * any         -> STOPPED       another process's registration of this node id is in the image, or no controller will have it
+ * FLUSHING    -> STOPPED       the clean-shutdown marker is written, or the flush has timed out
+ * any         -> STORING       its own registration was applied twice: it adopts the epoch in the image
+ * any         -> STOPPED       another process's registration of this node id is in the image, or the controller rejects it
  * </pre>
  *
- * <p>Invariant: no heartbeat under an epoch that is not durable here. Otherwise an older image of the disk could come
- * back and name an epoch that looks current.
+ * <p>Invariant: no heartbeat is sent before its epoch is durable. Otherwise an older copy of the disk could be restored and present an
+ * epoch that looks current.
  */
 public final class BrokerLifecycle {
 
-    /** Where it stands. */
     public enum State {
         REGISTERING,
         STORING,
@@ -67,7 +66,7 @@ public final class BrokerLifecycle {
     private long brokerEpoch;
     private long appliedIndex;
     private long nextSendNanos;
-    private boolean due = true; // whether nextSendNanos has no say yet
+    private boolean due = true; // whether to send without waiting for nextSendNanos
     private long heardNanos; // send time of the newest heartbeat whose answer counts for the lease
     private boolean isolated;
     private boolean superseded;
@@ -78,9 +77,9 @@ public final class BrokerLifecycle {
     private MetadataError staleError = MetadataError.of(ErrorReason.ERROR_REASON_STALE_BROKER_EPOCH, "");
 
     /**
-     * @param incarnation drawn by this process; its registration carries it
-     * @param voters node ids, in the order in which to ask them who is the active controller
-     * @param former what its registration says about the process before this one
+     * @param incarnation the random id of this process, which its registration carries
+     * @param voters node ids, in the order in which to try them as the active controller
+     * @param former what the registration claims about the previous process
      */
     public BrokerLifecycle(
             int nodeId, UUID incarnation, List<Integer> voters, LifecycleSettings settings, RestartClaim former) {
@@ -95,14 +94,14 @@ public final class BrokerLifecycle {
         return state;
     }
 
-    /** Whom it takes for the active controller: proposals and other requests go there, too. */
+    /** Returns the node that is believed to be the active controller. Proposals and other requests also go there. */
     public int controller() {
         return contact.target();
     }
 
     /**
-     * Whether it was answered lately enough to serve what needs a lease: acks 0 and 1, and reads. For the moment before
-     * a reply; otherwise {@link Isolated} and {@link Connected} tell.
+     * Returns whether the node holds the lease that reads, acks=0 and acks=1 need. Call it just before a response; {@link Isolated} and
+     * {@link Connected} report the changes.
      */
     public boolean hasLease(long nowNanos) {
         return isMember() && !isolated && nowNanos - heardNanos <= settings.leaseNanos();
@@ -122,7 +121,7 @@ public final class BrokerLifecycle {
         contact.replaceVoters(order);
     }
 
-    /** To be called at least every fifth of a heartbeat interval, and when a lease is about to end. */
+    /** Must be called at least five times per heartbeat interval, and when the lease is about to expire. */
     public List<BrokerAction> onTick(long nowNanos) {
         var actions = new ArrayList<BrokerAction>();
         if (state == State.REGISTERING) {
@@ -141,7 +140,7 @@ public final class BrokerLifecycle {
             }
         }
         if (state == State.LEAVING && nowNanos - leavingNanos > settings.leave().toNanos()) {
-            flush(nowNanos, actions); // P42: nobody relieves it; what it has written is worth a proof all the same
+            flush(nowNanos, actions); // P42: the handover timed out, but the shutdown can still be clean.
         } else if (state == State.FLUSHING
                 && nowNanos - flushingNanos > settings.flush().toNanos()) {
             state = State.STOPPED;
@@ -155,7 +154,7 @@ public final class BrokerLifecycle {
             if (!contact.isSilent(nowNanos, settings.registrationNanos())) {
                 return;
             }
-            contact.tryNext(0); // it may have been committed: then the image will say so
+            contact.tryNext(0); // If the registration was committed, the image will show it.
         } else if (!registrationUnderWay && !due && nowNanos - nextSendNanos < 0) {
             return;
         }
@@ -186,7 +185,7 @@ public final class BrokerLifecycle {
         actions.add(new SendHeartbeat(contact.send(nowNanos, leaving), contact.target(), heartbeat));
     }
 
-    /** The answer to a {@link Register}. Only the newest counts: an older one may be followed by its repetition. */
+    /** Handles the response to the newest {@link Register}. Older responses are ignored, because a retry may supersede them. */
     public List<BrokerAction> onRegistered(long request, long epoch, long nowNanos) {
         if (state != State.REGISTERING || !contact.isNewest(request)) {
             return List.of();
@@ -199,7 +198,7 @@ public final class BrokerLifecycle {
         state = State.STORING;
         registrationUnderWay = false;
         staleSince = OptionalLong.empty();
-        contact.forget(); // answers to heartbeats under an older epoch say nothing about this one
+        contact.forget(); // Responses under an older epoch must not count for this one.
         return List.of(new StoreEpoch(epoch), new WantMetadata(epoch));
     }
 
@@ -208,7 +207,7 @@ public final class BrokerLifecycle {
             return List.of();
         }
         state = State.FENCED;
-        heardNanos = nowNanos; // fenced until a heartbeat that is sent from now on: no session began before
+        heardNanos = nowNanos; // The session cannot begin before the first heartbeat.
         due = true;
         var actions = new ArrayList<BrokerAction>();
         if (isolated) {
@@ -222,12 +221,12 @@ public final class BrokerLifecycle {
         return actions;
     }
 
-    /** A registration or heartbeat was refused. See {@link #onRefused(long, MetadataError, int, long)}. */
+    /** Handles the refusal of a registration or heartbeat that carries no controller hint. */
     public List<BrokerAction> onRefused(long request, MetadataError error, long nowNanos) {
         return onRefused(request, error, 0, nowNanos);
     }
 
-    /** @param hint the node that the refusing one takes for the controller, 0 for none */
+    /** @param hint the active controller according to the refusing node, or 0 */
     public List<BrokerAction> onRefused(long request, MetadataError error, int hint, long nowNanos) {
         boolean newest = contact.isNewest(request);
         var sent = contact.take(request);
@@ -242,7 +241,7 @@ public final class BrokerLifecycle {
                 due = false;
                 nextSendNanos = nowNanos + settings.retryNanos();
             } else if (state == State.REGISTERING) {
-                due = true; // nobody has asked the one that the metadata named meanwhile
+                due = true; // The metadata has named another controller, which is untried.
             }
             return List.of();
         }
@@ -253,11 +252,11 @@ public final class BrokerLifecycle {
                 || reason == ErrorReason.ERROR_REASON_INCONSISTENT_CLUSTER_ID) {
             return stop(error);
         } else if (reason == ErrorReason.ERROR_REASON_DUPLICATE_BROKER_REGISTRATION) {
-            // A replaced disk is refused while its former self counts as alive, and taken afterwards.
+            // A node with a replaced disk is refused until the session of its previous registration expires.
             duplicateSince = OptionalLong.of(duplicateSince.orElse(nowNanos));
             return nowNanos - duplicateSince.getAsLong() > settings.duplicateNanos() ? stop(error) : List.of();
         } else if (reason == ErrorReason.ERROR_REASON_STALE_BROKER_EPOCH && isMember()) {
-            // Another process, or a late repetition of this one's registration: the image knows.
+            // The image will show whether another process registered, or this one's registration was applied twice.
             staleSince = OptionalLong.of(staleSince.orElse(nowNanos));
             staleError = error;
             return List.of(new WantMetadata(brokerEpoch + 1));
@@ -265,7 +264,7 @@ public final class BrokerLifecycle {
         return List.of();
     }
 
-    /** The stream to a node broke, or it could not be reached: what was sent there may or may not have arrived. */
+    /** Handles a broken stream or an unreachable node. Requests in flight may or may not have arrived. */
     public List<BrokerAction> onUnreachable(int node, long nowNanos) {
         if (node == contact.target() && (isMember() || state == State.REGISTERING)) {
             contact.tryNext(0);
@@ -283,16 +282,16 @@ public final class BrokerLifecycle {
         }
         if (!contact.accept(sent, reply.controllerEpoch())) {
             if (sent.to() == contact.target()) {
-                contact.tryNext(0); // it has been deposed and does not know it yet
+                contact.tryNext(0); // That controller is deposed and does not know it yet.
                 nextSendNanos = nowNanos + settings.retryNanos();
             }
             return List.of();
         }
         var actions = new ArrayList<BrokerAction>();
-        // Nobody may serve on the word of a controller that has fenced it, least of all before it knows.
+        // The response renews the lease only if the node is unfenced and has applied its last fencing.
         boolean current = !reply.fenced() && appliedIndex >= reply.fencedIndex();
         if (current && heardNanos - sent.sentNanos() < 0) {
-            // When it was sent, not when it was answered: the controller's session cannot have begun earlier.
+            // The lease starts at the send time, because the controller cannot have renewed the session earlier.
             heardNanos = sent.sentNanos();
         }
         if (isolated && !superseded && nowNanos - heardNanos <= settings.leaseNanos()) {
@@ -306,12 +305,12 @@ public final class BrokerLifecycle {
     }
 
     /**
-     * @param index that all partition loops and I/O of this node have applied
-     * @param image of that index
+     * @param index the index that all partition loops and I/O threads of this node have applied
+     * @param image the image at that index
      */
     public List<BrokerAction> onApplied(long index, MetadataImage image, long nowNanos) {
         if (state == State.STOPPED || (state == State.FLUSHING && brokerEpoch == 0)) {
-            return List.of(); // it never was registered, so what the image has of this node is the life before this one
+            return List.of(); // If this process never registered, the image shows its predecessor.
         }
         boolean wasBehind = appliedIndex < brokerEpoch;
         appliedIndex = Math.max(appliedIndex, index);
@@ -335,7 +334,7 @@ public final class BrokerLifecycle {
             return List.of();
         }
         if (wasBehind && appliedIndex >= brokerEpoch) {
-            due = true; // the sooner the controller hears it, the sooner this node serves
+            due = true; // An immediate heartbeat gets the node unfenced sooner.
         }
         var actions = new ArrayList<BrokerAction>();
         onFencing(self.get().fenced(), nowNanos, actions);
@@ -355,7 +354,7 @@ public final class BrokerLifecycle {
             return actions;
         }
         if (state == State.REGISTERING) {
-            return List.of(); // the life before this one
+            return List.of(); // This is the previous incarnation's registration.
         }
         return stop(MetadataError.of(
                 ErrorReason.ERROR_REASON_STALE_BROKER_EPOCH,
@@ -377,7 +376,7 @@ public final class BrokerLifecycle {
         }
     }
 
-    /** This process is to end. It goes on serving until {@link FlushAndMark}, so that leaders can move away. */
+    /** Begins a shutdown. The node keeps serving until {@link FlushAndMark}, so that its leaderships can move. */
     public List<BrokerAction> onShutdownWanted(long nowNanos) {
         if (shutdownWanted || state == State.STOPPED) {
             return List.of();
@@ -388,7 +387,7 @@ public final class BrokerLifecycle {
             state = State.LEAVING;
             leavingNanos = nowNanos;
             due = true;
-        } else if (state != State.STORING) { // then its epoch is durable first, so that the proof names it
+        } else if (state != State.STORING) { // The epoch must be durable before the marker names it.
             flush(nowNanos, actions);
         }
         actions.addAll(onTick(nowNanos));
@@ -396,8 +395,8 @@ public final class BrokerLifecycle {
     }
 
     /**
-     * The data directory failed (P36): heartbeats say so, and the controller takes away what depends on it. Nothing that
-     * is there can be proven any more, so a later stop is not a clean one.
+     * Handles the failure of the storage directory (P36). Heartbeats report it, so that the controller takes its replicas offline. The directory's
+     * contents can no longer be trusted, so a later shutdown is unclean.
      */
     public List<BrokerAction> onDirectoryFailed(long nowNanos) {
         if (directoryFailed) {
@@ -420,14 +419,14 @@ public final class BrokerLifecycle {
     }
 
     /**
-     * P29: the proof names an epoch under which this process ran. One that never was registered has written nothing: it
-     * puts back the proof that it found, and has none to give if it found none, for its predecessor may have lost records.
+     * Returns the epoch for the clean-shutdown marker (P29). A process that never registered has written nothing, so it restores the marker that it
+     * found. If it found none, it returns 0, because its predecessor may have lost records.
      */
     private long provenEpoch() {
         return brokerEpoch > 0 ? brokerEpoch : former.clean() ? former.previousBrokerEpoch() : 0;
     }
 
-    /** @param written whether everything is flushed and the proof durable; if not, the process ends without it */
+    /** @param written whether all logs are flushed and the clean-shutdown marker is durable */
     public List<BrokerAction> onMarked(boolean written) {
         if (state != State.FLUSHING) {
             return List.of();
@@ -436,7 +435,7 @@ public final class BrokerLifecycle {
         return List.of(new Exit(written));
     }
 
-    /** Whether it sends heartbeats. */
+    /** Returns whether the node sends heartbeats in its current state. */
     private boolean isMember() {
         return state == State.FENCED
                 || state == State.UNFENCED

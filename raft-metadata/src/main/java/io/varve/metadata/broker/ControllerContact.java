@@ -6,13 +6,10 @@ import java.util.List;
 import java.util.OptionalLong;
 import java.util.TreeMap;
 
-/**
- * Whom a node takes for the active controller, and which of its requests were answered. *Confined to the lifecycle's
- * loop.*
- */
+/** Tracks the presumed active controller and a node's requests in flight to it. <i>Confined to the lifecycle's loop.</i> */
 final class ControllerContact {
 
-    /** A request under way. */
+    /** A request in flight. */
     record Sent(int to, long sentNanos, boolean wantShutdown) {}
 
     private static final int REMEMBERED = 64;
@@ -62,17 +59,17 @@ final class ControllerContact {
         return request == lastRequest && sent.containsKey(request);
     }
 
-    /** Whether anything was sent to the target that it has not answered; not if it was sent to an earlier target. */
+    /** Returns whether a request to the current target is unanswered. */
     boolean isAwaiting() {
         return unansweredSince.isPresent();
     }
 
-    /** Whether anything was sent to the target and the target has not answered for this long. */
+    /** Returns whether anything was sent to the target and the target has not answered for this long. */
     boolean isSilent(long nowNanos, long silenceNanos) {
         return unansweredSince.isPresent() && nowNanos - unansweredSince.getAsLong() >= silenceNanos;
     }
 
-    /** What was answered, unless it was answered before or belongs to nobody. */
+    /** Removes and returns a request, or returns null if it is unknown or already answered. */
     @org.jspecify.annotations.Nullable
     Sent take(long request) {
         return sent.remove(request);
@@ -84,7 +81,7 @@ final class ControllerContact {
         unansweredSince = OptionalLong.empty();
     }
 
-    /** Whether an answer under this epoch counts: a deposed controller's does not. */
+    /** Records a response and returns true, unless it comes from a deposed controller. */
     boolean accept(Sent request, long controllerEpoch) {
         if (controllerEpoch < epoch) {
             return false;
@@ -95,7 +92,7 @@ final class ControllerContact {
         return true;
     }
 
-    /** The metadata names a controller; one that is newer than any heard of is asked from now on. */
+    /** Switches to the metadata's controller if its epoch is the newest seen. Returns whether the target changed. */
     boolean learn(ControllerImage controller) {
         if (controller.epoch() <= epoch) {
             return false;
@@ -108,7 +105,7 @@ final class ControllerContact {
         return true;
     }
 
-    /** The target is not the one: the hint if it is a voter, else the next in turn. */
+    /** Switches to the hinted node if it is another voter, and otherwise to the next voter. */
     void tryNext(int hint) {
         aim(voters.contains(hint) && hint != target ? hint : voters.get((voters.indexOf(target) + 1) % voters.size()));
     }

@@ -17,17 +17,17 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * The life of a node's damaged replicas (P34), of each by itself:
+ * Tracks each of a node's damaged replicas through these states (P34):
  *
  * <pre>
- * found      the controller is told, again and again until the image says so
- * known      out of isr and elr; when somebody else leads: start it afresh
+ * found      the damage is reported periodically until the image shows it
+ * known      the replica is out of the ISR and ELR, and is recreated once another node leads
  * starting   the shell sets the files aside and begins an empty log
- * fresh      the controller is told, until the image has it as damaged no more; again if an old report comes after that
+ * fresh      the fresh start is reported until the image clears the damage, and again after a late damage report
  * </pre>
  *
- * <p>Where nobody else leads, the damaged copy may be the only one that somebody can still get records from: it stays as it
- * is. *Confined to one loop of its shell.*
+ * <p>While no other node leads, the damaged replica is kept, because it may hold the only recoverable records.
+ * <i>Confined to one loop of its shell.</i>
  */
 public final class DamageReports {
 
@@ -48,14 +48,14 @@ public final class DamageReports {
         }
     }
 
-    // What is damaged stays so as long as the process lives: a repeated registration does not say it.
+    // Damage is remembered across registrations, because a repeated registration does not report it.
     private final Map<ReplicaId, Case> cases = new TreeMap<>();
-    // Copies that began anew, and have nothing of the damage: a report of it that comes late is taken back.
+    // Recreated replicas. If a late damage report is applied for one of them, its fresh start is reported again.
     private final Set<ReplicaId> renewed = new TreeSet<>();
     private boolean due;
     private long saidNanos;
 
-    /** The replica takes and gives nothing more. */
+    /** Records that a replica is damaged and no longer serves reads or writes. */
     public void found(ReplicaId replica, String why) {
         var known = cases.get(replica);
         if (known == null || known.stage == Stage.FRESH) {
@@ -65,16 +65,16 @@ public final class DamageReports {
         }
     }
 
-    /** Nothing is to be said, whatever the image has. */
+    /** Returns whether there is nothing to report, regardless of the image. */
     public boolean isEmpty() {
         return cases.isEmpty() && renewed.isEmpty();
     }
 
     /**
-     * What to submit now, if anything. To be called every now and then.
+     * Returns the report to submit now, if any. Must be called periodically.
      *
-     * @param self this node's registration, broker epoch 0 for not yet
-     * @param image newest that was applied here
+     * @param self this node's registration, with epoch 0 before it has registered
+     * @param image the newest image applied on this node
      */
     public Optional<CommandBody> report(BrokerRef self, MetadataImage image, long nowNanos) {
         var broker = broker(self, image);
@@ -99,11 +99,7 @@ public final class DamageReports {
                 fresh.isEmpty() ? new ReportDamage(self, unheard, reason(unheard)) : new ReportFreshStart(self, fresh));
     }
 
-    /**
-     * Replicas to be started afresh now; each is named once, unless {@link #notStarted} gives it back.
-     *
-     * @param image as to {@link #report}
-     */
+    /** Returns the replicas to recreate now. Each is returned once, unless {@link #notStarted} is called for it. */
     public List<ReplicaId> startAfresh(BrokerRef self, MetadataImage image) {
         var broker = broker(self, image);
         if (broker.isEmpty()) {
@@ -116,7 +112,7 @@ public final class DamageReports {
         return now;
     }
 
-    /** Its log is empty, durably, and its replica a new one. */
+    /** Records that the replica was recreated with a durable, empty log. */
     public void started(ReplicaId replica) {
         renewed.add(replica);
         renew(replica);
@@ -127,7 +123,7 @@ public final class DamageReports {
         due = true;
     }
 
-    /** That could not be done now. */
+    /** Records that the replica could not be recreated, so that it is retried. */
     public void notStarted(ReplicaId replica) {
         stage(replica, Stage.FOUND);
     }

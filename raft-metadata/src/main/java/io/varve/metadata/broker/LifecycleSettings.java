@@ -4,10 +4,10 @@ package io.varve.metadata.broker;
 import java.time.Duration;
 
 /**
- * @param heartbeat interval between signs of life
- * @param session of the controller: silence after which it fences a node
- * @param leave how long a node that wants to stop waits for the controller to relieve it; then it stops all the same
- * @param flush how long flushing may take then, before the process ends without the proof of a clean stop
+ * @param heartbeat the heartbeat interval
+ * @param session the time without a heartbeat after which the controller fences a node
+ * @param leave how long a stopping node waits for the controller to move its leaderships
+ * @param flush how long the final flush may take before the process exits without a clean-shutdown marker
  */
 public record LifecycleSettings(Duration heartbeat, Duration session, Duration leave, Duration flush) {
 
@@ -17,27 +17,27 @@ public record LifecycleSettings(Duration heartbeat, Duration session, Duration l
         return new LifecycleSettings(heartbeat, session, session.multipliedBy(5), session.multipliedBy(10));
     }
 
-    /** Without an answer to what was sent in this time, a node counts as isolated: before the controller fences it. */
+    /** Returns the lease duration. It is shorter than the session, so a node considers itself isolated before it is fenced. */
     long leaseNanos() {
         return session.toNanos() / 10 * 8;
     }
 
-    /** A voter that does not answer for this long is not asked again before the others. */
+    /** Returns how long to wait for a heartbeat response before trying the next voter. */
     long silenceNanos() {
         return 2 * heartbeat.toNanos();
     }
 
-    /** A registration has to be committed first. */
+    /** Returns the timeout of a registration, which includes a commit. */
     long registrationNanos() {
         return session.toNanos() / 3 * 2;
     }
 
-    /** Before the next voter is asked. */
+    /** Returns the delay before the next voter is tried. */
     long retryNanos() {
         return heartbeat.toNanos() / 5;
     }
 
-    /** A node whose disk was replaced is refused until the session of its old self is over. */
+    /** Returns how long to retry a duplicate registration. A node with a replaced disk is refused until its old session expires. */
     long duplicateNanos() {
         return 2 * session.toNanos();
     }

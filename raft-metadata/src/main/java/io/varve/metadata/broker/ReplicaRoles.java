@@ -25,17 +25,17 @@ import java.util.UUID;
 import org.pcollections.PSortedMap;
 
 /**
- * The roles of one node's replicas, as the metadata wants them. *Confined to whoever applies metadata.*
+ * Derives the roles of one node's replicas from the metadata. <i>Confined to the thread that applies metadata.</i>
  *
  * <pre>
  * absent  -> held      the image places a replica here
  * held    -> leading   the image names this node as leader
  * leading -> held      it names another one, or none
  * any     -> deleted   a delta removed the topic, or this replica
- * any     -> aside     a whole image does not know it
+ * any     -> aside     a full image does not list it
  * </pre>
  *
- * <p>Each change is right on (what is here, the newest image): images in between may be skipped, and one that is not
+ * <p>Each change depends on the hosted replicas and the newest image. Intermediate images may be skipped, and one that is not
  * newer changes nothing (P3). Invariant: {@code held} has, for each replica, the highest partition epoch handed out.
  */
 public final class ReplicaRoles {
@@ -43,14 +43,14 @@ public final class ReplicaRoles {
     private final int nodeId;
     private final TreeMap<ReplicaId, Integer> held = new TreeMap<>();
     private PSortedMap<Integer, BrokerImage> brokers = MetadataImage.EMPTY.brokers();
-    private MetadataImage last = MetadataImage.EMPTY; // of the update before
+    private MetadataImage last = MetadataImage.EMPTY; // the image of the previous update
     private boolean caughtUp;
 
     public ReplicaRoles(int nodeId) {
         this.nodeId = nodeId;
     }
 
-    /** A replica was found on disk at start: it is set aside if the image does not know it. */
+    /** Records a replica found on disk at startup. It is set aside if the image does not list it. */
     public void found(ReplicaId replica) {
         held.putIfAbsent(replica, -1);
     }
@@ -58,10 +58,10 @@ public final class ReplicaRoles {
     /**
      * Derives the roles of this node's replicas from the current metadata.
      *
-     * <p>Nothing but deletions is done before an image has this node's own registration, because a voter that is behind
-     * could send one that is older than what this node held in its former life, and its replicas would be put aside.
+     * <p>Only deletions are applied until the image includes this node's registration. A lagging voter could otherwise send an image older than the
+     * one that the previous incarnation had, and valid replicas would be set aside.
      *
-     * @param brokerEpoch under which the node is registered, 0 for not yet
+     * @param brokerEpoch the node epoch, or 0 before the node has registered
      */
     public RoleUpdate onUpdate(MetadataUpdate update, long brokerEpoch) {
         var changes = new ArrayList<RoleChange>();
@@ -85,8 +85,8 @@ public final class ReplicaRoles {
     }
 
     /**
-     * One by one: a replica that left and came back is a new one, whatever the newest image says (P3, P43). It left where a
-     * record without this node follows one with it: a record from before it came says nothing about what is here.
+     * Derives deletions record by record, because a replica that was removed and added again must start empty (P3, P43). A replica is removed only
+     * where a record without this node follows one with it; records from before its assignment do not count.
      *
      * @param placed whether the newest record of each changed partition so far places a replica here
      */
@@ -117,7 +117,7 @@ public final class ReplicaRoles {
         return ids;
     }
 
-    /** What a whole image asks for, whatever was known before. */
+    /** Returns the changes that reconcile the hosted replicas with a full image. */
     public List<RoleChange> onImage(MetadataImage image) {
         var changes = new ArrayList<RoleChange>();
         for (var r : List.copyOf(held.keySet())) {

@@ -5,24 +5,23 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * What a node that starts may say about its former life when it registers (P28, P29). *Immutable.* Decides what becomes
- * of its {@code written} replicas; a {@code flushed} one has on its disk whatever it acknowledged, stopped cleanly or not.
+ * What a registering node claims about its previous incarnation (P28, P29). <i>Immutable.</i> The claim matters for {@code written} replicas; a
+ * {@code flushed} replica has everything that it acknowledged on disk even after a crash.
  *
- * <p>Order: read epoch and marker, decide, remove the marker so that it survives a power loss, and only then open a log
- * for writing. A marker that outlived a write would prove what is not so.
+ * <p>The node must read the epoch and the marker, build the claim, and durably remove the marker before it opens a log for writing. A marker that
+ * survived a write would falsely indicate a clean shutdown.
  *
- * @param previousBrokerEpoch the stored one, 0 for none: one that is too old tells the controller that this is an older
- *     copy of the disk
- * @param clean whether everything that was written, flushed or not, is proven to be there
+ * @param previousBrokerEpoch the stored epoch, or 0; an outdated one shows the controller that the disk was restored from an older copy
+ * @param clean whether the marker proves that every write reached the disk
  */
 public record RestartClaim(long previousBrokerEpoch, boolean clean) {
 
-    /** The proof of a clean stop: under which epoch, and of which directory. */
+    /** The clean-shutdown marker. */
     public record Marker(long brokerEpoch, UUID directoryId) {}
 
     /**
      * @param storedEpoch the broker epoch stored last, 0 for none
-     * @param marker as found; absent also if it could not be read
+     * @param marker empty if it is missing or unreadable
      */
     public static RestartClaim of(long storedEpoch, UUID directoryId, Optional<Marker> marker) {
         boolean clean = storedEpoch > 0

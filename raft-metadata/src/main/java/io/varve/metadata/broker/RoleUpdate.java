@@ -7,11 +7,11 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * What a movement of the metadata means for the replicas of one node. *Immutable.*
+ * The effect of a metadata update on one node's replicas. <i>Immutable.</i>
  *
- * @param changes per partition, in the order in which they must be done: a deletion comes before what replaces it
- * @param changedMembers nodes that were registered, fenced, unfenced or began to leave; if there are any, every hosted
- *     partition must hear who the members are now, also those without a change of their own (P19, P20)
+ * @param changes in execution order: a deletion precedes the replica that replaces it
+ * @param changedMembers nodes that were registered, fenced or unfenced, or began to shut down; if there are any, every hosted partition must
+ *     receive the new membership, even if it has no change of its own (P19, P20)
  */
 public record RoleUpdate(List<RoleChange> changes, SortedSet<Integer> changedMembers) {
 

@@ -25,7 +25,7 @@ public final class BalancedNodes {
 
     private BalancedNodes() {}
 
-    /** Whether a rebalance was completed for exactly the nodes that are up. */
+    /** Returns whether a rebalance was completed for exactly the nodes that are up. */
     public static boolean isCurrent(MetadataImage image) {
         return digest(image).equals(recorded(image));
     }

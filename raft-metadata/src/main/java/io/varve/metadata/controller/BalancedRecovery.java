@@ -21,23 +21,23 @@ import org.jspecify.annotations.Nullable;
 import org.pcollections.PSortedMap;
 
 /**
- * P31, {@code balanced}: partitions of which nobody is known to hold everything. All who were the last to hold it are waited
- * for; they, and whoever else has a copy and is there, are asked what they have; the one that has most leads. *Confined to
- * the controller's loop.* Soft state: a new controller asks again.
+ * The {@code balanced} unclean recovery of partitions with no replica that is known to be complete (P31). It waits for all members of the last
+ * known ELR, queries them and every other live replica, and elects the most complete log. <i>Confined to the controller's loop.</i> Its state is
+ * not replicated, so a new controller queries again.
  */
 final class BalancedRecovery {
 
-    /** Of elections in one command. */
+    /** The maximum number of elections in one command. */
     static final int MOST_AT_ONCE = 500;
 
     private static final long ASK_AGAIN_NANOS = 1_000_000_000;
-    // For those that were not among the last to hold everything.
+    // How long to wait for a replica outside the last known ELR.
     private static final long PATIENCE_NANOS = 10_000_000_000L;
 
     private final BrokerPort port;
     private final Map<BrokerRef, ReplicaQueryQueue> lines = new LinkedHashMap<>();
     private final Map<ReplicaId, Case> cases = new TreeMap<>();
-    // What the last scan saw: nothing can have changed while these are the same.
+    // The inputs of the last scan, which is repeated only when they change.
     private @Nullable TopicsImage scannedTopics;
     private @Nullable PSortedMap<Integer, ?> scannedBrokers;
 
@@ -45,7 +45,7 @@ final class BalancedRecovery {
         this.port = port;
     }
 
-    /** One such partition, as of one partition epoch: while that stands nobody can append to it. */
+    /** A partition to recover, at one partition epoch. No replica can append while that epoch lasts. */
     private static final class Case {
         final int partitionEpoch;
         final Map<Integer, NodeReport> reports = new TreeMap<>();
@@ -71,7 +71,7 @@ final class BalancedRecovery {
         scannedBrokers = null;
     }
 
-    /** Whether a partition waits for its last members to be compared. */
+    /** Returns whether a partition has no leader, ISR or ELR, and uses balanced recovery. */
     static boolean isHopeless(TopicImage topic, PartitionImage p) {
         return !p.hasLeader()
                 && p.isr().isEmpty()
@@ -103,7 +103,7 @@ final class BalancedRecovery {
         }
     }
 
-    /** What a node said, or that it said nothing. */
+    /** Records the result of a query, and sends the node's next queued queries. */
     void answered(BrokerRef broker, ReplicaId replica, ReplicaAnswer answer, long nowNanos) {
         var one = cases.get(replica);
         if (one != null && answer instanceof ReplicaAnswer.Report r) {
@@ -122,7 +122,7 @@ final class BalancedRecovery {
         }
     }
 
-    /** Asks whom it has to, and gives the elections that are decided now. */
+    /** Sends the queries that are due, and returns the elections that can be decided now. */
     List<PartitionToElect> decide(MetadataImage image, long nowNanos) {
         scan(image);
         lines.values().removeIf(line -> line.startOver(nowNanos - ASK_AGAIN_NANOS));
@@ -136,7 +136,7 @@ final class BalancedRecovery {
         return elections;
     }
 
-    /** The same for one partition, of which something was heard. */
+    /** Returns the election for one partition, if it can be decided now. */
     Optional<PartitionToElect> decide(MetadataImage image, ReplicaId id, long nowNanos) {
         var one = cases.get(id);
         var topic = image.topic(id.topicId());
@@ -154,15 +154,15 @@ final class BalancedRecovery {
             MetadataImage image, ReplicaId id, PartitionImage p, Case one, long nowNanos) {
         var reports = new ArrayList<NodeReport>();
         boolean complete = true;
-        boolean ofLast = false; // whether one of those who were the last to hold everything says what it has
+        boolean ofLast = false; // whether a member of the last known ELR has reported
         boolean absent = false;
-        boolean unasked = false; // whether there is a copy that nobody has heard of
+        boolean unasked = false; // whether any replica's state is unknown
         for (int node : p.replicas()) {
             boolean last = p.lastKnownElr().contains(node);
             var broker = image.broker(node).filter(b -> !b.fenced());
             if (broker.isEmpty()) {
                 if (last) {
-                    return Optional.empty(); // all of these are waited for
+                    return Optional.empty(); // Wait for every member of the last known ELR.
                 }
                 absent = true;
                 unasked = true;
@@ -183,8 +183,8 @@ final class BalancedRecovery {
         }
         var compared = NodeReport.comparable(p, reports);
         var best = compared.stream().reduce((a, b) -> b.report().hasMoreThan(a.report()) ? b : a);
-        // An empty log may be a replaced disk; and without any of the last members only the sight of all others is
-        // enough.
+        // An empty log may be a replaced disk. Without a report from the last known ELR, every undamaged replica must
+        // report.
         if (!complete
                 || best.isEmpty()
                 || !image.isEligible(best.get().nodeId())
@@ -196,12 +196,12 @@ final class BalancedRecovery {
                 new BrokerRef(best.get().nodeId(), best.get().brokerEpoch()), p.partitionEpoch(), compared));
     }
 
-    /** Whether its answer is worth waiting for: it was not asked in vain for long. */
+    /** Queries the replica if a query is due. Returns false once the wait for its report has timed out. */
     private boolean ask(BrokerRef ref, ReplicaId id, Case one, long nowNanos) {
         var asked = one.asked.get(ref);
         if (asked == null || nowNanos - asked.lastNanos() >= ASK_AGAIN_NANOS) {
             if (!lines.computeIfAbsent(ref, b -> new ReplicaQueryQueue()).begin(id, nowNanos)) {
-                return true; // its turn comes
+                return true; // The query is queued.
             }
             asked = new Asked(asked == null ? nowNanos : asked.firstNanos(), nowNanos);
             one.asked.put(ref, asked);

@@ -44,12 +44,12 @@ import java.util.UUID;
 import java.util.function.Supplier;
 
 /**
- * The controller of one node. *Confined to the controller's loop.*
+ * The controller of one node. <i>Confined to the controller's loop.</i>
  *
  * <pre>
  * inactive   -> activating   this voter leads and has applied everything of earlier terms
  * activating -> active       its ActivateController, of this term, was applied: a majority answers in this term
- * activating, active -> inactive   this voter no longer leads; whatever is under way fails with NOT_CONTROLLER
+ * activating, active -> inactive   this voter no longer leads; commands in flight fail with NOT_CONTROLLER
  * </pre>
  *
  * <p>Everything it decides by itself carries the term in which it was activated, and is refused by the machine in any
@@ -80,21 +80,22 @@ public final class ControllerCore {
     private long activeTerm = NONE;
     private boolean activationUnderWay;
     private final Set<Pending> pending = new LinkedHashSet<>();
-    // Decisions under way, so that none is made twice at once.
+    // Decisions in flight, so that none is submitted twice concurrently.
     private final Set<CommandBody> deciding = new LinkedHashSet<>();
     private final Set<BrokerRef> fencing = new LinkedHashSet<>();
-    // Where each registration was seen fenced last, and for all others where this controller began. No entry of an
-    // earlier term comes after that, and nobody is unfenced here but after a look at it.
+    // The last index at which each registration was seen fenced. begunIndex covers the others: no entry of an earlier
+    // term follows it, and this controller unfences a node only after it has seen it fenced.
     private final Map<BrokerRef, Long> fencedIndex = new LinkedHashMap<>();
     private long begunIndex;
     private boolean electing;
     private boolean balancing;
     private boolean begun;
-    // A cluster that has never been whole: its first topic may come before its last voter.
+    // Whether the cluster is new and its feature level is still to be raised. Its first topic may precede its last
+    // voter.
     private boolean forming;
     private boolean marking;
 
-    /** @param image gives the newest that was applied on this node */
+    /** @param image supplies the newest image applied on this node */
     public ControllerCore(
             int nodeId,
             UUID incarnation,
@@ -114,7 +115,7 @@ public final class ControllerCore {
         this.comparison = new ImageComparison(port, settings.compareInterval().toNanos());
     }
 
-    /** Somebody's operation under way; forgotten when leadership is lost. */
+    /** A caller's command in flight. It fails when the leadership is lost. */
     private final class Pending implements Completion {
         private final CommandBody body;
         private final Completion completion;
@@ -141,7 +142,7 @@ public final class ControllerCore {
         }
     }
 
-    /** The term in which this controller is active; 0 while it is not. */
+    /** Returns the term in which this controller is active, or 0. */
     public long activeTerm() {
         return activeTerm;
     }
@@ -168,7 +169,7 @@ public final class ControllerCore {
                 }
                 activationUnderWay = false;
                 if (reply.result().rejection().isPresent()) {
-                    // Another term has begun; whoever leads in it will hear that it is ready.
+                    // Another term has begun, whose leader gets its own onLeaderReady.
                     activatingTerm = NONE;
                     return;
                 }
@@ -185,7 +186,7 @@ public final class ControllerCore {
         });
     }
 
-    /** The first event of an active controller that has a time: everybody gets a session from here on. */
+    /** Starts a session for every unfenced node, on the first event after activation that carries a time. */
     private void begin(long nowNanos) {
         if (begun) {
             return;
@@ -195,7 +196,7 @@ public final class ControllerCore {
         liveness.reset(now, nowNanos);
         begunIndex = now.index();
         comparison.begin(nowNanos);
-        // Heartbeats that broke off before nobody has told us about.
+        // A heartbeat stream may have broken before this controller became active.
         FencingPolicy.unfenced(now).forEach(broker -> dialling.suspect(broker, nowNanos));
     }
 
@@ -224,7 +225,7 @@ public final class ControllerCore {
                 ErrorReason.ERROR_REASON_NOT_CONTROLLER, "node " + nodeId + " stopped being the active controller")));
     }
 
-    /** Submits what somebody asked for; it is fenced by the epochs that it carries. */
+    /** Submits a caller's command, which is fenced by the epochs that it carries. */
     public void execute(MetadataCommand command, Completion completion) {
         if (activeTerm == NONE) {
             completion.failed(notActive());
@@ -259,7 +260,7 @@ public final class ControllerCore {
                         "start that node first"));
     }
 
-    /** A process registers once: a copy of its registration that comes late must not supersede its successor. */
+    /** Adds a request id to a registration, so that a late duplicate cannot supersede the registration of a newer process. */
     private static MetadataCommand onceOnly(MetadataCommand command) {
         return command.requestId().isEmpty() && command.body() instanceof RegisterBroker r
                 ? command.once(new RequestId(r.identity().incarnation(), 1))
@@ -275,7 +276,7 @@ public final class ControllerCore {
                 ErrorReason.ERROR_REASON_NOT_CONTROLLER, "node " + nodeId + " is not the active controller");
     }
 
-    /** A node gave a sign of life. Answers at once; what it leads to comes with the metadata. */
+    /** Handles a heartbeat and responds immediately. The node learns of any resulting change through the metadata. */
     public HeartbeatAnswer onHeartbeat(BrokerHeartbeat heartbeat, long nowNanos) {
         if (activeTerm == NONE) {
             return new HeartbeatAnswer.Refused(notActive());
@@ -350,14 +351,14 @@ public final class ControllerCore {
         }
     }
 
-    /** What came of a {@link BrokerPort#dial}. */
+    /** Handles the result of {@link BrokerPort#dial}. */
     public void onDialed(BrokerRef broker, DialResult result, long nowNanos) {
         if (activeTerm != NONE && dialling.dialed(broker, result, nowNanos)) {
             fence(dialling.gone(image.get()), GONE);
         }
     }
 
-    /** The answer to a {@link BrokerPort#askReplica}. */
+    /** Handles the response to {@link BrokerPort#askReplica}. */
     public void onReplicaReport(BrokerRef broker, ReplicaId replica, ReplicaAnswer answer, long nowNanos) {
         if (activeTerm == NONE) {
             return;
@@ -365,7 +366,7 @@ public final class ControllerCore {
         begin(nowNanos);
         recovery.answered(broker, replica, answer, nowNanos);
         if (answer instanceof ReplicaAnswer.Report && !electing) {
-            // While an election is under way others gather for the next one.
+            // While an election is in flight, other partitions accumulate for the next batch.
             recovery.decide(image.get(), replica, nowNanos).ifPresent(one -> elect(List.of(one)));
         } else if (answer instanceof ReplicaAnswer.Unusable unusable) {
             decide(new ReportDamage(broker, List.of(replica), unusable.why()));
@@ -391,7 +392,7 @@ public final class ControllerCore {
         });
     }
 
-    /** To be called {@link ControllerSettings#tick} after the last call. */
+    /** Must be called every {@link ControllerSettings#tick}. */
     public void tick(long nowNanos) {
         tick(nowNanos, 0);
     }
@@ -424,7 +425,7 @@ public final class ControllerCore {
         comparison.tick(image.get(), activeTerm, nowNanos);
     }
 
-    /** A new cluster has nothing that an older release could want back, and begins with the highest level. */
+    /** Raises a new cluster to the highest common feature level, because it has no older release to roll back to. */
     private void raiseFeatureLevel(MetadataImage now) {
         if (now.featureLevel() >= FeatureRange.SUPPORTED.max()) {
             return;

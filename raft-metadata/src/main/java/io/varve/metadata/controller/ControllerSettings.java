@@ -4,7 +4,7 @@ package io.varve.metadata.controller;
 import java.time.Duration;
 
 /**
- * @param session silence after which a node is fenced
+ * @param session the time without a heartbeat after which a node is fenced
  * @param compareInterval how often the images of all voters are compared, if anything changed
  */
 public record ControllerSettings(Duration session, Duration compareInterval, SlowNodeSettings slowNodes) {
@@ -23,13 +23,13 @@ public record ControllerSettings(Duration session, Duration compareInterval, Slo
         return new ControllerSettings(session, compareInterval, changed);
     }
 
-    /** How long a {@link BrokerPort#dial} waits for an answer. A longer session is taken as a sign of a slower network. */
+    /** Returns how long a {@link BrokerPort#dial} waits for an answer. A longer session is taken as a sign of a slower network. */
     public Duration dialTimeout() {
         Duration share = session.dividedBy(DIALS_PER_SESSION);
         return share.compareTo(MIN_DIAL_TIMEOUT) < 0 ? MIN_DIAL_TIMEOUT : share;
     }
 
-    /** How often {@link ControllerCore#tick} wants to be called. */
+    /** Returns the interval between calls to {@link ControllerCore#tick}. */
     public Duration tick() {
         return session.dividedBy(FencingPolicy.PASSES_PER_SESSION);
     }

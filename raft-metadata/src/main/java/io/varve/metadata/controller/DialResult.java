@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.metadata.controller;
 
-/** What came of one attempt to connect to a node's node-to-node port. */
+/** The result of one attempt to connect to a node's peer port. */
 public enum DialResult {
-    /** Somebody listens there. */
+    /** The connection was accepted. */
     ANSWERED,
-    /** The host says that nobody does. */
+    /** The host refused the connection. */
     REFUSED,
-    /** The connection was cut at once. */
+    /** The connection was reset immediately. */
     RESET,
     /** There was no answer in time, no route, or no address. By itself this proves nothing. */
     SILENT

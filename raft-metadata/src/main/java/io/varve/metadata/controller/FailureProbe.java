@@ -11,18 +11,18 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Tells a process that is gone from one that is only silent. *Confined to the controller's loop.*
+ * Distinguishes a dead process from an unresponsive one. <i>Confined to the controller's loop.</i>
  *
- * <p>A node whose heartbeats broke off is dialled. Its process is gone if its host refuses twice in a short time. It is also gone
- * if its connection was closed and dials then time out: a killed container closes its connections and takes its address
- * with it. The kernel of a busy or paused node still answers, and a network partition closes no connection, so the session
- * decides in both cases. A wrong verdict only costs a failover, because fencing is always safe.
+ * <p>A node whose heartbeat stream broke is dialled. Its process is gone if its host refuses twice in a short time. It is also gone if its
+ * connection was closed and dials then time out: a killed container closes its connections and takes its address with it. The kernel of a busy or
+ * paused node still answers, and a network partition closes no connection, so the session decides in both cases. A wrong verdict only costs a
+ * failover, because fencing is always safe.
  */
 final class FailureProbe {
 
     private static final long PROOF_NANOS = 100_000_000;
 
-    /** A refusal that comes alone is looked into again, but not for ever. */
+    /** Limits the retries after inconclusive dials. */
     private static final int MAX_DIALS = 10;
 
     /** For so many dial timeouts after its connection closed, a running node may reconnect or answer a second dial. */
@@ -43,11 +43,11 @@ final class FailureProbe {
         this.timeoutNanos = settings.dialTimeout().toNanos();
     }
 
-    /** What is known since the heartbeats broke off. Invariant: at most one dial is under way. */
+    /** The probe of one suspected node. Invariant: at most one dial is in flight. */
     private static final class Attempt {
         boolean underWay;
         long sinceNanos;
-        // The dial under way began before a heartbeat: its result says nothing.
+        // Whether a heartbeat arrived after the current dial began, which invalidates its result.
         boolean outdated;
         boolean again;
         int dials;
@@ -66,7 +66,7 @@ final class FailureProbe {
         closedNanos.put(broker, nowNanos);
     }
 
-    /** The heartbeats of this node broke off, or nobody knows whether they ever came. */
+    /** Probes a node whose heartbeat stream broke, or whose state is unknown. */
     void suspect(BrokerRef broker, long nowNanos) {
         if (gone.contains(broker)) {
             return;
@@ -88,7 +88,7 @@ final class FailureProbe {
         port.dial(broker);
     }
 
-    /** A heartbeat came: whatever was suspected is over. */
+    /** Clears the suspicion of a node that has sent a heartbeat. */
     void heard(BrokerRef broker) {
         gone.remove(broker);
         closedNanos.remove(broker);
@@ -106,7 +106,7 @@ final class FailureProbe {
         attempt.refused = false;
     }
 
-    /** Whether this proves that the node is gone. */
+    /** Records the result of a dial, and returns whether it proves that the node is dead. */
     boolean dialed(BrokerRef broker, DialResult result, long nowNanos) {
         var attempt = attempts.get(broker);
         if (attempt == null || !attempt.underWay) {
@@ -123,7 +123,7 @@ final class FailureProbe {
         }
         boolean silent = result == DialResult.SILENT;
         if (result == DialResult.ANSWERED || (silent && !timedOutAfterClose(broker, attempt, nowNanos))) {
-            // Whoever answers need not be the process of this registration: no sign of life of it.
+            // Another process may have accepted the connection, so this does not count as a heartbeat.
             attempts.remove(broker);
             return false;
         }
@@ -154,7 +154,7 @@ final class FailureProbe {
         return closed == null ? Long.MAX_VALUE : nowNanos - closed;
     }
 
-    /** Nodes that are proven gone and not fenced yet. Forgets registrations that are over. */
+    /** Returns the nodes that are proven dead but not yet fenced, and forgets stale registrations. */
     List<BrokerRef> gone(MetadataImage image) {
         if (!attempts.isEmpty()) {
             attempts.keySet().removeIf(ref -> !isLive(image, ref));

@@ -10,15 +10,14 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * Who is to be fenced for silence. *Confined to the controller's loop.*
+ * Selects the nodes to fence for missing heartbeats. <i>Confined to the controller's loop.</i>
  *
- * <p>Silence is only believed when the controller itself was awake to hear: a pass that comes late shifts all contacts.
- * Few are fenced per pass, the longest silent first, so that each effect is in the image before the next decision. If
- * much of the cluster falls silent at once, the fault is more likely here than there, and one more session is waited.
+ * <p>A pause of the controller does not count against the nodes: a late pass shifts all heartbeat times. Each pass fences only a few nodes, longest
+ * silent first, so that the effect reaches the image before the next decision. If much of the cluster falls silent at once, the controller is more
+ * likely at fault, so it waits for one more session.
  */
 final class FencingPolicy {
 
-    /** A pass is made so many times in a session. */
     static final int PASSES_PER_SESSION = 8;
 
     /** A network thread that is later than this is stuck, and must not prevent fencing for ever. */
@@ -39,7 +38,7 @@ final class FencingPolicy {
         this.sessionNanos = session.toNanos();
     }
 
-    /** After activation everybody gets a whole session, and a little more to find the new controller. */
+    /** Gives every unfenced node a full session after activation, plus some time to find the new controller. */
     void reset(MetadataImage image, long nowNanos) {
         contacts.reset(unfenced(image), nowNanos + sessionNanos / PASSES_PER_SESSION);
         lastPassNanos = nowNanos;

@@ -182,7 +182,7 @@ public final class HealingPolicy {
         return doing;
     }
 
-    /** P62. */
+    /** Returns whether the node has been down for long enough to be replaced (P62). */
     private boolean isDead(int node, HealingConfig config) {
         Long since = downSinceNanos.get(node);
         return since != null

@@ -59,7 +59,7 @@ final class HealingRound {
         return task;
     }
 
-    /** Whether this round has that purpose, and was planned for the nodes that are up now. */
+    /** Returns whether this round has that purpose, and was planned for the nodes that are up now. */
     boolean serves(boolean replacing, MetadataImage image) {
         return replaces == replacing && nodes.equals(BalancedNodes.digest(image));
     }
@@ -77,7 +77,7 @@ final class HealingRound {
         return isPlanned;
     }
 
-    /** Whether a part of the plan was dropped, because its partition has changed. */
+    /** Returns whether a part of the plan was dropped, because its partition has changed. */
     boolean isOutdated() {
         return isOutdated;
     }

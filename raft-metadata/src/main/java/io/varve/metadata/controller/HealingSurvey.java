@@ -64,7 +64,7 @@ final class HealingSurvey {
         return moving.size();
     }
 
-    /** Whether the return of the node that is down would matter to any partition. */
+    /** Returns whether the return of the node that is down would matter to any partition. */
     boolean dependsOnDownNode() {
         return replaceable + pinned + offline > 0
                 || moving.stream()

@@ -10,15 +10,15 @@ import java.util.OptionalLong;
 import java.util.Set;
 
 /**
- * When each registration was heard of last, in nanoseconds of the controller's clock. Soft state of the active controller, never in the log.
- * *Confined to the controller's loop.*
+ * The time of each registration's last heartbeat, in nanoseconds of the controller's clock. Soft state of the active controller, never in the log.
+ * <i>Confined to the controller's loop.</i>
  */
 final class LastHeartbeats {
 
     private final Map<BrokerRef, Long> nanos = new LinkedHashMap<>();
     private final Set<BrokerRef> unheard = new HashSet<>();
 
-    /** Heard at this time. An older time than the last one changes nothing. */
+    /** Records a heartbeat, unless a later one is already recorded. */
     void touch(BrokerRef broker, long at) {
         nanos.merge(broker, at, (a, b) -> a - b > 0 ? a : b);
         unheard.remove(broker);
@@ -34,12 +34,12 @@ final class LastHeartbeats {
         return at == null ? OptionalLong.empty() : OptionalLong.of(at);
     }
 
-    /** The controller itself was away: nobody's silence counts for that time. */
+    /** Extends every session by the time for which the controller was paused. */
     void shift(long byNanos) {
         nanos.replaceAll((broker, at) -> at + byNanos);
     }
 
-    /** Starts over: exactly these were heard, all at this time. */
+    /** Replaces all state with sessions of these nodes that begin at the given time. */
     void reset(Collection<BrokerRef> brokers, long at) {
         nanos.clear();
         brokers.forEach(b -> touch(b, at));
@@ -47,8 +47,8 @@ final class LastHeartbeats {
         unheard.addAll(brokers);
     }
 
-    /** Forgets everybody else. */
+    /** Forgets all other registrations. */
     void retain(Collection<BrokerRef> brokers) {
-        nanos.keySet().retainAll(new HashSet<>(brokers)); // a list would be searched for each of them
+        nanos.keySet().retainAll(new HashSet<>(brokers)); // A list would make this quadratic.
     }
 }

@@ -24,13 +24,12 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Leaders that are where they should not be, although nothing is wrong: on a node whose duty is not to lead, on a slow node, or away from a
- * preferred replica that has been well for a while. *Confined to the controller's loop.* Soft state: a new controller waits
- * anew.
+ * Moves leaderships off drained and slow nodes, and back to preferred replicas that have been healthy for a while. <i>Confined to the controller's
+ * loop.</i> Its timers are not replicated, so a new controller restarts them.
  */
 final class LeaderBalance {
 
-    /** Elections in one command: clients look for their leaders again, and not all at once. */
+    /** Limits the elections per command, so that clients do not all look up new leaders at once. */
     static final int MOST_AT_ONCE = 100;
 
     private static final long SCAN_NANOS = 1_000_000_000;
@@ -41,7 +40,7 @@ final class LeaderBalance {
     private final Set<BrokerRef> nearlyFull = new HashSet<>();
     private long nextScanNanos;
     private boolean scanned;
-    // With what there was nothing to do: while these are the same there is nothing.
+    // The inputs of the last scan that found nothing to do. The scan is skipped until they change.
     private @Nullable TopicsImage settledTopics;
     private Map<Integer, Able> settledAble = Map.of();
 
@@ -56,7 +55,7 @@ final class LeaderBalance {
         settledTopics = null;
     }
 
-    /** What a node says of its disk. */
+    /** Records the disk state from a node's heartbeat. */
     void heard(BrokerRef broker, boolean isNearlyFull) {
         if (isNearlyFull) {
             nearlyFull.add(broker);
@@ -65,7 +64,7 @@ final class LeaderBalance {
         }
     }
 
-    /** The next elections, if any; the others follow when these are over. */
+    /** Returns the next batch of elections, if any. */
     Optional<ElectLeaders> decide(MetadataImage image, long nowNanos) {
         if (scanned && nowNanos - nextScanNanos < 0) {
             return Optional.empty();
@@ -101,7 +100,7 @@ final class LeaderBalance {
         return Optional.empty();
     }
 
-    /** Who may take over leadership: since when it has been well, and under which epoch. */
+    /** A node that may take over leaderships. */
     private record Able(BrokerRef ref, boolean wellForLong, boolean slow, boolean nearlyFull) {}
 
     private Map<Integer, Able> able(MetadataImage image, long nowNanos) {

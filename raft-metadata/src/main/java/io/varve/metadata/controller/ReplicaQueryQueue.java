@@ -8,7 +8,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
-/** Questions to one node about its copies: few at a time, the others wait in line. *Confined to the controller's loop.* */
+/** Limits the replica queries in flight to one node, and queues the rest. <i>Confined to the controller's loop.</i> */
 final class ReplicaQueryQueue {
 
     static final int UNDER_WAY = 64;
@@ -16,7 +16,7 @@ final class ReplicaQueryQueue {
     private final Map<ReplicaId, Long> underWay = new LinkedHashMap<>(); // oldest first
     private final Set<ReplicaId> waiting = new LinkedHashSet<>();
 
-    /** Whether this one may be asked now; if not, it waits. */
+    /** Returns whether the query may be sent now, and queues it otherwise. */
     boolean begin(ReplicaId replica, long nowNanos) {
         underWay.remove(replica);
         if (underWay.size() >= UNDER_WAY) {
@@ -31,7 +31,7 @@ final class ReplicaQueryQueue {
         underWay.remove(replica);
     }
 
-    /** Whose turn it is, if there is room. */
+    /** Dequeues the next query if there is room for it. */
     Optional<ReplicaId> next() {
         if (waiting.isEmpty() || underWay.size() >= UNDER_WAY) {
             return Optional.empty();
@@ -41,7 +41,7 @@ final class ReplicaQueryQueue {
         return Optional.of(first);
     }
 
-    /** Forgets who waits, and questions from before that time, which nobody will answer. Whether nothing is left. */
+    /** Drops the queued queries and those sent up to {@code lostNanos}. Returns whether none remains in flight. */
     boolean startOver(long lostNanos) {
         waiting.clear();
         underWay.values().removeIf(at -> at - lostNanos <= 0);

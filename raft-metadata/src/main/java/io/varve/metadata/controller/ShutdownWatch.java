@@ -10,7 +10,7 @@ import io.varve.metadata.image.SlowReplicas;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
-/** When a node that wants to stop may do so (P42). *Confined to the controller's loop.* */
+/** Decides when a node in controlled shutdown may stop (P42). <i>Confined to the controller's loop.</i> */
 final class ShutdownWatch {
     /** A stopping node waits 5 s for the whole handover. */
     private static final long SLOW_REPLICAS_NANOS = 3_000_000_000L;
@@ -18,7 +18,7 @@ final class ShutdownWatch {
     private final Map<BrokerRef, Long> askedNanos = new LinkedHashMap<>();
 
     private final Map<BrokerRef, Long> applied = new LinkedHashMap<>();
-    // From which index on a node leads nothing more that another could lead.
+    // The index since which a node has led no partition that another node could lead.
     private final Map<BrokerRef, Long> handedOver = new LinkedHashMap<>();
 
     void clear() {
@@ -39,7 +39,6 @@ final class ShutdownWatch {
                 .orElse(false);
     }
 
-    /** A node has applied the metadata up to this index. */
     void reported(BrokerRef broker, long appliedIndex) {
         applied.merge(broker, appliedIndex, Math::max);
     }
@@ -52,7 +51,7 @@ final class ShutdownWatch {
                 && SlowReplicas.areNeededToReplace(image, broker.id());
     }
 
-    /** Whether it leads nothing that another could lead, and all live nodes know. A stalled node may never learn it (P66). */
+    /** Returns whether the node has handed over all that it can, and all live nodes know. Stalled nodes are not awaited (P66). */
     boolean mayStop(MetadataImage image, BrokerRef broker) {
         if (leadsWhatAnotherCould(image, broker.nodeId())) {
             handedOver.remove(broker);
@@ -76,7 +75,7 @@ final class ShutdownWatch {
         return false;
     }
 
-    /** Also one that is not in sync yet: it may catch up while there is time. */
+    /** Returns whether another replica could lead. An out-of-sync replica counts, because it may catch up in time. */
     private static boolean anotherCould(MetadataImage image, PartitionImage p, int node) {
         for (int other : p.replicas()) {
             if (other != node && image.isWorking(other)) {

@@ -23,7 +23,7 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Supplier;
 
-/** What administrators ask for, as commands. */
+/** Builds and validates the commands for administrative topic requests. */
 public final class TopicRequests {
 
     private static final UUID NO_TOPIC = new UUID(0, 0);
@@ -46,7 +46,7 @@ public final class TopicRequests {
         return new CreateTopics(topics);
     }
 
-    /** What a command would answer now, without doing it. */
+    /** Returns the result that a command would have, without committing it. */
     public static CommandResult dryRun(MetadataImage image, CommandBody body) {
         return dryRun(image, MetadataCommand.unfenced(body));
     }
@@ -64,14 +64,14 @@ public final class TopicRequests {
     }
 
     /**
-     * Topics to delete by their names.
+     * A request to delete topics, with its names resolved.
      *
-     * @param found those that are there
-     * @param results one for each name; empty where {@code found} has the next one
+     * @param found the topics that can be deleted
+     * @param results one per name: a refusal, or empty for a topic in {@code found}
      */
     public record Deletion(List<TopicToDelete> found, List<Optional<TopicResult>> results) {
 
-        /** Puts the answers to {@code found} between the refusals, in the order of the names. */
+        /** Merges the results for {@code found} with the refusals, in request order. */
         public List<TopicResult> merge(List<TopicResult> answers) {
             var next = answers.iterator();
             return results.stream().map(r -> r.orElseGet(next::next)).toList();

@@ -90,7 +90,7 @@ public final class ProgressMonitor {
     public Outcome tick(Observation own, long nowNanos) {
         long pauseNanos = Math.max(0, nowNanos - tickNanos - settings.tickNanos());
         tickNanos = nowNanos;
-        // A paused node could not have heard anything.
+        // A paused node could not have received any report.
         heardNanos += Math.min(pauseNanos, Math.max(0, nowNanos - heardNanos));
         List<ProgressReport> peers = reports.current(own.image(), nowNanos).values().stream()
                 .map(Current::report)

@@ -25,7 +25,7 @@ public record ProgressSettings(long sessionNanos, boolean judges) {
         return sessionNanos / 2;
     }
 
-    /** How long the reports must point at the same node. Nodes that stall together notice it at different times. */
+    /** Returns how long the reports must point at the same node. Nodes that stall together notice it at different times. */
     long confirmNanos() {
         return sessionNanos / 6 - tickNanos() / 4;
     }

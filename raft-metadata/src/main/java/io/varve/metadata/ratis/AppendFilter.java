@@ -17,16 +17,16 @@ import org.apache.ratis.thirdparty.io.grpc.ServerInterceptor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads what a leader sends before Ratis does. *Thread-safe.*
+ * Inspects a leader's append requests before Ratis does. <i>Thread-safe.</i>
  *
- * <p>A message without a previous entry shows that the follower has what is in it, and nothing else. Ratis takes it to
- * show one entry more, so that a heartbeat makes a voter believe that its own first entry is committed. If that is of
- * another leader, who never got it to a majority, this voter refuses the true one for ever.
+ * <p>A request without a previous entry proves only that the follower has the request's own entries. Ratis assumes one entry more, so a heartbeat
+ * can commit a voter's first entry. If that is an uncommitted entry of another leader, the voter rejects the correct one permanently. The filter
+ * therefore caps the request's commit index.
  *
- * <p>And it looks whether the leader's log contradicts what is committed here. Raft never lets that happen; voters that
- * were set back to older copies of their disks do. Ratis would ask and refuse, for ever and in silence.
+ * <p>It also detects a leader whose log contradicts locally committed entries, which happens if voters were restored from older copies of their
+ * disks. Ratis would silently retry forever.
  *
- * <p>It drops a repetition of entries that are not flushed yet. On a new stream, Ratis would acknowledge them at once. On the old stream, it would
+ * <p>It drops retransmitted entries that are not flushed yet. On a new stream, Ratis would acknowledge them at once. On the old stream, it would
  * keep every copy in memory for as long as the disk hangs.
  */
 final class AppendFilter implements ServerInterceptor {
@@ -34,12 +34,12 @@ final class AppendFilter implements ServerInterceptor {
     private static final long SILENCE_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     private final Consumer<RaftStartException> onContradiction;
-    private volatile RaftServer.@Nullable Division division; // volatile: set once the server is there
+    private volatile RaftServer.@Nullable Division division; // volatile: set once the server has started
     private volatile long leaderCommit =
             RaftLog.INVALID_LOG_INDEX; // volatile: written by event loops, read by the watchdog
-    private volatile long heardNanos; // volatile: the same
+    private volatile long heardNanos; // volatile: shared like leaderCommit
 
-    /** @param onContradiction hears of it with every message; must not block */
+    /** @param onContradiction called for every contradicting request; must not block */
     AppendFilter(Consumer<RaftStartException> onContradiction) {
         this.onContradiction = onContradiction;
     }
@@ -48,7 +48,7 @@ final class AppendFilter implements ServerInterceptor {
         division = with;
     }
 
-    /** How far the log was committed when a leader last told; {@code INVALID_LOG_INDEX} if none did lately, or if entries are in transit. */
+    /** Returns the leader's commit index, or {@code INVALID_LOG_INDEX} if no request arrived recently or entries are in transit. */
     long leaderCommit() {
         return System.nanoTime() - heardNanos < SILENCE_NANOS ? leaderCommit : RaftLog.INVALID_LOG_INDEX;
     }
@@ -58,7 +58,7 @@ final class AppendFilter implements ServerInterceptor {
             ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
         return new SimpleForwardingServerCallListener<>(next.startCall(call, headers)) {
             @Override
-            @SuppressWarnings("unchecked") // what comes out is of the class that went in
+            @SuppressWarnings("unchecked") // The filtered message has the type of the original.
             public void onMessage(Q message) {
                 if (!(message instanceof AppendEntriesRequestProto append)) {
                     super.onMessage(message);
@@ -110,9 +110,9 @@ final class AppendFilter implements ServerInterceptor {
 
     private void compare(AppendEntriesRequestProto append, RaftServer.Division own) {
         if (append.getLeaderTerm() < own.getInfo().getCurrentTerm()) {
-            return; // deposed: its log may say anything
+            return; // A deposed leader's log may legitimately differ.
         }
-        // What a message says for itself goes no further than what it shows this voter to have.
+        // The request's own commit index is capped at what this voter is known to have.
         long committed = append.getLeaderCommit();
         for (var info : append.getCommitInfosList()) {
             committed = Math.max(committed, info.getCommitIndex());
@@ -136,7 +136,7 @@ final class AppendFilter implements ServerInterceptor {
             return;
         }
         TermIndex here = log.getTermIndex(theirs.getIndex());
-        // The term again: what is here may be of a newer leader that has just replaced the one that wrote this.
+        // Check the term again, because a newer leader may have just written the local entry.
         if (here != null
                 && here.getTerm() != theirs.getTerm()
                 && append.getLeaderTerm() >= own.getInfo().getCurrentTerm()) {

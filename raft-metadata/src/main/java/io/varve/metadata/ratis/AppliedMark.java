@@ -8,9 +8,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Up to where this voter has applied its log, noted now and then. What it applied it had flushed, so a log that is
- * damaged below was damaged later, and not torn by a power loss. Nothing else in the directory says that: the commit
- * index in the log is the leader's.
+ * Periodically stores this voter's applied index. Applied entries were flushed, so damage up to that index is corruption and not a torn write. No
+ * other file shows this, because the commit index in the log is the leader's.
  */
 final class AppliedMark {
     private static final Logger LOG = LoggerFactory.getLogger(AppliedMark.class);
@@ -21,13 +20,13 @@ final class AppliedMark {
     private final Path group;
     private long noted;
 
-    /** @param group the directory of the Raft group, so that the mark goes with the log */
+    /** @param group the directory of the Raft group, so that the mark is moved or deleted with the log */
     AppliedMark(Path group) throws IOException {
         this.group = group;
         this.noted = read(group);
     }
 
-    /** The last entry that is known to have been applied; -1 for none, also when the note itself is damaged. */
+    /** Returns the stored index, or -1 if the file is missing or damaged. */
     static long read(Path group) throws IOException {
         try {
             return RaftFiles.read(group, NAME)
@@ -39,7 +38,7 @@ final class AppliedMark {
         }
     }
 
-    /** Durable when it returns. */
+    /** Durably stores the index if it has advanced. */
     void note(long index) throws IOException {
         if (index > noted) {
             RaftFiles.write(group, NAME, Map.of(INDEX, Long.toString(index)));

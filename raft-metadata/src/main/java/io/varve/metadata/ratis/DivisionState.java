@@ -17,10 +17,10 @@ import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.raftlog.RaftLogBase;
 import org.apache.ratis.util.TimeDuration;
 
-/** What a Ratis division tells about its quorum. */
+/** Reads the state of the quorum from a Ratis division. */
 final class DivisionState {
 
-    /** A follower is sent something every 150 ms. */
+    /** The leader sends each follower a request at least every 150 ms. */
     private static final long SILENT_MILLIS = 1_000;
 
     private DivisionState() {}
@@ -77,9 +77,7 @@ final class DivisionState {
         }
     }
 
-    /**
-     * Whom the leader may hand over to: the followers that answered lately, the one that has most of the log first.
-     */
+    /** Returns the candidates for a leadership transfer: the followers that responded recently, highest match index first. */
     static List<RaftPeerId> successors(RaftServer.Division division) {
         var followers = followers(division);
         return followers.entrySet().stream()
@@ -91,11 +89,11 @@ final class DivisionState {
 
     private record Follower(long matchIndex, long lastContactMillis) {}
 
-    /** Both lists are in the order of the log appenders; a change of them in between shows as different lengths. */
+    /** Joins two lists of Ratis that are in log appender order. Different lengths indicate a concurrent change. */
     private static Map<String, Follower> followers(RaftServer.Division division) {
         var info = division.getInfo();
         List<ServerRpcProto> contacts = info.getRoleInfoProto().getLeaderInfo().getFollowerInfoList();
-        long[] matchIndices = info.getFollowerMatchIndices(); // null once it leads no more
+        long[] matchIndices = info.getFollowerMatchIndices(); // null after a loss of leadership
         if (matchIndices == null) {
             return Map.of();
         }

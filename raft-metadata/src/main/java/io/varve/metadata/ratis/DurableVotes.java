@@ -12,9 +12,8 @@ import org.apache.ratis.thirdparty.io.grpc.ServerCallHandler;
 import org.apache.ratis.thirdparty.io.grpc.ServerInterceptor;
 
 /**
- * No candidate hears of a vote that a power loss could still take back: this voter would vote again in the same term,
- * for another one, and there could be two leaders in it. Ratis renames the file with the vote, and does not flush the
- * directory.
+ * Makes a vote durable before the candidate receives it. Ratis renames the vote file without flushing the directory, so after a power loss this
+ * voter could vote twice in one term and allow two leaders.
  */
 final class DurableVotes implements ServerInterceptor {
     private static final String VOTE = "requestVote";
@@ -26,9 +25,9 @@ final class DurableVotes implements ServerInterceptor {
     }
 
     /**
-     * What the server is to be built with.
+     * Returns the server parameters that install all interceptors.
      *
-     * @param other that reads along; Ratis takes one customizer
+     * @param other an additional interceptor, because Ratis accepts only one customizer
      */
     static Parameters parameters(RequestGate gate, LogNames names, ServerInterceptor other) {
         var parameters = new Parameters();
@@ -59,7 +58,7 @@ final class DurableVotes implements ServerInterceptor {
             try {
                 names.force();
             } catch (IOException e) {
-                throw new UncheckedIOException(e); // an answer that never comes is no vote
+                throw new UncheckedIOException(e); // Without a response, the vote does not count.
             }
             super.sendMessage(answer);
         }

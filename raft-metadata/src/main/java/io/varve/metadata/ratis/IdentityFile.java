@@ -10,7 +10,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 
-/** {@code meta.properties} of a Raft directory: who it belongs to. */
+/** The file {@code meta.properties}, which identifies the owner of a Raft directory. */
 final class IdentityFile {
 
     static final String NAME = "meta.properties";
@@ -28,7 +28,7 @@ final class IdentityFile {
         RaftFiles.write(directory, NAME, values);
     }
 
-    /** Empty if there is no such file. */
+    /** Returns empty if the file does not exist. */
     static Optional<RaftFormat> read(Path directory) throws IOException {
         var found = RaftFiles.read(directory, NAME);
         if (found.isEmpty()) {

@@ -11,23 +11,18 @@ import java.util.TreeMap;
 import java.util.UUID;
 
 /**
- * Which disk each of the other voters has had since the quorum was formed, and its last life, as far as this one was
- * told. Kept in the Raft directory, durable before anybody hears the answer. *Thread-safe.*
+ * Records the disk id and the last known incarnation of each other voter. A change is durable before the response is sent. <i>Thread-safe.</i>
  *
- * <p>Why: a voter that comes back on an empty disk under its old name has forgotten its votes and what it acknowledged,
- * and can help to elect a leader that lacks committed entries. It cannot know that it forgot; the others can.
- * Before its first start ever a voter has its disk noted by {@link #needed} of the others. Any two such sets have a
- * voter in common, and for five voters two, so whoever wipes a disk, formats it again and asks once more meets somebody
- * who has noted the old one, and is refused: also while the voter with everything is down, and also if one of those who
- * noted it (of five; of three, none of the other two can be missed) lost its disk as well. More lost disks than that are
- * more than the quorum itself outlives.
+ * <p>A voter that returns under its old name with an empty disk has forgotten its votes and acknowledgements, and can help to elect a leader that
+ * lacks committed entries. Only the other voters can detect that. Before its first start, a voter has its disk recorded by {@link #needed} of them.
+ * Any two such sets share one voter, or two in a quorum of five. A reformatted voter therefore reaches one that recorded its old disk, and is
+ * refused. This holds while the most up-to-date voter is down and, in a quorum of five, after one of the recording voters has also lost its disk.
+ * The quorum itself does not survive more lost disks.
  *
- * <p>"Has the quorum ever existed?" would be the simpler question, but it refuses a voter that is merely the last to be
- * started, and a majority that says "never" proves nothing: of three, the two that formed the quorum may be the asker,
- * which forgot, and one that is down.
+ * <p>Asking whether the quorum has ever existed would be simpler, but would refuse a voter that merely starts last. A majority that answers no also
+ * proves nothing: of three voters, the two that formed the quorum may be the reformatted one and one that is down.
  *
- * <p>An older copy of a voter's directory has forgotten the same things since it was made. Its disk is the right one;
- * {@link VoterIncarnation} tells it from what it was.
+ * <p>A directory restored from an older copy has the same problem but the correct disk id. {@link VoterIncarnation} detects that case.
  */
 final class KnownIncarnations {
 
@@ -36,7 +31,7 @@ final class KnownIncarnations {
     private static final String LIFE = "life of ";
 
     private final Path directory;
-    private final Map<String, String> values; // disks by voter, lives by LIFE and voter; guarded by this
+    private final Map<String, String> values; // disk ids and incarnations by voter; guarded by this
 
     private KnownIncarnations(Path directory, Map<String, String> values) {
         this.directory = directory;
@@ -47,18 +42,18 @@ final class KnownIncarnations {
         return new KnownIncarnations(directory, RaftFiles.read(directory, NAME).orElseGet(TreeMap::new));
     }
 
-    /** How many of the other voters must have noted a disk: all but one fewer than may fail. */
+    /** Returns how many other voters must record a disk. If the quorum tolerates f failures, up to f - 1 may be missing. */
     static int needed(int voters) {
         int mayFail = (voters - 1) / 2;
         return voters - 1 - (mayFail == 0 ? 0 : mayFail - 1);
     }
 
-    /** The last life that was noted of this voter. */
+    /** Returns the last recorded incarnation of a voter. */
     synchronized long life(VoterId voter) {
         return Long.parseLong(values.getOrDefault(LIFE + voter, Long.toString(VoterIncarnation.NONE)));
     }
 
-    /** Notes the disk if none was noted for this voter, and the life that it begins unless a later one is known. */
+    /** Records a voter's disk and new incarnation, unless they conflict with what is already recorded. */
     synchronized Note note(VoterId voter, UUID diskId, long lastLife, long life) throws IOException {
         var key = voter.toString();
         var disk = Uuids.toText(diskId);

@@ -13,9 +13,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The image of this voter and everybody who wants to hear of it, changed and told under one lock, so that each listener
- * hears everything from the image on that it began with. *Thread-safe*: Ratis calls from its updater thread and, when
- * leadership is lost, under its server lock; listeners only enqueue, so neither is held up.
+ * This voter's image and its listeners. Updates and notifications share one lock, so a listener misses no event after its initial image.
+ * <i>Thread-safe.</i> Ratis calls it on its updater thread and, on a loss of leadership, under its server lock. Listeners only enqueue work, so
+ * they block neither.
  */
 final class Listeners {
 
@@ -73,11 +73,11 @@ final class Listeners {
         tell(QuorumListener::onNotLeader);
     }
 
-    /** The first cause is told, and nothing after it. */
+    /** Reports the first fatal failure. Listeners receive no events after it. */
     synchronized void fatal(Throwable cause) {
         if (deathCause == null && !closed) {
             if (cause instanceof RaftStartException told && told.kind() == RaftStartException.Kind.NO_VOTE) {
-                LOG.info("{}: {}", told.getMessage(), told.hint()); // somebody wanted that
+                LOG.info("{}: {}", told.getMessage(), told.hint()); // The removal was intended.
             } else if (cause instanceof RaftStartException told) {
                 LOG.error("this voter of the metadata quorum is stopping: {}", told.getMessage());
             } else {
@@ -88,7 +88,7 @@ final class Listeners {
         }
     }
 
-    /** Nobody is told anything any more. */
+    /** Stops all notifications. */
     synchronized void close() {
         closed = true;
         listeners.clear();
@@ -102,7 +102,7 @@ final class Listeners {
             try {
                 what.accept(listener);
             } catch (RuntimeException e) {
-                // A defect of one listener must not end the voter: the exception would close the Raft division.
+                // A listener's bug must not stop the voter, and the exception would close the Raft division.
                 LOG.error("a listener of the metadata quorum failed", e);
             }
         }

@@ -9,16 +9,16 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes the names in the directory of the Raft log durable: of segments, and of the file with term and vote. Ratis
- * flushes what is in its files, and never a directory, so after a power loss a file could be gone, or be the one that
- * it replaced. *Thread-safe.*
+ * Flushes the directory that holds the Raft segments and the vote file. Ratis flushes only file contents, so a power loss could undo the creation
+ * or replacement of a file. <i>Thread-safe.</i>
  */
 final class LogNames {
     /** Two changes within one tick of the kernel's clock look like one. */
     private static final long TICK_MILLIS = 100;
 
     private final Path directory;
-    // When the directory had changed last, if that was long enough ago to be sure; guarded by this, as is the next one.
+    // The directory's modification time at the last flush, or null if it was too recent to rely on. Both fields are
+    // guarded by this.
     private @Nullable FileTime durable;
     private boolean reachable;
 
@@ -26,7 +26,7 @@ final class LogNames {
         this.directory = directory;
     }
 
-    /** Cheap when nothing changed. */
+    /** Flushes the directory unless it is unchanged since the last flush. */
     synchronized void force() throws IOException {
         var changed = Files.getLastModifiedTime(directory);
         if (changed.equals(durable)) {

@@ -12,9 +12,9 @@ import java.util.List;
 import java.util.regex.Pattern;
 
 /**
- * One file of the Raft log, by its name. *Immutable.*
+ * A segment of the Raft log, as its file name describes it. <i>Immutable.</i>
  *
- * @param last its last entry; {@link #OPEN} while more may come
+ * @param last the index of its last entry, or {@link #OPEN}
  */
 record LogSegmentFile(Path file, long first, long last) {
     static final long OPEN = -1;
@@ -22,7 +22,7 @@ record LogSegmentFile(Path file, long first, long last) {
     private static final Pattern CLOSED_NAME = Pattern.compile("log_(\\d+)-(\\d+)");
     private static final Pattern OPEN_NAME = Pattern.compile("log_inprogress_(\\d+)");
 
-    /** Those in a directory, in their order. */
+    /** Lists the segments in a directory in log order. */
     static List<LogSegmentFile> in(Path directory) throws IOException {
         var segments = new ArrayList<LogSegmentFile>();
         try (var entries = Files.list(directory)) {
@@ -46,7 +46,7 @@ record LogSegmentFile(Path file, long first, long last) {
         return last == OPEN;
     }
 
-    /** Gives it the name of a closed one that ends before {@code next}. */
+    /** Renames the file to a closed segment that ends before {@code next}. */
     void close(long next) throws IOException {
         Files.move(file, file.resolveSibling("log_" + first + "-" + (next - 1)));
     }
@@ -61,7 +61,7 @@ record LogSegmentFile(Path file, long first, long last) {
         Files.delete(file);
     }
 
-    /** What is in it may be in the page cache only: of a process that was killed before it flushed. */
+    /** Flushes the file, whose contents a killed process may have left only in the page cache. */
     void force() throws IOException {
         try (var channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
             channel.force(true);

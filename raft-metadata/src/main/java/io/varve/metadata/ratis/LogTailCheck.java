@@ -16,12 +16,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Looks at the Raft log before Ratis does, which would cut it at the first entry that it cannot read, committed ones
- * too, and start as if nothing were missing; and which does not start at all on what an interruption leaves of its own
- * work with the files.
+ * Checks the Raft log before Ratis opens it. Ratis would silently truncate the log at the first unreadable entry, even a committed one, and cannot
+ * start after some of its own file operations were interrupted.
  *
- * <p>So this finishes that work, cuts what a power loss tore, and refuses what was damaged after it had been flushed
- * here. When it returns, all that is there is durable.
+ * <p>The check completes those operations, truncates a torn write, and refuses a log that was damaged after it was flushed. Everything that remains
+ * is then durable.
  */
 final class LogTailCheck {
 
@@ -81,14 +80,12 @@ final class LogTailCheck {
         return snapshot;
     }
 
-    /**
-     * The last entry that is known to have been flushed here; a configuration that was applied is at least the first.
-     */
+    /** Returns the last index known to be flushed. A voter that has applied a configuration has flushed at least entry 0. */
     private long applied() throws IOException {
         return Math.max(AppliedMark.read(directory.current().resolveSibling("")), directory.firstStart() ? NONE : 0);
     }
 
-    /** A purge that a snapshot allowed was interrupted: of what it was to delete, anything may be left. */
+    /** Completes an interrupted purge, which may have left any subset of its segments, and returns the remaining segments. */
     private static List<LogSegmentFile> withoutPurged(List<LogSegmentFile> segments, long snapshotIndex)
             throws IOException {
         int begin = 0;
@@ -106,16 +103,16 @@ final class LogTailCheck {
         return segments.subList(begin, segments.size());
     }
 
-    /** @return the entry after its last one */
+    /** Checks and repairs a segment, and returns the index after its last entry. */
     private long check(LogSegmentFile segment, boolean last, long applied) throws IOException {
         var scan = new SegmentScan(segment.file(), segment.first(), maxEntryLength);
         long next = scan.nextIndex();
         if (!segment.isOpen() && next > segment.last()) {
-            return segment.last() + 1; // what may come behind, Ratis was cutting off
+            return segment.last() + 1; // Ratis was truncating any later entries.
         }
         if (scan.damage().isEmpty()) {
             boolean cut = !segment.isOpen() && last && next > applied;
-            if (cut || (segment.isOpen() && !last)) { // its new name is missing
+            if (cut || (segment.isOpen() && !last)) { // The rename was lost.
                 rename(segment, next);
             } else if (!segment.isOpen()) {
                 throw damaged(segment.file() + ": entries from " + next + " are missing, in a part of the log that was"
@@ -148,8 +145,8 @@ final class LogTailCheck {
     }
 
     /**
-     * Whether what stands behind the damage was written after the damaged entry had been flushed. That a leader calls
-     * it committed proves that for a sole voter only: of three, two others are enough.
+     * Returns whether later entries prove that the damaged entry had been flushed. A commit index proves that only for a sole voter, because
+     * otherwise a majority can commit without this one.
      */
     private boolean wasFlushed(SegmentScan scan) {
         var behind = scan.behindDamage();
@@ -161,10 +158,10 @@ final class LogTailCheck {
     }
 
     /**
-     * What is there becomes durable, for Ratis takes it to be, and acknowledges it.
+     * Flushes the log, because Ratis assumes that existing entries are durable and acknowledges them.
      *
-     * @param superseded whether the log ends before the snapshot does: an install was interrupted before it dropped the
-     *      log. Ratis would try to append behind the gap.
+     * @param superseded whether the log ends before the snapshot, after an interrupted snapshot installation; the log is then deleted, because
+     *     Ratis would append after the gap
      */
     private void settle(boolean superseded) throws IOException {
         for (var segment : LogSegmentFile.in(directory.current())) {
@@ -177,7 +174,7 @@ final class LogTailCheck {
         RaftFiles.forceDirectory(directory.current());
     }
 
-    /** The newest good snapshot; the bad ones are to be put aside, so that it is used. */
+    /** Returns the newest valid snapshot, and adds the invalid ones to {@code bad}. */
     private Optional<Path> newestSnapshot(List<Path> bad) throws IOException {
         var good = new ArrayList<Path>();
         if (!Files.isDirectory(directory.snapshots())) {
@@ -211,7 +208,7 @@ final class LogTailCheck {
                 return false;
             }
             MD5FileUtil.verifySavedMD5(snapshot.toFile(), MD5FileUtil.computeMd5ForFile(snapshot.toFile()));
-            // The checksum says that the bytes are those written; this, that this software understands them.
+            // The checksum proves that the bytes are intact. Decoding proves that this release understands them.
             SnapshotCodec.decode(Files.readAllBytes(snapshot));
             return true;
         } catch (IOException e) {

@@ -19,10 +19,9 @@ import org.apache.ratis.util.MD5FileUtil;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where the snapshots of a voter are. One that a leader sends is made durable before Ratis drops the log that it
- * replaces: Ratis itself flushes nothing of it, and would put its directory in the place of the one with the older
- * snapshots. So it is given a place of its own to exchange, and what was received goes into {@code sm} beside them,
- * before.
+ * A voter's snapshot storage. It makes a received snapshot durable before Ratis drops the log that it replaces. Ratis does not flush such a
+ * snapshot, and would replace the whole snapshot directory. It therefore gets a separate directory to replace, and the snapshot is first moved into
+ * {@code sm}, beside the older ones.
  */
 final class MetaSnapshots extends SimpleStateMachineStorage {
     private static final String RECEIVED = "received";
@@ -41,7 +40,7 @@ final class MetaSnapshots extends SimpleStateMachineStorage {
         loadLatestSnapshot();
     }
 
-    /** Ratis asks with every message to a follower; its own answer is to look into the directory while there is none. */
+    /** Returns a cached value. Ratis calls this for every request to a follower, and would list the directory while it has no snapshot. */
     @Override
     public @Nullable SingleFileSnapshotInfo getLatestSnapshot() {
         return latest;
@@ -53,7 +52,7 @@ final class MetaSnapshots extends SimpleStateMachineStorage {
         return latest;
     }
 
-    /** What an install leaves; Ratis puts it there, and nobody looks at it. */
+    /** Returns the otherwise unused directory that Ratis replaces when it installs a snapshot. */
     @Override
     public File getSnapshotDir() {
         return snapshots.resolveSibling(RECEIVED).toFile();
@@ -64,7 +63,7 @@ final class MetaSnapshots extends SimpleStateMachineStorage {
         return snapshots.resolveSibling(RECEIVING).toFile();
     }
 
-    /** A whole snapshot was received, and checked: from now on it is there whatever happens. */
+    /** Durably moves a received and verified snapshot into the snapshot directory. */
     void keepReceived() throws IOException {
         var found = newestReceived();
         if (found.isEmpty()) {
@@ -74,7 +73,7 @@ final class MetaSnapshots extends SimpleStateMachineStorage {
         try (var channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
             channel.force(true);
         }
-        for (var one : List.of(file, md5(file))) { // without its checksum a snapshot counts for nothing
+        for (var one : List.of(file, md5(file))) { // A snapshot is invalid without its checksum.
             Files.move(one, snapshots.resolve(one.getFileName()), StandardCopyOption.REPLACE_EXISTING);
         }
         RaftFiles.forceDirectory(snapshots);
@@ -99,8 +98,8 @@ final class MetaSnapshots extends SimpleStateMachineStorage {
     }
 
     /**
-     * Clears away what installs have left, before a start. Where Ratis itself was exchanging the directory of the
-     * snapshots, and got no further than to move the old one away, that is the one.
+     * Deletes the leftovers of snapshot installations before a start. If Ratis was interrupted after it had moved the snapshot directory away, that
+     * directory is restored.
      */
     static void tidy(Path snapshots) throws IOException {
         var old = snapshots.getFileName() + ".tmp";
@@ -117,7 +116,7 @@ final class MetaSnapshots extends SimpleStateMachineStorage {
 
     private static List<Path> beside(Path snapshots) throws IOException {
         try (var entries = Files.list(snapshots.resolveSibling(""))) {
-            return entries.sorted(Comparator.reverseOrder()).toList(); // their names end with the time
+            return entries.sorted(Comparator.reverseOrder()).toList(); // The names end with a timestamp.
         }
     }
 }

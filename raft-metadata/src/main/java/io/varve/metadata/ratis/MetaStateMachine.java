@@ -49,11 +49,11 @@ final class MetaStateMachine extends BaseStateMachine {
     private final MetaSnapshots storage;
     private final LogNames logNames;
     private final AppliedMark appliedMark;
-    // Written and read by the updater thread only, but for the install of a snapshot, while that thread pauses.
+    // Only the updater thread uses this, except while it is paused for a snapshot installation.
     private volatile long configurationTerm;
     // Volatile: written by the updater thread, read by the one that decides about snapshots.
     private volatile long snapshotImageIndex;
-    // Volatile: set by whoever closes this voter, so that the end of the division is not taken for a death.
+    // Volatile: set by the closing thread, so that the division's shutdown is not reported as a failure.
     private volatile boolean closing;
     // Volatile: written by the updater thread, read by the progress monitor.
     private volatile @Nullable Thread applying;
@@ -81,7 +81,7 @@ final class MetaStateMachine extends BaseStateMachine {
         return storage;
     }
 
-    /** A whole snapshot was received. After this Ratis drops the log that it replaces. */
+    /** Called when a complete snapshot has arrived, before Ratis drops the log that it replaces. */
     @Override
     public void pause() {
         try {
@@ -93,7 +93,7 @@ final class MetaStateMachine extends BaseStateMachine {
         getLifeCycle().transition(LifeCycle.State.PAUSED);
     }
 
-    /** A snapshot was installed: it replaces everything. */
+    /** Replaces all state with the installed snapshot. */
     @Override
     public void reinitialize() throws IOException {
         getLifeCycle().startAndTransition(() -> {
@@ -145,7 +145,7 @@ final class MetaStateMachine extends BaseStateMachine {
                     new IllegalStateException("entry " + context.index() + " of the metadata log cannot be applied: "
                             + applied.fatal().get());
             listeners.fatal(cause);
-            // Ends the division before anything after this entry is applied: here that is what must happen.
+            // The exception closes the division, so that no later entry is applied.
             throw cause;
         }
         listeners.applied(applied);
@@ -154,7 +154,7 @@ final class MetaStateMachine extends BaseStateMachine {
                 new ReplyMessage(new ApplyReply(context.index(), context.term(), applied.result())));
     }
 
-    /** On the updater thread: the image is the one at the last applied index. */
+    /** Runs on the updater thread, so the image matches the last applied index. */
     @Override
     public long takeSnapshot() throws IOException {
         applying = Thread.currentThread();
@@ -177,7 +177,7 @@ final class MetaStateMachine extends BaseStateMachine {
             out.write(bytes, 0, bytes.length);
         }
         var md5 = MD5FileUtil.computeAndSaveMd5ForFile(file);
-        // Ratis purges the log up to this index: after a power loss the names must be there.
+        // Ratis purges the log up to this index, so the snapshot's directory entries must be durable first.
         RaftFiles.forceDirectory(directory.snapshots());
         storage.updateLatestSnapshot(
                 new SingleFileSnapshotInfo(new FileInfo(file.toPath(), md5), last.getTerm(), last.getIndex()));
@@ -187,8 +187,8 @@ final class MetaStateMachine extends BaseStateMachine {
     }
 
     /**
-     * Ratis is about to flush the log: names that changed before must not be lost while what stands behind them counts.
-     * A leader's vote for itself is among them, so nothing of a term is committed that could come twice.
+     * Flushes the log's directory before Ratis flushes the log, so that no acknowledged entry depends on a rename that could be lost. This includes
+     * a leader's vote for itself, so no entry is committed in a term that could be repeated.
      */
     @Override
     public CompletableFuture<Void> flush(long index) {
@@ -204,7 +204,7 @@ final class MetaStateMachine extends BaseStateMachine {
         return logNames;
     }
 
-    /** So that the next start can tell what a power loss tore from what was damaged. By one thread. */
+    /** Stores the applied index, so that the next start can distinguish a torn write from corruption. Only one thread may call it. */
     void noteApplied() {
         try {
             appliedMark.note(getLastAppliedTermIndex().getIndex());
@@ -213,7 +213,7 @@ final class MetaStateMachine extends BaseStateMachine {
         }
     }
 
-    /** Index of the last command that a snapshot contains. */
+    /** Returns the index of the last command in the newest snapshot. */
     long snapshotImageIndex() {
         return snapshotImageIndex;
     }
@@ -222,7 +222,7 @@ final class MetaStateMachine extends BaseStateMachine {
     public void notifyConfigurationChanged(long term, long index, RaftConfigurationProto configuration) {
         configurationTerm = Math.max(configurationTerm, term);
         try {
-            logNames.force(); // the configuration's own file among them
+            logNames.force(); // This includes the configuration file.
             if (VoterPeers.contains(configuration, directory.voterName())) {
                 directory.markStarted();
             }
@@ -234,7 +234,7 @@ final class MetaStateMachine extends BaseStateMachine {
         }
     }
 
-    /** Older ones come again when the log is applied again, and a snapshot may bring one that is older still. */
+    /** Adopts a newer set of voters. Older sets, which a log replay or a snapshot can deliver, are ignored. */
     private void changeVoters(VoterSet next) throws IOException {
         if (!directory.noteVoters(next)) {
             return;
@@ -252,7 +252,7 @@ final class MetaStateMachine extends BaseStateMachine {
                 "it now follows the metadata without a vote");
     }
 
-    /** Only told to the operator: nothing of the new term is committed yet. */
+    /** Only logs the change, because no entry of the new term is committed yet. */
     @Override
     public void notifyLeaderChanged(RaftGroupMemberId member, RaftPeerId leader) {
         boolean self = leader.equals(member.getPeerId());
@@ -279,7 +279,7 @@ final class MetaStateMachine extends BaseStateMachine {
     @Override
     public void notifyServerShutdown(RoleInfoProto roleInfo, boolean allServer) {
         if (!closing) {
-            // By itself it only ends when it asks for votes and hears, or sees, that it has none itself.
+            // A division shuts itself down only when an election shows that it is no longer a voter.
             listeners.fatal(allServer ? new IllegalStateException("the Raft division was shut down") : noVote());
         }
     }

@@ -27,22 +27,21 @@ import java.util.concurrent.ThreadLocalRandom;
  * The Raft directory of one voter.
  *
  * <pre>
- * meta.properties     who it belongs to, written by {@link #format}
+ * meta.properties     its owner, written by {@link #format}
  * lock                held while a process uses it, its pid inside
  * everStarted         written once the first configuration was committed here
- * noted               written once enough of the other voters had noted this disk
- * life                which life of this directory is the last ({@link VoterIncarnation}), the last that the others admitted, and
- *                     the one that they know if this is an older copy
- * voters              who votes, as far as this voter has applied it, and where they are
- * standings           which disk each of the other voters had when it was first heard of, and its last life
- * rebuilding          while what others decided is put in place of what this voter has forgotten
+ * noted               written once enough of the other voters had recorded this disk
+ * life                the last incarnation ({@link VoterIncarnation}), the last one that the other voters admitted, and the later one
+ *                   that they know if this is an older copy
+ * voters              the last applied set of voters, with their addresses
+ * standings           the first disk id and the last incarnation of each other voter
+ * rebuilding          while this voter's state is being rebuilt from the quorum's
  * recovery/           while {@link RaftRecovery} moves its files into place; before-recovery/ is the log that it replaced
- * CLUSTER-ID/         what Ratis keeps: current/ (log, term and vote), sm/ (snapshots); and {@code applied}: up to
- *                     where its log was certainly flushed
+ * CLUSTER-ID/         what Ratis keeps: current/ (log, term and vote), sm/ (snapshots); and {@code applied}: the last index known to be flushed
  * </pre>
  *
- * <p>{@code everStarted} without the last means that the disk lost what this voter has promised: coming back empty
- * under the same name, it could vote twice or acknowledge what it no longer has. Ratis alone would start it.
+ * <p>{@code everStarted} without {@code CLUSTER-ID/} means that the Raft state was lost. Ratis would start such a voter, which could then
+ * vote twice in a term or lack entries that it has acknowledged.
  */
 public final class RaftDirectory implements Closeable {
 
@@ -60,13 +59,13 @@ public final class RaftDirectory implements Closeable {
     private final FileChannel lock;
     private volatile VoterSet voters; // volatile: written under the lock, read by every thread
 
-    /** What comes of a voter's question whether it may start. */
+    /** The response to a voter that asks whether it may start. */
     public enum Note {
-        /** As far as is known here. */
+        /** Nothing recorded on this node conflicts with the start. */
         NOTED,
-        /** It was here before with another disk. */
+        /** The voter was recorded with another disk. */
         OTHER_DISK,
-        /** It has had a later life than its directory knows. */
+        /** The voter has had a later incarnation than its directory shows. */
         OLDER_COPY
     }
 
@@ -81,11 +80,10 @@ public final class RaftDirectory implements Closeable {
     }
 
     /**
-     * Writes the identity of a node's voter, or of a node that has none, into a directory, which is made if it is not
-     * there. Formatting again with the same identity and voters does nothing.
+     * Writes a node's identity into a directory, creating it if necessary. Repeating this with the same identity and voters has no effect.
      *
-     * @param voters of the quorum's formation; a node that is not one of them does not vote
-     * @throws RaftStartException if the directory was formatted as something else
+     * @param voters the initial voters; a node that is not one of them does not vote
+     * @throws RaftStartException if the directory was formatted with another identity or other voters
      */
     public static void format(Path directory, RaftIdentity identity, List<VoterId> voters) throws IOException {
         if (!Files.isDirectory(directory)) {
@@ -113,17 +111,17 @@ public final class RaftDirectory implements Closeable {
         format(directory, identity, List.of(new VoterId(identity.nodeId(), identity.directoryId())));
     }
 
-    /** What it was formatted as; empty if it never was. */
+    /** Returns the directory's format, or empty if it is not formatted. */
     public static Optional<RaftFormat> formatOf(Path directory) throws IOException {
         return IdentityFile.read(directory);
     }
 
-    /** Whose directory it is; empty if it was never formatted. */
+    /** Returns the directory's owner, or empty if it is not formatted. */
     public static Optional<RaftIdentity> identity(Path directory) throws IOException {
         return IdentityFile.read(directory).map(RaftFormat::identity);
     }
 
-    /** Whether a configuration of the quorum was ever committed in this directory. */
+    /** Returns whether a configuration of the quorum was ever committed in this directory. */
     public static boolean hasStarted(Path directory) {
         return Files.exists(directory.resolve(EVER_STARTED));
     }
@@ -205,7 +203,7 @@ public final class RaftDirectory implements Closeable {
                 return channel;
             }
         } catch (OverlappingFileLockException e) {
-            // This very process holds it: told as below.
+            // This process holds the lock, which is reported below.
         }
         var holder = Files.readString(file).strip();
         channel.close();
@@ -215,22 +213,21 @@ public final class RaftDirectory implements Closeable {
                 "stop that process, or use another raft.directory");
     }
 
-    /** What it was formatted as. */
     public RaftFormat format() {
         return format;
     }
 
-    /** The name of this voter within the quorum. */
+    /** Returns this voter's name in the quorum. */
     public String voterName() {
         return format.self().peerName();
     }
 
-    /** Who votes, as far as is known here; {@link VoterSet#NONE} before the quorum has decided anything. */
+    /** Returns the last known voters, or {@link VoterSet#NONE}. */
     public VoterSet voters() {
         return voters;
     }
 
-    /** Returns whether that is news. */
+    /** Stores the set if it is newer than the known one, and returns whether it was. */
     synchronized boolean noteVoters(VoterSet next) throws IOException {
         if (next.index() <= voters.index()) {
             return false;
@@ -241,29 +238,27 @@ public final class RaftDirectory implements Closeable {
     }
 
     /**
-     * Answers another voter that is about to start, as far as this one can know, and notes what it said. Writes to disk.
-     * Thread-safe.
+     * Checks and durably records the disk and new incarnation of another voter. Thread-safe.
      *
-     * @param lastLife what its directory knew of itself before the life that begins
-     * @param life {@link VoterIncarnation#NONE} if the voter does not count them
+     * @param lastLife the previous incarnation according to that voter's directory
+     * @param life {@link VoterIncarnation#NONE} if the voter does not track incarnations
      */
     public Note note(VoterId voter, UUID diskId, long lastLife, long life) throws IOException {
         return standings.note(voter, diskId, lastLife, life);
     }
 
-    /** The last life that was noted of another voter. */
+    /** Returns the last recorded incarnation of another voter. */
     public long notedLife(VoterId voter) {
         return standings.life(voter);
     }
 
     /**
-     * How many of the others must have noted this voter's disk and life before it starts. For the first start that is
-     * what {@link KnownIncarnations} says; later, as many as it takes with itself to decide anything: without these it could not
-     * do more than wait.
+     * Returns how many other voters must record this voter's disk and incarnation before it starts. {@link KnownIncarnations} defines that for the
+     * first start. Later starts need a majority including this voter, without which the quorum could not work anyway.
      */
     public int notesNeeded() {
         int all = voters.isKnown() ? voters.voters().size() : format.voters().size();
-        // One that joins is new to everybody, and counts from then on.
+        // A joining voter is not in the set yet, but counts towards its size.
         boolean joins = voters.isKnown() && !voters.contains(voterName());
         return format.joinedAs().isPresent() || wasNoted()
                 ? (joins ? all + 1 : all) / 2
@@ -274,31 +269,31 @@ public final class RaftDirectory implements Closeable {
         return !firstStart() || Files.exists(directory.resolve(NOTED));
     }
 
-    /** So many others have noted this disk. */
+    /** Records that enough other voters have recorded this disk. */
     public void markNoted() throws IOException {
         if (!wasNoted()) {
             RaftFiles.replace(directory, NOTED, "");
         }
     }
 
-    /** The last life of this directory; {@link VoterIncarnation#NONE} if it did not count them yet. */
+    /** Returns this directory's last incarnation, or {@link VoterIncarnation#NONE}. */
     public long life() throws IOException {
         return lifeOr(LIFE, VoterIncarnation.NONE);
     }
 
-    /** The last one with which this voter took part. */
+    /** Returns the last incarnation with which this voter took part in the quorum. */
     public long admittedLife() throws IOException {
         return lifeOr(ADMITTED, life());
     }
 
-    /** The last one that another voter knows; {@link VoterIncarnation#NONE} if that is not known to be later than these. */
+    /** Returns the later incarnation that another voter has reported for this one, or {@link VoterIncarnation#NONE}. */
     public long laterLife() throws IOException {
         return lifeOr(LATER, VoterIncarnation.NONE);
     }
 
     /**
-     * Another voter knows that this directory is an older copy. That is remembered until {@link #admitLife}: at the next
-     * start those that know may be down.
+     * Records another voter's report that this directory is an older copy. It is kept until {@link #admitLife}, because that voter may be down at
+     * the next start.
      */
     public void noteLaterLife(long life) throws IOException {
         RaftFiles.write(
@@ -321,8 +316,8 @@ public final class RaftDirectory implements Closeable {
     }
 
     /**
-     * Begins another life, durably: nobody else may hear of it before. One that was never admitted goes on instead: if
-     * each attempt counted, an older copy would only have to be started often enough to pass for a newer one.
+     * Stores and returns a new incarnation, which must be durable before it is sent. One that was never admitted is reused, because otherwise an
+     * older copy could pass for a newer one after enough restarts.
      */
     public long beginLife() throws IOException {
         long last = life();
@@ -334,60 +329,59 @@ public final class RaftDirectory implements Closeable {
         return next;
     }
 
-    /** This voter takes part with this life, the last one that it began or that others know of it. */
+    /** Stores the incarnation with which this voter takes part: the last one that it began, or that other voters know. */
     public void admitLife(long life) throws IOException {
         RaftFiles.write(directory, LIFE, Map.of(LIFE, Long.toString(life), ADMITTED, Long.toString(life)));
     }
 
-    /** From now on this voter does not start before a {@link #rebuild}. */
+    /** Requires a {@link #rebuild} before this voter starts again. */
     void wantRebuild() throws IOException {
         RaftRebuild.want(this);
     }
 
-    /** Whether a {@link #rebuild} is wanted, or began and did not end. */
+    /** Returns whether a {@link #rebuild} is required or was interrupted. */
     public boolean isRebuilding() {
         return RaftRebuild.isUnfinished(this);
     }
 
-    /** Whether a {@link #rebuild} began and did not end: there is nothing left to take part with. */
+    /** Returns whether a {@link #rebuild} was interrupted, which leaves no usable log. */
     public boolean isEmptied() throws IOException {
         return RaftRebuild.hasBegun(this);
     }
 
-    /** This voter takes part with what it has, though it has forgotten something: nobody has anything better. */
+    /** Cancels the rebuild and keeps the outdated log, for when no other voter has a better one. */
     public void keep(long life) throws IOException {
         admitLife(life);
         RaftRebuild.cancel(this);
     }
 
     /**
-     * Puts what the quorum has decided in place of everything that this voter knew. It may vote again afterwards, if a
-     * majority without it had confirmed the image's last entry while it did not take part: what it may have promised and
-     * forgotten was to one of these, or is void.
+     * Replaces this voter's state with the quorum's. It may vote again afterwards if a majority without it committed the image's last entry while
+     * it was not taking part: any vote or acknowledgement that it has forgotten is then known to that majority, or obsolete.
      *
-     * @param voters at that entry or later; {@link VoterSet#NONE} if they never changed
-     * @param life the last one that others know of this voter
+     * @param voters the voters at that entry or later; {@link VoterSet#NONE} if they never changed
+     * @param life this voter's last incarnation that the other voters know
      */
     public void rebuild(MetadataImage image, VoterSet voters, long life) throws IOException {
         new RaftRebuild(this).run(image, voters, life);
     }
 
-    /** Whether this voter has never got so far that a configuration was committed here. */
+    /** Returns whether this voter has yet to apply a configuration that includes it. */
     boolean firstStart() {
         return !Files.exists(directory.resolve(EVER_STARTED));
     }
 
-    /** Whether this voter is about to form the quorum, with the others that it was formatted for. */
+    /** Returns whether this voter is about to form the quorum, with the others that it was formatted for. */
     boolean isFormation() {
         return firstStart() && format.joinedAs().isEmpty();
     }
 
-    /** Whether the quorum knows, as far as this voter has applied its log, that it votes. */
+    /** Returns whether this voter has applied a configuration that includes it. */
     public boolean isEstablished() {
         return !firstStart();
     }
 
-    /** From now on a missing log is a lost log. Idempotent. */
+    /** Records that the voter has started, so that a missing log counts as lost from now on. Idempotent. */
     void markStarted() throws IOException {
         if (firstStart()) {
             RaftFiles.forceDirectory(directory);
@@ -395,7 +389,7 @@ public final class RaftDirectory implements Closeable {
         }
     }
 
-    /** What a start that was interrupted before anything was promised has left. */
+    /** Deletes the files of a first start that was interrupted before it stored a term or vote. */
     void removeUnusedGroup() throws IOException {
         var group = group();
         if (!firstStart() || !Files.isDirectory(group) || Files.exists(current().resolve("raft-meta"))) {
@@ -416,12 +410,11 @@ public final class RaftDirectory implements Closeable {
         return directory;
     }
 
-    /** Where Ratis keeps log, term and vote. */
+    /** Returns the directory in which Ratis keeps the log, term and vote. */
     Path current() {
         return group().resolve("current");
     }
 
-    /** Where the snapshots are. */
     Path snapshots() {
         return group().resolve("sm");
     }

@@ -6,13 +6,11 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * What a Raft directory was formatted as. *Immutable.*
+ * The values with which a Raft directory was formatted. <i>Immutable.</i>
  *
- * @param voters of the quorum's formation, in order of their node ids; for later starts only a note
- * @param diskId made up by chance at each formatting, and so the one thing that a wiped and formatted disk does not
- *     have in common with what it was
- * @param joinedAs made up by chance when this node was to get a vote in a quorum that was there already; empty for a voter
- *     of the formation, and without a vote
+ * @param voters the initial voters, sorted by node id
+ * @param diskId a random id for each formatting, and the only value that distinguishes a reformatted disk from the original
+ * @param joinedAs a random id assigned when this node joined an existing quorum; empty for an initial voter and for an observer
  */
 public record RaftFormat(RaftIdentity identity, List<VoterId> voters, UUID diskId, Optional<UUID> joinedAs) {
 
@@ -20,12 +18,12 @@ public record RaftFormat(RaftIdentity identity, List<VoterId> voters, UUID diskI
         voters = List.copyOf(voters);
     }
 
-    /** Whether this is the directory of a voter. */
+    /** Returns whether this is the directory of a voter. */
     public boolean votes() {
         return joinedAs.isPresent() || voters.contains(self());
     }
 
-    /** Who votes with this directory, if anybody does. */
+    /** Returns the voter id of this directory, which is meaningful only if it {@link #votes}. */
     public VoterId self() {
         return new VoterId(identity.nodeId(), joinedAs.orElse(identity.directoryId()));
     }

@@ -3,10 +3,10 @@ package io.varve.metadata.ratis;
 
 import java.util.UUID;
 
-/** Which voter of which cluster, on which disk. *Immutable.* Another disk is another voter. */
+/** Identifies a voter by cluster, node and disk. <i>Immutable.</i> */
 public record RaftIdentity(UUID clusterId, int nodeId, UUID directoryId) {
 
-    /** The name of this voter within a quorum that it was formed with. */
+    /** Returns the name that this node has as an initial voter. */
     public String peerName() {
         return new VoterId(nodeId, directoryId).peerName();
     }

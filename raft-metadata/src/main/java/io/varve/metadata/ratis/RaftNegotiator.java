@@ -26,8 +26,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What {@code PeerNegotiator} of the transport does for the peer port, with Ratis' copies of the same classes: whoever connects says by the first byte whether
- * it has TLS. *Thread-safe.*
+ * Detects from a connection's first byte whether it uses TLS. It does for Ratis' shaded gRPC what {@code PeerNegotiator} does for the peer port.
+ * <i>Thread-safe.</i>
  */
 final class RaftNegotiator implements ProtocolNegotiator {
 
@@ -94,10 +94,10 @@ final class RaftNegotiator implements ProtocolNegotiator {
         });
     }
 
-    /** *Confined to the connection's event loop.* */
+    /** <i>Confined to the connection's event loop.</i> */
     private final class Opening extends ChannelInboundHandlerAdapter {
         private final GrpcHttp2ConnectionHandler http2;
-        private @Nullable ProtocolNegotiationEvent begin; // that gRPC has said, and the chosen one is to hear
+        private @Nullable ProtocolNegotiationEvent begin; // gRPC's event, saved for the chosen handler
         private boolean refused;
 
         Opening(GrpcHttp2ConnectionHandler http2) {

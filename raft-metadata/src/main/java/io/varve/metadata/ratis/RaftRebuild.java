@@ -15,8 +15,8 @@ import org.apache.ratis.statemachine.impl.SimpleStateMachineStorage;
 import org.apache.ratis.util.MD5FileUtil;
 
 /**
- * Makes the Raft directory of a voter that has forgotten something that of one which has everything up to an entry, and
- * has voted in its term. Whatever interrupts it, it is done again before the voter starts.
+ * Rebuilds the Raft directory of a voter that has lost state, so that it has everything up to one entry and has voted in that entry's term. An
+ * interrupted rebuild is repeated before the voter starts.
  */
 final class RaftRebuild {
 
@@ -35,7 +35,7 @@ final class RaftRebuild {
         return Files.exists(directory.root().resolve(UNFINISHED));
     }
 
-    /** From now on the voter does not start without it. */
+    /** Requires a rebuild before the voter starts again. */
     static void want(RaftDirectory directory) throws IOException {
         RaftFiles.replace(directory.root(), UNFINISHED, "");
     }
@@ -61,7 +61,7 @@ final class RaftRebuild {
         for (var file : files(directory.snapshots(), "")) {
             Files.delete(file);
         }
-        Files.deleteIfExists(directory.current().resolveSibling(AppliedMark.NAME)); // it speaks of the log that is gone
+        Files.deleteIfExists(directory.current().resolveSibling(AppliedMark.NAME)); // It refers to the deleted log.
         writeSnapshot(image);
         writeVoters(voters);
         writeVote(image.term());
@@ -77,7 +77,7 @@ final class RaftRebuild {
         RaftFiles.forceDirectory(directory.snapshots());
     }
 
-    /** What the log that is gone said of them may be long over: with these it could elect a leader of its own. */
+    /** Replaces the stored configuration, because outdated voters could elect a second leader. */
     private void writeVoters(VoterSet voters) throws IOException {
         if (voters.isKnown()) {
             RaftFiles.replace(directory.current(), CONFIGURATION, VoterPeers.entry(voters));
@@ -85,7 +85,7 @@ final class RaftRebuild {
         }
     }
 
-    /** For itself, so that it gives no second vote in a term in which it may have given one. */
+    /** Stores a vote for this voter itself, so that it cannot vote again in a term in which it may have voted. */
     private void writeVote(long term) throws IOException {
         var file = directory.current().resolve(META);
         var known = new Properties();

@@ -70,12 +70,12 @@ public final class RaftRecovery implements Closeable {
         }
     }
 
-    /** Whether an earlier recovery still needs {@link #finish}. */
+    /** Returns whether an earlier recovery still needs {@link #finish}. */
     public boolean isInterrupted() {
         return Files.exists(directory.resolve(COMMITTED));
     }
 
-    /** Where the log and the snapshots from before each recovery are kept. */
+    /** Returns the directory that keeps the log and the snapshots from before each recovery. */
     public Path backup() {
         return directory.resolve(BACKUP);
     }

@@ -8,15 +8,14 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * How one voter runs. *Immutable.*
+ * The settings of one voter. <i>Immutable.</i>
  *
- * @param identity who this voter is; must be what its directory was formatted with
+ * @param identity must match what its directory was formatted with
  * @param directory the Raft directory, formatted by {@link RaftDirectory#format}
  * @param bindHost where this voter listens for the others
  * @param bindPort 1 to 65535
- * @param initialVoters all voters of the first start, this one among them; ignored once there is a Raft log. For a
- *     single voter its own address
- * @param tls how voters connect; in the clear if there is none
+ * @param initialVoters all voters of the first start, this one among them; ignored once there is a Raft log. For a single voter its own address
+ * @param tls the TLS settings between voters; empty for plaintext
  */
 public record RaftSettings(
         RaftIdentity identity,
@@ -31,7 +30,7 @@ public record RaftSettings(
         initialVoters = List.copyOf(initialVoters);
     }
 
-    /** Where voters speak in the clear. */
+    /** Creates settings without TLS. */
     public RaftSettings(
             RaftIdentity identity,
             Path directory,
@@ -42,13 +41,13 @@ public record RaftSettings(
         this(identity, directory, bindHost, bindPort, initialVoters, tuning, Optional.empty());
     }
 
-    /** A voter as the others reach it. */
+    /** A voter and its Raft address. */
     public record Voter(int nodeId, UUID directoryId, String host, int port) {}
 
     /**
-     * @param electionTimeoutMin without a sign of the leader for so long, at least, a voter stands for election
-     * @param snapshotInterval a snapshot at least so often, if there was anything to put in it
-     * @param freeSpaceMinBytes the voter does not start with less on its disk
+     * @param electionTimeoutMin the minimum time without contact from the leader before a voter starts an election
+     * @param snapshotInterval the maximum time between snapshots while the metadata changes
+     * @param freeSpaceMinBytes the free disk space that the voter needs to start
      */
     public record Tuning(
             Duration electionTimeoutMin,

@@ -1,9 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.metadata.ratis;
 
-/**
- * The voter must not start, or go on, and why: a sentence for the operator.
- */
+/** Signals that the voter must not start or continue. The message is written for the operator. */
 public final class RaftStartException extends RuntimeException {
 
     private static final long serialVersionUID = 1L;
@@ -11,7 +9,7 @@ public final class RaftStartException extends RuntimeException {
     private final Kind kind;
     private final String hint;
 
-    /** What is wrong, by what the process should answer. */
+    /** The category of the failure, which determines how the node reacts. */
     public enum Kind {
         /** The directory was never formatted. */
         NOT_FORMATTED,
@@ -23,13 +21,13 @@ public final class RaftStartException extends RuntimeException {
         DISK_LOST,
         /** The Raft log or its snapshots are damaged beyond a torn end. */
         DAMAGED,
-        /** This voter has forgotten something, or cannot follow: it begins again from what the others have. */
+        /** This voter has lost state or cannot follow the leader, and must be rebuilt from the other voters. */
         SET_BACK,
-        /** The quorum goes on without this voter. */
+        /** This voter was removed from the quorum. */
         NO_VOTE,
         /** Too little free space. */
         DISK_FULL,
-        /** The address is taken or not ours. */
+        /** The address is in use or is not local. */
         ADDRESS,
         /** Anything else. */
         OTHER
@@ -51,7 +49,7 @@ public final class RaftStartException extends RuntimeException {
         return kind;
     }
 
-    /** What to do about it; may be empty. */
+    /** Returns the suggested remedy, which may be empty. */
     public String hint() {
         return hint;
     }

@@ -6,9 +6,9 @@ import javax.net.ssl.X509ExtendedKeyManager;
 import javax.net.ssl.X509ExtendedTrustManager;
 
 /**
- * How voters connect to each other. *Immutable*, but for what the managers say: each connection asks them.
+ * The TLS settings between voters. <i>Immutable</i>, except for the managers, which each new connection consults.
  *
- * @param dials whether this voter dials with TLS; it is dialled as {@code refusals} has it
+ * @param dials whether outbound connections use TLS; {@code refusals} governs inbound ones
  */
 public record RaftTls(
         X509ExtendedKeyManager keys,
@@ -17,15 +17,15 @@ public record RaftTls(
         Refusals refusals,
         Admission admission) {
 
-    /** Whom this voter does not listen to. */
+    /** Decides which inbound connections are refused. */
     public interface Refusals {
-        /** Why a connection that begins with TLS, or without, is not taken; empty if it is. */
+        /** Returns why a connection with or without TLS is refused, or an empty string if it is accepted. */
         String refusal(boolean withTls);
     }
 
-    /** Looks after connections whose certificate may be revoked while they stand. */
+    /** Tracks open connections, so that they can be closed when their certificate is revoked. */
     public interface Admission {
-        /** Returns what is to be run when the connection is gone. */
+        /** Registers a connection, and returns the action to run when it has closed. */
         Runnable admit(X509Certificate certificate, Runnable close);
     }
 }

@@ -12,15 +12,14 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * Makes the Raft directory of a node that does not vote that of a voter, and the other way round, while nobody uses it.
+ * Converts an observer's Raft directory into a voter's and back, while the directory is not in use.
  *
- * <p>Each vote has a name of its own, made up by chance. So nobody can ever have forgotten what was promised under it, as long as
- * the directory is there; and once it is given up, or the quorum goes on without it, it is as good as a voter that died: no
- * majority ever waits for it, and none is ever found with its help.
+ * <p>Each promotion gets a new random voter name, so the node cannot have forgotten a vote or acknowledgement under that name. A name that is given
+ * up or removed from the quorum never contributes to a majority again.
  */
 public final class RaftVote {
 
-    /** Besides the log itself. */
+    /** The files that a former voter leaves in addition to its log. */
     private static final List<String> LEFT_OVER = List.of("everStarted", "noted", "life", "standings", "rebuilding");
 
     private RaftVote() {}
@@ -46,7 +45,7 @@ public final class RaftVote {
         }
     }
 
-    /** From now on this node has no vote. Its log stays where it is until it gets another one. */
+    /** Makes this node an observer. Its log is kept until it becomes a voter again. */
     public static void giveUp(Path directory, RaftIdentity identity) throws IOException {
         try (var lock = RaftDirectory.lock(directory)) {
             var present = present(directory, identity);

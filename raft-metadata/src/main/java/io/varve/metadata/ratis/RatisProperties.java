@@ -14,15 +14,15 @@ import org.apache.ratis.util.SizeInBytes;
 import org.apache.ratis.util.TimeDuration;
 
 /**
- * What Ratis is told. Small metadata, three to five voters: segments, caches and buffers are far below its defaults,
- * which are meant for data; timeouts give a new leader within a second.
+ * The configuration of Ratis. The metadata is small, so segments, caches and buffers are far below the defaults. The timeouts yield a new leader
+ * within a second.
  */
 final class RatisProperties {
 
     /** The largest entry: a little more than the largest command. */
     static final int MAX_ENTRY_BYTES = 1 << 20;
 
-    /** So many entries may be written before they are flushed, and none behind them. */
+    /** The maximum number of entries that are written but not yet flushed. */
     static final int UNFLUSHED_ENTRIES_MAX = 128;
 
     private static final int THREADS = 8;
@@ -46,7 +46,7 @@ final class RatisProperties {
         var tuning = settings.tuning();
         Rpc.setTimeoutMin(p, time(tuning.electionTimeoutMin()));
         Rpc.setTimeoutMax(p, time(tuning.electionTimeoutMax()));
-        // A sole voter has nobody to wait for. With others, they must have had the time to start their election timer.
+        // A sole voter need not wait. Otherwise the other voters need time to start their election timers.
         Rpc.setFirstElectionTimeoutMin(p, millis(sole ? 1 : 100));
         Rpc.setFirstElectionTimeoutMax(p, millis(sole ? 2 : 300));
         Rpc.setRequestTimeout(p, millis(2_000));
@@ -69,25 +69,24 @@ final class RatisProperties {
         Log.setPreallocatedSize(p, SizeInBytes.valueOf("1MB"));
         Log.setSegmentCacheNumMax(p, 2);
         Log.setSegmentCacheSizeMax(p, SizeInBytes.valueOf("16MB"));
-        // After half a minute the default asks a voter that is down every five seconds, and goes on like that when it
-        // is
-        // back: in the meantime it holds one election after another. This one never grows, and never ends.
+        // After half a minute, the default policy contacts an unreachable voter only every five seconds, even once it
+        // is back, so that voter keeps starting elections. This policy retries indefinitely at a short interval.
         Log.Appender.setRetryPolicy(p, "10ms,10, 100ms,2000000000");
         Log.Appender.setBufferByteLimit(p, SizeInBytes.valueOf(MAX_ENTRY_BYTES));
         Log.setWriteBufferSize(p, SizeInBytes.valueOf("1100KB"));
         Log.setQueueByteLimit(p, SizeInBytes.valueOf("16MB"));
         RaftServerConfigKeys.Write.setElementLimit(p, 4_096);
         RaftServerConfigKeys.Write.setByteLimit(p, SizeInBytes.valueOf("16MB"));
-        // Followers learn what is committed 100 ms sooner. LogTailCheck also lives on these entries.
+        // Followers learn the commit index 100 ms sooner. LogTailCheck also relies on these entries.
         Log.setLogMetadataEnabled(p, true);
-        // Neither of these two flushes before it acknowledges.
+        // Both options would acknowledge entries before they are flushed.
         Log.setUnsafeFlushEnabled(p, false);
         Log.setAsyncFlushEnabled(p, false);
         Log.setForceSyncNum(p, UNFLUSHED_ENTRIES_MAX);
-        // With it a follower takes a request for one that it is still writing if both begin at the same index, and
-        // acknowledges entries that it never stores.
+        // With this option, a follower confuses two requests that begin at the same index, and acknowledges entries
+        // that it never stores.
         Log.setAppendEntriesComposeEnabled(p, false);
-        // Only behind LogTailCheck.
+        // This is safe only because LogTailCheck runs first.
         Log.setCorruptionPolicy(p, Log.CorruptionPolicy.WARN_AND_RETURN);
     }
 

@@ -42,7 +42,7 @@ import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** One voter on Apache Ratis. *Thread-safe.* */
+/** One voter on Apache Ratis. <i>Thread-safe.</i> */
 public final class RatisQuorum implements MetadataQuorum {
 
     private static final Logger LOG = LoggerFactory.getLogger(RatisQuorum.class);
@@ -56,8 +56,8 @@ public final class RatisQuorum implements MetadataQuorum {
     private final Listeners listeners;
     private final RaftDirectory directory;
     private final ClientId client = ClientId.randomId();
-    // Ratis keeps its caller until the entry is in its log, and the caller has heartbeats to answer. One thread keeps
-    // the order.
+    // Ratis blocks the caller until the entry is in its log, but the caller must answer heartbeats. A single thread
+    // preserves the order.
     private final Executor submitter = BoundedPool.of("raft-submit", 1, MOST_WAITING);
     private final Watchdog watchdog;
     private final VoterConnections connections;
@@ -98,7 +98,7 @@ public final class RatisQuorum implements MetadataQuorum {
         return RatisStart.start(settings);
     }
 
-    /** The same in a directory that is open already, and closed with this voter. */
+    /** Starts this voter in a directory that is already open. The directory is closed with the voter. */
     public static RatisQuorum start(RaftSettings settings, RaftDirectory directory) {
         return RatisStart.start(settings, directory);
     }
@@ -115,7 +115,7 @@ public final class RatisQuorum implements MetadataQuorum {
         return submit(bytes);
     }
 
-    /** Bytes as they are: for tests of what must never be written. */
+    /** Submits raw bytes. Tests use this to append invalid commands. */
     CompletableFuture<ApplyReply> submit(byte[] bytes) {
         try {
             return CompletableFuture.supplyAsync(() -> append(bytes), submitter).thenCompose(reply -> reply);
@@ -153,7 +153,7 @@ public final class RatisQuorum implements MetadataQuorum {
         if (reply.getException() != null) {
             throw new CompletionException(Rejections.of(reply.getException()));
         }
-        // The submitter is in this process, so what the machine answered is still an object.
+        // The submitter is in this process, so the reply needs no decoding.
         if (reply.getMessage() instanceof ReplyMessage message) {
             return message.reply();
         }
@@ -234,12 +234,12 @@ public final class RatisQuorum implements MetadataQuorum {
         return directory.voters();
     }
 
-    /** The name of this voter among {@link #voters()}, if it is one of them already. */
+    /** Returns the name that this voter has, or will have, in {@link #voters()}. */
     public String name() {
         return directory.voterName();
     }
 
-    /** Who voted when this voter was about to be added: what others knew before that says nothing about it. */
+    /** Stores the voters from just before this one is added, so that an older set is not mistaken for its removal. */
     public void noteVoters(VoterSet voters) throws IOException {
         directory.noteVoters(voters);
     }
@@ -282,7 +282,7 @@ public final class RatisQuorum implements MetadataQuorum {
         }
     }
 
-    /** Ends this voter: others know that it was set back. They say so again when it asks them at its next start. */
+    /** Stops this voter because other voters report that it was restored from an older copy. They report it again at its next start. */
     public void endAsSetBack() {
         listeners.fatal(new RaftStartException(
                 Kind.SET_BACK,
@@ -290,7 +290,7 @@ public final class RatisQuorum implements MetadataQuorum {
                 "the voter rebuilds its metadata log from the other voters"));
     }
 
-    /** Ends this voter: others know that the quorum goes on without it. */
+    /** Stops this voter because other voters report that it was removed from the quorum. */
     public void endWithoutVote() {
         listeners.fatal(MetaStateMachine.noVote());
     }
@@ -318,7 +318,7 @@ public final class RatisQuorum implements MetadataQuorum {
         }
     }
 
-    /** Leaves as a process does that is killed: without handing over, without a snapshot. For tests. */
+    /** Stops without a leadership transfer or a snapshot, so that tests can simulate a crash. */
     void kill() {
         end(false);
     }

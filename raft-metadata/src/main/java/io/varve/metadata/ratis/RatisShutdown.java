@@ -12,9 +12,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Closes the server of Ratis without its two waits, each longer than a node takes for all the rest: a second until the
- * writer of the log looks up from its empty queue, and two in which its network threads, with everything closed, are
- * quiet before they end.
+ * Closes the Ratis server without two delays that would dominate a node's shutdown: the log writer's one-second poll of its empty queue, and the
+ * two-second quiet period of the network threads.
  */
 final class RatisShutdown {
 
@@ -22,7 +21,7 @@ final class RatisShutdown {
     private static final String LOG_WRITER = "SegmentedRaftLogWorker";
     private static final int SPARE = 16;
     private static final long LIMIT_NANOS = TimeUnit.SECONDS.toNanos(5);
-    /** From the log being closed to its writer being told; woken sooner, it complains. */
+    /** The time that Ratis needs to signal its writer after the log has closed. An earlier interrupt would be logged as a problem. */
     private static final long GRACE_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
     private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
@@ -32,7 +31,7 @@ final class RatisShutdown {
     private final ThreadGroup threads;
     private final InetSocketAddress address;
 
-    /** @param threads all threads that this server made, and no others */
+    /** @param threads all threads that this server created, and no others */
     RatisShutdown(RaftServer server, RaftGroupId group, ThreadGroup threads, InetSocketAddress address) {
         this.server = server;
         this.group = group;
@@ -63,10 +62,7 @@ final class RatisShutdown {
         }
     }
 
-    /**
-     * The log takes nothing more by now, and what it took was flushed before it counted; a writer that waits has
-     * nothing left to write.
-     */
+    /** Interrupts the idle log writer. This is safe, because the log is closed and every acknowledged entry was flushed. */
     private void wakeLogWriter() {
         var present = new Thread[threads.activeCount() + SPARE];
         int count = threads.enumerate(present);

@@ -23,28 +23,27 @@ import org.apache.ratis.server.storage.RaftStorage.StartupOption;
 import org.apache.ratis.util.ExitUtils;
 
 /**
- * The steps that start a voter. The first start is told all voters, if it forms the quorum with them; a voter that joins
- * one hears from its leader who votes, and every later start only knows what its own log says, so that a list in a file can
- * never split the quorum.
+ * Starts a voter. Only the start that forms the quorum uses the configured voters. A joining voter learns them from the leader, and later starts
+ * read them from the log, so a configuration file cannot split the quorum.
  */
 final class RatisStart {
 
-    /** What those consist of, and Java's own remote management needs. */
+    /** A deserialization filter that allows only the classes needed by Ratis' exceptions and by JMX. */
     private static final String EXCEPTIONS =
             "maxdepth=64;maxbytes=4194304;java.**;javax.management.**;org.apache.ratis.**;io.varve.**;!*";
 
     static {
-        // Ratis asks for it, or prints a warning about performance at each start.
+        // Without this setting, Ratis logs a performance warning at each start.
         System.setProperty("org.apache.ratis.thirdparty.io.netty.allocator.useCacheForAllThreads", "false");
         // Voters use the JDK's TLS, but Ratis would still load its own BoringSSL, which is linked against glibc's
         // loader.
         System.setProperty("org.apache.ratis.thirdparty.io.netty.handler.ssl.noOpenSsl", "true");
-        // Ratis ends the process when it cannot bind, and when any thread, not only its own, lets an exception escape.
-        // Whether to end the process is for the node to say.
+        // Ratis exits the process when it cannot bind, and on an uncaught exception in any thread. That decision
+        // belongs to the node.
         var handler = Thread.getDefaultUncaughtExceptionHandler();
         ExitUtils.disableSystemExit();
         Thread.setDefaultUncaughtExceptionHandler(handler);
-        // Ratis reads Java objects that whoever it calls has sent as the cause of a failure.
+        // Ratis deserializes the Java exceptions that a remote server returns.
         if (ObjectInputFilter.Config.getSerialFilter() == null) {
             ObjectInputFilter.Config.setSerialFilter(ObjectInputFilter.Config.createFilter(EXCEPTIONS));
         }
@@ -88,7 +87,7 @@ final class RatisStart {
         var listeners = new Listeners();
         var stateMachine = new MetaStateMachine(new MetadataMachine(), listeners, directory);
         var filter = new AppendFilter(listeners::fatal);
-        // Its own threads are in a group of their own: RatisShutdown must not touch those of another voter.
+        // Each voter has its own thread group, so that RatisShutdown does not interrupt another voter's threads.
         var name = directory.voterName();
         var threads = new ThreadGroup("raft-" + name);
         var gate = new RequestGate(name);
@@ -141,7 +140,7 @@ final class RatisStart {
         }
     }
 
-    /** Threads are born into the group of the thread that makes them. */
+    /** Runs the work in a thread group, which all threads that it creates inherit. */
     private static <T> T within(ThreadGroup threads, Callable<T> work) throws IOException, ExecutionException {
         var task = new FutureTask<>(work);
         var starter = new Thread(threads, task, "raft-start");
@@ -154,12 +153,12 @@ final class RatisStart {
         }
     }
 
-    /** Ratis would find out too, but say it with a stack trace. */
+    /** Fails early on an unusable address, for which Ratis would log a stack trace. */
     private static void checkAddress(RaftSettings settings) throws IOException {
         bindBriefly(new InetSocketAddress(settings.bindHost(), settings.bindPort()));
     }
 
-    /** Fails while anybody listens at this address. */
+    /** Binds and releases the address, and throws if that fails. */
     static void bindBriefly(InetSocketAddress address) throws IOException {
         try (var probe = new ServerSocket()) {
             probe.setReuseAddress(true);

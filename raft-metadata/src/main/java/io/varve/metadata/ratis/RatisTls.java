@@ -6,12 +6,12 @@ import org.apache.ratis.grpc.GrpcConfigKeys;
 import org.apache.ratis.grpc.GrpcTlsConfig;
 import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslProvider;
 
-/** Tells Ratis, which has its own copies of gRPC and Netty, how voters connect. Stateless. */
+/** Configures TLS for Ratis, which has its own shaded gRPC and Netty. Stateless. */
 final class RatisTls {
 
     private RatisTls() {}
 
-    /** Adds to what the server is built with. The result must be attached to the server once that runs. */
+    /** Adds TLS to the server parameters. The result must be attached to the server once that runs. */
     static DialedVoters add(RaftTls tls, Parameters parameters) {
         var dialed = new DialedVoters(tls);
         var before = GrpcConfigKeys.Server.servicesCustomizer(parameters);

@@ -12,7 +12,7 @@ import org.apache.ratis.protocol.exceptions.ReconfigurationTimeoutException;
 import org.apache.ratis.protocol.exceptions.ResourceUnavailableException;
 import org.apache.ratis.protocol.exceptions.SetConfigurationException;
 
-/** Failures of Ratis as rejections. */
+/** Converts the failures of Ratis to rejections. */
 final class Rejections {
 
     private Rejections() {}
@@ -39,7 +39,7 @@ final class Rejections {
                     ErrorReason.ERROR_REASON_INVALID_UPDATE_VERSION,
                     "the voters of the metadata quorum have changed in the meantime");
         } else if (cause instanceof NotLeaderException) {
-            // Also what pending commands get when leadership is lost; their entries may still be committed.
+            // Pending commands also get this on a loss of leadership, and their entries may still be committed.
             return MetadataRejection.indeterminate(
                     ErrorReason.ERROR_REASON_NOT_CONTROLLER, "this node stopped being the active controller");
         }

@@ -99,7 +99,7 @@ class RepeatingAppender extends GrpcLogAppender {
         return millis > MOMENT_MILLIS && follower.getLastRpcResponseTime().elapsedTimeMs() < millis;
     }
 
-    /** Ratis' own gRPC with this appender; Ratis makes one by the name of the class. */
+    /** Ratis' gRPC transport with this appender. Ratis instantiates it by class name. */
     public static final class Rpc implements RpcType {
 
         @Override

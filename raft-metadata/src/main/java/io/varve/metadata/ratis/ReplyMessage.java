@@ -7,7 +7,7 @@ import org.apache.ratis.protocol.Message;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
 
-/** The answer to a command. It stays an object for whoever submitted it in this process, and has bytes for others. */
+/** The reply to a command. A submitter in this process reads the object, so it is encoded only on demand. */
 record ReplyMessage(ApplyReply reply) implements Message {
 
     @Override

@@ -58,7 +58,7 @@ final class SegmentScan {
         }
     }
 
-    /** The entries of a segment up to the first damage, without those beyond the end that its name gives. */
+    /** Returns the entries of a segment up to the first damage, without those beyond the end that its name gives. */
     static List<LogEntryProto> entries(LogSegmentFile segment, int maxEntryLength) throws IOException {
         var entries = new ArrayList<LogEntryProto>();
         var unused = new SegmentScan(Files.readAllBytes(segment.file()), segment.first(), maxEntryLength, entries::add);
@@ -90,26 +90,26 @@ final class SegmentScan {
         }
     }
 
-    /** What is wrong; empty if nothing is. */
+    /** Returns a description of the damage, or an empty string. */
     String damage() {
         return damage;
     }
 
-    /** The index after the last good entry: the first one lost if there is damage. */
+    /** Returns the index after the last valid entry. */
     long nextIndex() {
         return nextIndex;
     }
 
-    /** Where the first bad byte is. */
+    /** Returns the file position at which the valid data ends. */
     int position() {
         return position;
     }
 
     /**
-     * What whole entries behind the damage say.
+     * A summary of the intact entries after the damage.
      *
-     * @param lastIndex the highest of them; -1 for none
-     * @param commitIndex the highest that one of them calls committed, by the leader that wrote it; -1 for none
+     * @param lastIndex their highest index, or -1
+     * @param commitIndex the highest leader commit index that they record, or -1
      */
     record Behind(long lastIndex, long commitIndex) {}
 
@@ -136,7 +136,7 @@ final class SegmentScan {
         return new Behind(last, committed);
     }
 
-    /** Where an entry that begins here would end; -1 if none can begin here. */
+    /** Returns the end of an entry that begins at this position, or -1 if none can begin there. */
     private int entryEnd(int at) {
         int varint = varintLength(at);
         if (varint < 0) {

@@ -8,10 +8,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.TreeMap;
 
-/**
- * The voters that this node heard of last, in its Raft directory: a start begins by asking them, and they may be others than
- * those that the configuration names.
- */
+/** Stores the last known voters in the Raft directory. A starting node contacts them first, and they may differ from the configured ones. */
 public final class VoterFile {
 
     private static final String NAME = "voters";
@@ -19,7 +16,7 @@ public final class VoterFile {
 
     private VoterFile() {}
 
-    /** {@link VoterSet#NONE} if it never heard of any. */
+    /** Returns the stored voters, or {@link VoterSet#NONE}. */
     public static VoterSet read(Path directory) throws IOException {
         var found = RaftFiles.read(directory, NAME);
         if (found.isEmpty()) {
@@ -39,7 +36,7 @@ public final class VoterFile {
         }
     }
 
-    /** Durable when it returns. */
+    /** Durably replaces the stored voters. */
     public static void write(Path directory, VoterSet set) throws IOException {
         var values = new TreeMap<String, String>();
         values.put(INDEX, Long.toString(set.index()));

@@ -17,15 +17,15 @@ import org.apache.ratis.thirdparty.io.grpc.StatusOr;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Has Ratis find voters as the system does. The gRPC inside it refuses names with a {@code _}, as containers have them, each
- * time that it is to connect to one. *Thread-safe.*
+ * Makes Ratis resolve host names with the system resolver. Its gRPC rejects names that contain {@code _}, as those of containers do.
+ * <i>Thread-safe.</i>
  */
 final class VoterNames extends NameResolverProvider {
     private static final VoterNames INSTANCE = new VoterNames(InetAddress::getAllByName);
 
     private final Lookup lookup;
 
-    /** The system's way from a name to addresses; may take its time. */
+    /** Resolves a host name. It may block. */
     interface Lookup {
         InetAddress[] find(String host) throws UnknownHostException;
     }
@@ -34,7 +34,7 @@ final class VoterNames extends NameResolverProvider {
         this.lookup = lookup;
     }
 
-    /** For all of Ratis in this process, and for nobody else: its gRPC is a copy of its own. */
+    /** Registers the resolver for the whole process. Only Ratis is affected, because its gRPC is shaded. */
     static void use() {
         NameResolverRegistry.getDefaultRegistry().register(INSTANCE);
     }
@@ -56,10 +56,10 @@ final class VoterNames extends NameResolverProvider {
 
     @Override
     protected int priority() {
-        return 6; // gRPC's own has 5
+        return 6; // gRPC's DNS resolver has priority 5.
     }
 
-    /** *Confined to the channel's synchronization context*, but for the lookup. */
+    /** <i>Confined to the channel's synchronization context</i>, but for the lookup. */
     private final class Resolver extends NameResolver {
         private final String address;
         private final Args args;

@@ -10,10 +10,7 @@ import org.apache.ratis.proto.RaftProtos.RaftPeerProto;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 
-/**
- * Voters as Ratis has them in its log. Stateless. Where all nodes reach a voter stands there as its address for clients,
- * which nothing else uses.
- */
+/** Converts voters to and from Ratis' peers. A voter's peer address is stored in the otherwise unused client address. Stateless. */
 final class VoterPeers {
 
     private VoterPeers() {}
@@ -41,12 +38,12 @@ final class VoterPeers {
         return new Voter(name, nodeId(name), peer.getAddress(), peer.getClientAddress());
     }
 
-    /** While voters change: between the entry that begins it and the one that ends it. */
+    /** Returns whether this is the joint configuration of a change in progress. */
     static boolean isChanging(RaftConfigurationProto configuration) {
         return configuration.getOldPeersCount() > 0;
     }
 
-    /** Whether it votes, or did until this change. */
+    /** Returns whether the voter is in the new or the old configuration. */
     static boolean contains(RaftConfigurationProto configuration, String name) {
         var id = ByteString.copyFromUtf8(name);
         return configuration.getPeersList().stream()
@@ -55,7 +52,7 @@ final class VoterPeers {
                         .anyMatch(peer -> peer.getId().equals(id));
     }
 
-    /** What Ratis writes beside its log when it has applied this. */
+    /** Returns the contents of Ratis' configuration file for these voters. */
     static byte[] entry(VoterSet set) {
         var configuration = RaftConfigurationProto.newBuilder();
         for (var voter : set.voters()) {

@@ -7,10 +7,7 @@ import org.apache.ratis.thirdparty.io.grpc.ServerCallHandler;
 import org.apache.ratis.thirdparty.io.grpc.ServerInterceptor;
 import org.apache.ratis.thirdparty.io.grpc.Status;
 
-/**
- * Ratis also offers the calls of its clients and administrators where voters reach each other. This node makes them within its own process: from elsewhere they
- * could only be somebody's who has no business there.
- */
+/** Rejects Ratis' client and admin RPCs on the Raft port. The node makes those calls in process, so no remote call is legitimate. */
 final class VotersOnly implements ServerInterceptor {
 
     private static final String VOTERS = "ratis.grpc.RaftServerProtocolService";

@@ -6,31 +6,30 @@ import io.varve.metadata.runtime.TaskWatch;
 import java.time.Duration;
 
 /**
- * Looks after one voter every second: a division can die while its server and process look alive, and on a quiet
- * cluster no number of entries is ever reached that would make Ratis take a snapshot. And a follower may refuse what its
- * leader sends for ever, in silence.
+ * Checks a voter every second for three conditions: a division that has died in a running server, a snapshot that is due although a quiet cluster
+ * never reaches Ratis' entry threshold, and a follower that silently keeps rejecting its leader's entries.
  */
 final class Watchdog implements AutoCloseable {
 
-    /** What is looked after. */
+    /** The monitored voter. */
     interface Patient {
         boolean alive();
 
         void died();
 
-        /** Once a second, while it lives. */
+        /** Called once per second while the voter is alive. */
         void noteApplied();
 
-        /** Whether it hears of more than it has. */
+        /** Returns whether the leader has committed more than this voter. */
         boolean behind();
 
-        /** How far it is, to see whether it gets on. */
+        /** Returns the voter's commit index, which shows its progress. */
         long position();
 
-        /** It has been behind for long, and does not get on. */
+        /** Called when the voter has been behind without progress for too long. */
         void stuck();
 
-        /** Whether a snapshot would contain anything new. */
+        /** Returns whether a snapshot would contain anything new. */
         boolean snapshotDue();
 
         void takeSnapshot();
@@ -38,10 +37,10 @@ final class Watchdog implements AutoCloseable {
 
     private static final Duration PERIOD = Duration.ofSeconds(1);
 
-    /** A follower is told of a commit within a fraction of a second, and of an image within a few. */
+    /** A follower receives a commit within a fraction of a second, and a snapshot within a few seconds. */
     private static final int STUCK_TICKS = 15;
 
-    /** Ratis says why only when it has closed everything, as when the voter has lost its vote. */
+    /** Gives Ratis time to report the cause, such as the voter's removal, which it does only after closing everything. */
     private static final int DEAD_TICKS = 5;
 
     private final Patient patient;

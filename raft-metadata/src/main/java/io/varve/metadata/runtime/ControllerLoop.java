@@ -37,11 +37,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The controller of this voter: the loop around {@link ControllerCore}. *Thread-safe.*
+ * The controller of this voter: the loop around {@link ControllerCore}. <i>Thread-safe.</i>
  *
- * <p>Every future fails with a {@link MetadataRejection} when the call failed as a whole: {@code NOT_CONTROLLER} while
- * this node is not the active controller, outcome INDETERMINATE if it stopped being it while the call was under way.
- * Callbacks run on the controller's loop: do not block.
+ * <p>Every future fails with a {@link MetadataRejection} when the call failed as a whole: {@code NOT_CONTROLLER} while this node is not the active
+ * controller, outcome INDETERMINATE if it stopped being it while the call was in flight. Callbacks run on the controller's loop: do not block.
  */
 public final class ControllerLoop implements AutoCloseable {
 
@@ -54,7 +53,7 @@ public final class ControllerLoop implements AutoCloseable {
     private final Loop loop;
     // A loss of leadership counts at once, whatever the loop still believes: this node is the active controller while
     // both terms are the same.
-    private volatile long leadingTerm; // volatile: written by whoever applies the log, read by every thread
+    private volatile long leadingTerm; // volatile: written by the quorum's threads, read by every thread
     private volatile long activeTerm; // volatile: written by the loop, read by every thread
     private volatile boolean closed; // volatile: any thread closes
     private volatile long supersedingTerm; // volatile: written by the progress monitor, read by every thread
@@ -79,9 +78,9 @@ public final class ControllerLoop implements AutoCloseable {
     }
 
     /**
-     * Starts it; it becomes active by itself whenever this node's voter leads.
+     * Starts the controller, which becomes active whenever this node's voter leads.
      *
-     * @param incarnation of this process
+     * @param incarnation the random id of this process
      */
     public static ControllerLoop start(
             Loop.Factory loops,
@@ -120,7 +119,7 @@ public final class ControllerLoop implements AutoCloseable {
         return markLeftMillis;
     }
 
-    /** Whether this node is the active controller. May be out of date the moment it is read. */
+    /** Returns whether this node is the active controller. The result may be stale immediately. */
     public boolean isActive() {
         return activeTerm != 0 && activeTerm == leadingTerm && activeTerm >= supersedingTerm;
     }
@@ -155,19 +154,19 @@ public final class ControllerLoop implements AutoCloseable {
         final AtomicLong completed = new AtomicLong();
     }
 
-    /** Whether this node gave up its vote, or stops: if it votes again, another controller answers. */
+    /** Returns whether this loop was closed, on shutdown or on the voter's removal. A node that becomes a voter again gets a new loop. */
     public boolean isClosed() {
         return closed;
     }
 
-    /** The node that this voter takes for the active controller; 0 for nobody. */
+    /** Returns the node that this voter believes to be the active controller, or 0. */
     public int hint() {
         return quorum.leader().nodeId();
     }
 
     /**
-     * Notes a sign of life, and unfences a node that has caught up with its own registration. {@code
-     * STALE_BROKER_EPOCH}: the node was registered again since. Completes at once; the unfencing comes by the image.
+     * Records a heartbeat, and unfences a node that has applied its own registration. The future does not wait for the unfencing. It fails with
+     * {@code STALE_BROKER_EPOCH} if the node has registered again.
      */
     public CompletableFuture<HeartbeatReply> heartbeat(BrokerHeartbeat heartbeat) {
         var reply = new CompletableFuture<HeartbeatReply>();
@@ -187,7 +186,7 @@ public final class ControllerLoop implements AutoCloseable {
         return reply;
     }
 
-    /** The stream that brought this registration's heartbeats is gone. */
+    /** Reports that a registration's heartbeat stream has closed. */
     public void heartbeatsBrokeOff(BrokerRef broker) {
         loop.post(() -> core.onHeartbeatStreamBroken(broker, loop.nowNanos()));
     }
@@ -197,7 +196,7 @@ public final class ControllerLoop implements AutoCloseable {
         quorum.image().broker(voter).ifPresent(broker -> heartbeatsBrokeOff(new BrokerRef(voter, broker.epoch())));
     }
 
-    /** Completes when the command was applied; a refusal by the machine is an answer. */
+    /** Completes normally when the command was applied, even if the state machine refused it. */
     public CompletableFuture<ApplyReply> execute(MetadataCommand command) {
         var reply = new CompletableFuture<ApplyReply>();
         offer(
@@ -230,7 +229,7 @@ public final class ControllerLoop implements AutoCloseable {
                         + (leader == 0 || leader == nodeId ? "; there is none yet" : "; node " + leader + " is"));
     }
 
-    /** What the core wants of the quorum. */
+    /** Connects the core to the quorum. */
     private final class Log implements CommandPort {
 
         @Override
@@ -285,7 +284,7 @@ public final class ControllerLoop implements AutoCloseable {
         }
     }
 
-    /** Stops deciding; what is under way fails. Idempotent. */
+    /** Stops the controller and fails the commands in flight. Idempotent. */
     @Override
     public void close() {
         closed = true;
@@ -298,7 +297,7 @@ public final class ControllerLoop implements AutoCloseable {
         loop.close();
     }
 
-    /** Called by whoever applies the log. */
+    /** Receives leadership changes on the quorum's threads. */
     private final class Leadership implements QuorumListener {
 
         @Override
@@ -325,7 +324,7 @@ public final class ControllerLoop implements AutoCloseable {
         }
     }
 
-    /** What the core wants of nodes. */
+    /** Connects the core to the other nodes. */
     private final class Nodes implements BrokerPort {
 
         @Override

@@ -8,9 +8,7 @@ import java.time.Duration;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * Something that is done again and again: whatever it throws is logged and told, and it comes again. <i>Confined to the thread or loop that runs it.</i>
- */
+/** A periodic task that survives failures, which it logs and reports. <i>Confined to the thread or loop that runs it.</i> */
 public final class RepeatedTask {
 
     private static final Logger LOG = LoggerFactory.getLogger(RepeatedTask.class);
@@ -19,9 +17,9 @@ public final class RepeatedTask {
     private final Duration afterFailure;
     private final TaskWatch watch;
     private final PacedChore chore;
-    private long failures; // since it last went well
+    private long failures; // since the last success
 
-    /** @param afterFailure how long to pause when a run could not say it */
+    /** @param afterFailure the delay after a run that threw */
     RepeatedTask(String name, Duration afterFailure, TaskWatch watch, PacedChore chore) {
         this.name = name;
         this.afterFailure = afterFailure;
@@ -30,8 +28,8 @@ public final class RepeatedTask {
     }
 
     /**
-     * Repeats it on a loop until that is closed, the first time after one pause. Each run comes after every event that was there when its time had come: a loop that was busy knows
-     * then what it has missed.
+     * Runs a task periodically until the loop closes, starting after one pause. Each run follows the events that were queued when it became due, so
+     * a busy loop catches up first.
      */
     public static void start(Loop loop, String name, Duration pause, TaskWatch watch, Chore chore) {
         new RepeatedTask(name, pause, watch, () -> {
@@ -50,7 +48,7 @@ public final class RepeatedTask {
                 }));
     }
 
-    /** Returns how long to pause. */
+    /** Runs the task once, and returns the delay before the next run. */
     Duration run() {
         try {
             Duration pause = chore.run();
@@ -70,7 +68,7 @@ public final class RepeatedTask {
         return afterFailure;
     }
 
-    /** What fails every second must not fill the log. */
+    /** Logs consecutive failures at doubling intervals, so that they do not flood the log. */
     private void log(Throwable t) {
         if (failures == 1) {
             LOG.warn("{} failed and will be retried in {}", name, afterFailure, t);

@@ -9,8 +9,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The one thread of a node's part that has to do things later, or again and again. Java's own executor forgets a periodic task for good, without a word,
- * when it throws anything once; here it comes again, whatever it was, and its failure is logged and told. <i>Thread-safe.</i>
+ * A single thread for a component's delayed and periodic tasks. The JDK's executor silently cancels a periodic task that throws. This one logs and
+ * reports the failure, and keeps the task scheduled. <i>Thread-safe.</i>
  */
 public final class SteadyTimer extends ScheduledThreadPoolExecutor {
 
@@ -19,19 +19,19 @@ public final class SteadyTimer extends ScheduledThreadPoolExecutor {
     private final String name;
     private final TaskWatch watch;
 
-    /** Something that is done again and again. */
+    /** A periodic task. */
     @FunctionalInterface
     public interface Chore {
         void run() throws Exception;
     }
 
-    /** The same, when each run knows how long to pause after it. */
+    /** A periodic task that returns the delay before its next run. */
     @FunctionalInterface
     public interface PacedChore {
         Duration run() throws Exception;
     }
 
-    /** @param name of the daemon thread */
+    /** @param name the name of the daemon thread */
     public SteadyTimer(String name, TaskWatch watch) {
         super(1, task -> {
             Thread thread = new Thread(task, name);
@@ -42,11 +42,7 @@ public final class SteadyTimer extends ScheduledThreadPoolExecutor {
         this.watch = watch;
     }
 
-    /**
-     * Does something again and again, the first time after one pause.
-     *
-     * @return ends it
-     */
+    /** Runs a task periodically, starting after one pause. Returns an action that cancels it. */
     public Runnable every(String task, Duration pause, Chore chore) {
         RepeatedTask repeated = new RepeatedTask(task, pause, watch, () -> {
             chore.run();
@@ -58,10 +54,10 @@ public final class SteadyTimer extends ScheduledThreadPoolExecutor {
     }
 
     /**
-     * Does something again and again at its own pace. The timer is good for nothing else: once shut down it forgets whatever it has not begun.
+     * Runs a task repeatedly with the delays that it returns. Use a dedicated timer, because a shutdown then drops all delayed tasks.
      *
-     * @param first after which it begins
-     * @param afterFailure when it could not say how long to pause
+     * @param first the delay before the first run
+     * @param afterFailure the delay after a run that threw
      */
     public void paced(String task, Duration first, Duration afterFailure, PacedChore chore) {
         setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
@@ -74,7 +70,7 @@ public final class SteadyTimer extends ScheduledThreadPoolExecutor {
         }
     }
 
-    /** What is executed or submitted comes here, too. */
+    /** Also guards the tasks of {@code execute} and {@code submit(Runnable)}, which delegate to this method. */
     @Override
     public ScheduledFuture<?> schedule(Runnable command, long delay, TimeUnit unit) {
         return super.schedule(() -> guarded(command), delay, unit);

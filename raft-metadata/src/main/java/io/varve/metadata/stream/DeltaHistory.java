@@ -6,10 +6,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeMap;
 
-/**
- * The last deltas, up to a bound: the one queue of all followers. *Confined to the feed's loop.* Invariant: without gaps,
- * each delta follows the one before.
- */
+/** A bounded, gapless history of recent deltas, which all followers share as their queue. <i>Confined to the feed's loop.</i> */
 final class DeltaHistory {
 
     private final FeedSettings settings;
@@ -37,7 +34,7 @@ final class DeltaHistory {
         records = 0;
     }
 
-    /** The next deltas after this index, as many as one message has; empty if the first of them is gone. */
+    /** Returns up to one message of deltas after this index, or none if the history lacks the first. */
     List<MetadataDelta> after(long index) {
         var found = new ArrayList<MetadataDelta>();
         if (!byPrevIndex.containsKey(index)) {
@@ -45,7 +42,7 @@ final class DeltaHistory {
         }
         int size = 0;
         for (var delta : byPrevIndex.tailMap(index).values()) {
-            size += 1 + delta.records().size(); // an empty delta is not free either
+            size += 1 + delta.records().size(); // An empty delta also takes space.
             if (size > settings.messageRecords() && !found.isEmpty()) {
                 break;
             }
@@ -54,7 +51,7 @@ final class DeltaHistory {
         return found;
     }
 
-    /** Whether this cannot be an entry of this log: another term is at this index, or no command is. */
+    /** Returns whether the history covers this index, and has no command or a different term there. */
     boolean contradicts(long index, long term) {
         var entry = byPrevIndex.lowerEntry(index);
         if (entry == null || entry.getValue().index() < index) {

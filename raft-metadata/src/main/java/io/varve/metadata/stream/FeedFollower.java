@@ -16,11 +16,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The metadata of a node that is no voter. *Confined to one loop.*
+ * Follows a voter's metadata feed on an observer. <i>Confined to one loop.</i>
  *
  * <pre>
- * waiting   -> following   the backoff is over, or somebody wants a newer image: it subscribes after its own position
- * following -> waiting     the voter is silent, gone, refuses, or stays behind: the next one, at once or after a backoff
+ * waiting   -> following   the backoff is over, or a newer image is needed: it subscribes after its own position
+ * following -> waiting     the voter is silent, gone, refuses, or stays behind: it tries the next one, at once or after a backoff
  * </pre>
  *
  * <p>Invariants: the index never falls; a delta is applied only to the image that it follows (P3), so that the image at
@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class FeedFollower {
 
-    /** Resyncs without progress after which the fault is taken to be the voter's. */
+    /** The number of resyncs without progress after which another voter is tried. */
     private static final int MAX_STUMBLES = 3;
 
     private static final long NEVER = Long.MIN_VALUE;
@@ -39,7 +39,7 @@ public final class FeedFollower {
     private final VoterRound round;
     private MetadataImage image;
     private boolean following; // else waiting
-    private long numbers; // of streams and subscriptions
+    private long numbers; // the last stream or subscription number
     private long stream;
     private long subscription;
     private long actNanos = NEVER; // while waiting: when to connect
@@ -47,13 +47,13 @@ public final class FeedFollower {
     private long behindSinceNanos = NEVER;
     private boolean current;
     private int stumbles;
-    private boolean mistrusts; // its own image
+    private boolean mistrusts; // whether the local image is suspect
     private @Nullable PartialImage partial;
     private long wantedIndex;
     private long wantedUntilNanos = NEVER;
     private int wantedTries;
 
-    /** @param start what it knows already, or {@link MetadataImage#EMPTY} */
+    /** @param start the initial image, or {@link MetadataImage#EMPTY} */
     public FeedFollower(
             int nodeId, List<Integer> voters, MetadataImage start, FollowerSettings settings, FollowerPort port) {
         this.nodeId = nodeId;
@@ -67,12 +67,12 @@ public final class FeedFollower {
         return image.index();
     }
 
-    /** Whether a voter that is in touch with its quorum says that there is nothing newer, and was heard lately. */
+    /** Returns whether a voter in contact with the quorum has recently confirmed that this image is the newest. */
     public boolean isCurrent() {
         return current;
     }
 
-    /** Other voters, in the order in which to try them; the present one is kept if it is among them. */
+    /** Replaces the voters and the order in which they are tried. The current voter is kept if it is listed. */
     public void voters(List<Integer> order, long nowNanos) {
         if (!round.replace(order) && following) {
             leave();
@@ -80,7 +80,7 @@ public final class FeedFollower {
         }
     }
 
-    /** To be called at least every tenth of a second. */
+    /** Must be called at least every 100 ms. */
     public void tick(long nowNanos) {
         if (!following) {
             if (actNanos == NEVER || nowNanos - actNanos >= 0) {
@@ -94,7 +94,7 @@ public final class FeedFollower {
         } else if (wantedUntilNanos != NEVER && nowNanos - wantedUntilNanos >= 0) {
             wantedTries++;
             if (wantedTries >= round.size()) {
-                forgetWanted(); // whoever wants it still will say so again
+                forgetWanted(); // A caller that still needs the index will ask again.
             } else {
                 wantedUntilNanos = nowNanos + settings.patience().toNanos();
                 next(nowNanos);
@@ -103,8 +103,8 @@ public final class FeedFollower {
     }
 
     /**
-     * Somebody acts on metadata of this index (P2): if the voter does not bring it soon, another one is asked. One more
-     * than {@link #index} says that there must be something newer.
+     * Requests an index on which another node already acts (P2). If the voter does not deliver it soon, the next one is tried. Pass one more than
+     * {@link #index} to request any newer image.
      */
     public void wanted(long index, long nowNanos) {
         if (index <= image.index()) {
@@ -123,7 +123,7 @@ public final class FeedFollower {
         }
     }
 
-    /** The stream broke, or could not be opened. */
+    /** Handles a stream that broke or could not be opened. */
     public void onClosed(long closed, long nowNanos) {
         if (closed == stream && following) {
             next(nowNanos);
@@ -162,7 +162,7 @@ public final class FeedFollower {
         boolean gap = false;
         for (var d : deltas) {
             if (d.index() <= next.index()) {
-                continue; // said twice
+                continue; // a duplicate
             }
             gap = d.prevIndex() != next.index(); // P3
             if (gap) {
@@ -171,7 +171,7 @@ public final class FeedFollower {
             try {
                 next = next.plus(d);
             } catch (IllegalArgumentException e) {
-                mistrusts = true; // it follows, and does not fit: this image is not the voters'
+                mistrusts = true; // The next delta does not apply, so this image differs from the voters'.
                 gap = true;
                 break;
             }
@@ -211,7 +211,7 @@ public final class FeedFollower {
     private void compare(Current c, long nowNanos) {
         current = c.index() == image.index() && c.inTouch() && !mistrusts;
         if (c.index() > image.index()) {
-            resync(nowNanos); // a feed says this when it has sent everything: something was lost
+            resync(nowNanos); // The feed has sent everything, so a message was lost.
         } else if (c.index() < image.index() || !c.inTouch()) {
             behindSinceNanos = behindSinceNanos == NEVER ? nowNanos : behindSinceNanos;
         } else {

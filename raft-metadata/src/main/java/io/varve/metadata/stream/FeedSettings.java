@@ -5,9 +5,9 @@ import java.time.Duration;
 
 /**
  * @param historyDeltas how many deltas are kept for followers that are behind
- * @param historyRecords how many records these may have together; the newest delta is kept whatever it has
+ * @param historyRecords how many records these may have together; the newest delta is kept regardless of its size
  * @param messageRecords how many records a message has at most, unless one delta has more
- * @param keepalive after how much silence a follower hears where this voter is
+ * @param keepalive the idle time after which a follower is sent this voter's position
  */
 public record FeedSettings(int historyDeltas, int historyRecords, int messageRecords, Duration keepalive) {
 

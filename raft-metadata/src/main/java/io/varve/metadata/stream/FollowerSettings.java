@@ -4,10 +4,10 @@ package io.varve.metadata.stream;
 import java.time.Duration;
 
 /**
- * @param silence after which a voter counts as gone, and how long one may be behind its follower
- * @param patience how long a voter has to bring its follower to an index that somebody else acts on
- * @param backoff after every voter was tried in vain; doubles with each such round
- * @param maxBackoff what it doubles to
+ * @param silence how long a voter may be silent, or behind its follower, before the next one is tried
+ * @param patience how long a voter has to deliver an index on which another node already acts
+ * @param backoff the delay after all voters have failed; it doubles with each such round
+ * @param maxBackoff the upper limit of that delay
  */
 public record FollowerSettings(Duration silence, Duration patience, Duration backoff, Duration maxBackoff) {
 

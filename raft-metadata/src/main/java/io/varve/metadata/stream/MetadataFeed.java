@@ -15,12 +15,11 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One voter's feed: brings followers up to what this voter has applied, and on from there. *Confined to one loop.*
+ * Streams the metadata that a voter has applied to its followers. <i>Confined to one loop.</i>
  *
- * <p>A follower gets the deltas that it lacks while the history has them, else a whole image, then each delta as it is
- * applied here. A stream that takes no more is not queued for: its follower continues from the history when it takes
- * more again, and from a whole image if it was too slow. A follower that is ahead of this voter hears where the voter is,
- * and then what follows its own position once the voter gets there.
+ * <p>A follower gets the missing deltas if the history has them, or else a full image, and then each new delta. Nothing is queued for a stream
+ * under backpressure: it resumes from the history, or from a full image if it fell too far behind. A follower that is ahead of this voter gets only
+ * the voter's position until the voter catches up.
  */
 public final class MetadataFeed {
 
@@ -38,7 +37,7 @@ public final class MetadataFeed {
         this.history = new DeltaHistory(settings);
     }
 
-    /** The voter has started, or installed a snapshot: what lies before this image is unknown here. */
+    /** Resets the feed and its history after the voter has started or installed a snapshot. */
     public void onImage(MetadataImage whole, long nowNanos) {
         history.clear();
         image = whole;
@@ -46,9 +45,9 @@ public final class MetadataFeed {
     }
 
     /**
-     * The voter has applied a command, also one that changed nothing.
+     * Publishes an applied command, including one that changed nothing.
      *
-     * @throws IllegalArgumentException if it does not follow the image here
+     * @throws IllegalArgumentException if the delta does not follow the feed's image
      */
     public void onApplied(MetadataDelta delta, MetadataImage next, long nowNanos) {
         if (image == null || image.index() != delta.prevIndex()) {
@@ -60,7 +59,7 @@ public final class MetadataFeed {
         serveAll(nowNanos);
     }
 
-    /** Whether the voter hears from a leader. While not, followers are told, so that they look for a better one. */
+    /** Tells the followers whether this voter is in contact with a leader, so that they can switch voters if it is not. */
     public void onTouch(boolean now, long nowNanos) {
         if (inTouch != now) {
             inTouch = now;
@@ -68,11 +67,11 @@ public final class MetadataFeed {
         }
     }
 
-    /** @param stream a number of this process, growing with each stream that was opened to it */
+    /** @param stream a number that increases with each stream opened to this process */
     public void onSubscribe(long stream, Subscribe subscribe, long nowNanos) {
         var older = subscribers.get(stream);
         if (older != null && older.subscription() >= subscribe.subscription()) {
-            return; // said twice
+            return; // a duplicate
         }
         var has = image;
         var refused = has == null
@@ -109,7 +108,7 @@ public final class MetadataFeed {
                 : null;
     }
 
-    /** The stream takes more. */
+    /** Resumes a stream that accepts messages again. */
     public void onReady(long stream, long nowNanos) {
         var subscriber = subscribers.get(stream);
         if (subscriber != null) {
@@ -122,7 +121,7 @@ public final class MetadataFeed {
         subscribers.remove(stream);
     }
 
-    /** To be called a few times per keepalive interval. */
+    /** Must be called several times per keepalive interval. */
     public void tick(long nowNanos) {
         long keepalive = settings.keepalive().toNanos();
         for (var s : subscribers.values()) {
@@ -132,7 +131,6 @@ public final class MetadataFeed {
         }
     }
 
-    /** Streams that are served, for tests and numbers. */
     public int subscribers() {
         return subscribers.size();
     }
@@ -154,7 +152,7 @@ public final class MetadataFeed {
             } else {
                 var deltas = history.after(s.sentIndex());
                 if (deltas.isEmpty()) {
-                    s.begin(has); // too far behind, or it was at no index of this log
+                    s.begin(has); // The history does not contain the follower's index.
                 } else {
                     s.sentUpTo(deltas.get(deltas.size() - 1).index());
                     send(s, new Deltas(s.subscription(), deltas), nowNanos);
@@ -163,7 +161,7 @@ public final class MetadataFeed {
         }
     }
 
-    /** Says where this voter is, unless there is more to say that waits for the stream. */
+    /** Sends this voter's position, unless the stream is under backpressure or is sending an image. */
     private void current(Subscriber s, long nowNanos) {
         var has = image;
         if (has != null && s.ready && s.isIdle()) {

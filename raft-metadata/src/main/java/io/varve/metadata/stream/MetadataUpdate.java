@@ -6,11 +6,11 @@ import io.varve.metadata.image.MetadataImage;
 import java.util.List;
 
 /**
- * What a node's parts hear when its metadata moves. *Immutable.*
+ * A change of a node's metadata. <i>Immutable.</i>
  *
- * @param deltas lead from the image of the update before to this one, oldest first; empty after a reset
- * @param image the newest; its index is never below that of the update before
- * @param reset whether the image came whole, so that nobody knows what lay in between
+ * @param deltas the deltas since the previous update, oldest first; empty after a reset
+ * @param image the newest image, whose index never decreases
+ * @param reset whether a full image arrived, so that the intermediate changes are unknown
  */
 public record MetadataUpdate(List<MetadataDelta> deltas, MetadataImage image, boolean reset) {
 

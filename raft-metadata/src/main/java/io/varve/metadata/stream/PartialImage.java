@@ -8,14 +8,14 @@ import io.varve.metadata.stream.StreamMessage.ImageEnd;
 import io.varve.metadata.stream.StreamMessage.ImagePart;
 import java.util.Optional;
 
-/** A whole image while its pieces come. *Confined to the follower's loop.* */
+/** Assembles a full image from its parts. <i>Confined to the follower's loop.</i> */
 final class PartialImage {
 
     private MetadataImage image = MetadataImage.EMPTY;
     private final SharedValues shared = new SharedValues();
     private int parts;
 
-    /** Whether this was the next piece, and went in. */
+    /** Adds a part. Returns false if it is out of order or invalid. */
     boolean add(ImagePart part) {
         if (part.part() != parts) {
             return false;
@@ -31,7 +31,7 @@ final class PartialImage {
         return true;
     }
 
-    /** The image, if it is what the voter has (I23). */
+    /** Returns the image if its part count and checksum match the voter's (I23). */
     Optional<MetadataImage> end(ImageEnd end) {
         var whole = image.at(end.index(), end.term());
         return end.parts() == parts && SnapshotCodec.crc(whole) == end.crc() ? Optional.of(whole) : Optional.empty();

@@ -5,29 +5,29 @@ import io.varve.metadata.image.MetadataDelta;
 import io.varve.metadata.image.MetadataRecord;
 import java.util.List;
 
-/** What a follower of the metadata and a voter's feed say to each other. *Immutable.* */
+/** A message between a metadata follower and a voter's feed. <i>Immutable.</i> */
 public sealed interface StreamMessage {
 
-    /** Chosen by the follower, growing with each {@link Subscribe}; answers to an older one are void. */
+    /** Returns the number that the follower increases with each {@link Subscribe}. Messages with an older number are ignored. */
     long subscription();
 
     /** From the voter to the follower. */
     sealed interface ToFollower extends StreamMessage {}
 
     /**
-     * From the follower to the voter: send what follows this position, and go on. Another one on the same stream replaces it.
+     * A follower's request for everything after its position. It replaces an earlier subscription on the same stream.
      *
-     * @param lastIndex of the image that the follower has, 0 for none
-     * @param lastTerm of that image
-     * @param whole whether the follower mistrusts its image and wants a whole one, of this index or a later one
+     * @param lastIndex the index of the follower's image, or 0
+     * @param lastTerm the term of that image
+     * @param whole whether the follower suspects its image and needs a full one, at this index or later
      */
     record Subscribe(int nodeId, long subscription, long lastIndex, long lastTerm, boolean whole)
             implements StreamMessage {}
 
     /**
-     * A piece of a whole image.
+     * A part of a full image.
      *
-     * @param part counted from 0; part 0 begins an image and voids one that was begun before
+     * @param part counted from 0; part 0 begins an image and discards an incomplete one
      */
     record ImagePart(long subscription, int part, List<MetadataRecord> records) implements ToFollower {
         public ImagePart {
@@ -38,8 +38,8 @@ public sealed interface StreamMessage {
     /**
      * The image is complete.
      *
-     * @param parts how many there were
-     * @param crc of the image, as of {@code SnapshotCodec.crc}
+     * @param parts the number of parts
+     * @param crc the image's checksum, from {@code SnapshotCodec.crc}
      */
     record ImageEnd(long subscription, int parts, long index, long term, int crc) implements ToFollower {}
 
@@ -51,10 +51,10 @@ public sealed interface StreamMessage {
     }
 
     /**
-     * Everything up to here was sent; said at once if there is nothing else to say, and again when idle.
+     * Confirms that the voter has sent everything. It is sent on subscription and periodically while the stream is idle.
      *
-     * @param index of the voter's image; below the follower's if the voter is behind
-     * @param inTouch whether the voter hears from a leader of the quorum: if not, it may be behind without knowing
+     * @param index the index of the voter's image; below the follower's if the voter is behind
+     * @param inTouch whether the voter is in contact with the quorum's leader; if not, it may be behind without knowing
      */
     record Current(long subscription, long index, long term, boolean inTouch) implements ToFollower {}
 

@@ -12,8 +12,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One follower, as its feed sees it. *Confined to the feed's loop.* It has a position and no queue: what it has not been
- * sent is in the history, or it gets a whole image.
+ * One follower, as its feed sees it. <i>Confined to the feed's loop.</i> It has a position and no queue: what it has not been sent is in the
+ * history, or it gets a whole image.
  */
 final class Subscriber {
 
@@ -44,7 +44,7 @@ final class Subscriber {
         return subscribe.subscription();
     }
 
-    /** Up to where it has everything, once what was sent arrives. */
+    /** Returns the index that the follower reaches once the messages in flight arrive. */
     long sentIndex() {
         return sentIndex;
     }
@@ -65,7 +65,7 @@ final class Subscriber {
         wantsWhole = false;
     }
 
-    /** The next message of the image under way, or nothing. */
+    /** Returns the next message of the image being sent, or null if there is none. */
     @Nullable
     ToFollower nextOfImage(int messageRecords, ImageCrc crc) {
         var sending = image;

@@ -3,7 +3,7 @@ package io.varve.metadata.stream;
 
 import java.util.List;
 
-/** Which voter is tried next, and when. *Confined to the follower's loop.* */
+/** Selects the next voter to try, with backoff. <i>Confined to the follower's loop.</i> */
 final class VoterRound {
 
     private final FollowerSettings settings;
@@ -31,7 +31,7 @@ final class VoterRound {
         return voters.size();
     }
 
-    /** Another set or order; whether the present voter is still in it. */
+    /** Replaces the voters, and returns whether the current one is still among them. */
     boolean replace(List<Integer> next) {
         int now = voter();
         voters = checked(next);
@@ -43,7 +43,7 @@ final class VoterRound {
         failures = 0;
     }
 
-    /** The present voter is of no use. Returns how long to wait before the next one is tried. */
+    /** Advances to the next voter after a failure, and returns the delay before trying it. */
     long nextAfterNanos() {
         position = (position + 1) % voters.size();
         failures++;

@@ -23,14 +23,14 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** What holds of every plan, tried with clusters made by chance. */
+/** Checks the properties of every plan on random clusters. */
 @Tag("slow")
 class PlannerPropertyTest {
 
     private static final int SEEDS = 300;
     private static final int MOST_PARTITIONS = 400;
 
-    /** Any cluster: racks, nodes that are away, spared or leaving, partitions that move or are offline, odd placements. */
+    /** Returns a random cluster with racks, fenced, drained or leaving nodes, and moving or offline partitions. */
     private static TestCluster any(Random random) {
         var cluster = new TestCluster();
         int nodes = 1 + random.nextInt(random.nextBoolean() ? 6 : 100);
@@ -53,7 +53,7 @@ class PlannerPropertyTest {
         return cluster;
     }
 
-    /** A cluster in which nothing stands in the way: no racks, everybody well, as many replicas for every partition. */
+    /** Returns an unconstrained cluster: no racks, only healthy nodes, and one replication factor. */
     private static TestCluster plain(Random random, int replicas, boolean sized) {
         var cluster = new TestCluster();
         int nodes = replicas + random.nextInt(random.nextBoolean() ? 6 : 50);
@@ -158,7 +158,7 @@ class PlannerPropertyTest {
         for (int seed = 0; seed < SEEDS; seed++) {
             var random = new Random(seed);
             var cluster = plain(random, 1 + random.nextInt(3), true);
-            if (random.nextBoolean()) { // other numbers of replicas beside them
+            if (random.nextBoolean()) { // Mix in other replication factors.
                 int nodes = cluster.image.brokers().size();
                 for (int i = random.nextInt(50); i > 0; i--) {
                     cluster.partition(
@@ -244,7 +244,7 @@ class PlannerPropertyTest {
         }
     }
 
-    /** While one after the other is done, nobody gets more than he had or will have as long as another move could be done. */
+    /** No node exceeds both its initial and its final size while another move could go first. */
     @Test
     void shouldOverfillANodeOnlyWhenNothingElseIsLeft() {
         for (int seed = 0; seed < SEEDS; seed++) {

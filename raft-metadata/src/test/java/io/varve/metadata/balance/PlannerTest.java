@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/** Clusters that a person can check. */
+/** Plans for clusters that are small enough to check by hand. */
 class PlannerTest {
 
     private final TestCluster cluster = new TestCluster();

@@ -26,7 +26,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.UUID;
 
-/** A cluster to plan for: everybody is in sync, and the preferred leaders lead. */
+/** A cluster to plan for: all replicas are in sync, and the preferred leaders lead. */
 final class TestCluster {
 
     MetadataImage image = MetadataImage.EMPTY;
@@ -63,7 +63,7 @@ final class TestCluster {
         return this;
     }
 
-    /** The next partition of this topic. */
+    /** Adds a partition to the topic. */
     TestCluster partition(String topic, long bytes, Integer... replicas) {
         return put(topic, bytes, new Assignment(List.of(replicas), directories(replicas.length)), replicas[0]);
     }
@@ -120,7 +120,7 @@ final class TestCluster {
         return Planner.plan(image, this::size, goal);
     }
 
-    /** As if all of it had been done. */
+    /** Applies all moves of the plan. */
     TestCluster after(Plan plan) {
         plan.moves().forEach(this::make);
         return this;

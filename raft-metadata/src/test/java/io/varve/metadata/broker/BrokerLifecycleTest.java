@@ -22,7 +22,7 @@ import io.varve.proto.v1.ErrorReason;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** From registration to serving, and whom it asks. */
+/** Covers registration, leases and the search for the active controller. */
 class BrokerLifecycleTest {
 
     private static final long MS = 1_000_000;
@@ -40,9 +40,9 @@ class BrokerLifecycleTest {
                 .isEmpty();
         assertThat(life.onEpochStored(epoch - 1, 2 * MS)).as("another epoch").isEmpty();
         assertThat(life.onEpochStored(epoch, 3 * MS)).hasSize(1).hasOnlyElementsOfType(SendHeartbeat.class);
-        // an image from before its registration says nothing
+        // An image from before the registration is ignored.
         assertThat(life.onApplied(epoch - 1, MetadataImage.EMPTY, 4 * MS)).isEmpty();
-        // caught up: the controller hears it at once
+        // The node sends a heartbeat as soon as it has caught up.
         var actions = life.onApplied(epoch, node.fenced(), 5 * MS);
         assertThat(LifecycleScript.heartbeat(actions).heartbeat().appliedIndex())
                 .isEqualTo(epoch);
@@ -113,7 +113,7 @@ class BrokerLifecycleTest {
     void shouldTakeItsRegistrationFromTheImageWhenTheAnswerWasLost() {
         life.onTick(0);
         assertThat(life.onApplied(epoch, node.image(), MS)).contains(new StoreEpoch(epoch));
-        // while the image of its former life says nothing
+        // A new process ignores the previous incarnation's registration.
         var other = new BrokerLifecycle(
                 7, uuid("a new process"), List.of(1), LifecycleSettings.DEFAULT, new RestartClaim(0, false));
         other.onTick(0);
@@ -174,7 +174,7 @@ class BrokerLifecycleTest {
         var actions = life.onTick(2_404 * MS);
         assertThat(actions).contains(new Isolated());
         assertThat(life.onTick(2_405 * MS)).doesNotContain(new Isolated());
-        // an answer to something that was sent too long ago is none
+        // A response to an old heartbeat does not renew the lease.
         var late = LifecycleScript.heartbeat(life.onTick(3_500 * MS));
         assertThat(life.onHeartbeatAnswered(late.request(), new HeartbeatReply(1, false, false), 6_000 * MS))
                 .isEmpty();
@@ -214,7 +214,7 @@ class BrokerLifecycleTest {
         var second = LifecycleScript.heartbeat(life.onTick(600 * MS));
         life.onHeartbeatAnswered(second.request(), new HeartbeatReply(1, true, false, epoch + 2), 610 * MS);
         assertThat(life.hasLease(2_404 * MS)).isFalse();
-        // unfenced again, and neither is known here
+        // The node is unfenced again, but has applied neither change.
         var third = LifecycleScript.heartbeat(life.onTick(1_200 * MS));
         life.onHeartbeatAnswered(third.request(), new HeartbeatReply(1, false, false, epoch + 2), 1_210 * MS);
         assertThat(life.hasLease(2_404 * MS)).isFalse();
@@ -227,7 +227,7 @@ class BrokerLifecycleTest {
 
     @Test
     void shouldKeepItsProofWhenAskedToStopBeforeItIsRegistered() {
-        node.takeOver(); // the life before, as the metadata has it
+        node.takeOver(); // This stands for the previous incarnation's registration.
         life.onTick(0);
         assertThat(life.onShutdownWanted(MS)).contains(new BrokerAction.FlushAndMark(0));
         assertThat(life.onApplied(node.image().index(), node.image(), 2 * MS)).isEmpty();

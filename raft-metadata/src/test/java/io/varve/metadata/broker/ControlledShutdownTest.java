@@ -13,7 +13,7 @@ import io.varve.metadata.broker.RestartClaim.Marker;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
-/** A node leaves in order (P42), and what that is worth when it comes back (P29). */
+/** Covers the controlled shutdown (P42) and the clean-shutdown marker (P29). */
 class ControlledShutdownTest {
 
     private static final long MS = 1_000_000;

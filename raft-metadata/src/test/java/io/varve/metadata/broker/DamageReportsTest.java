@@ -45,7 +45,7 @@ class DamageReportsTest {
         world.create("t", 1, 3, Map.of());
         reports.found(T0, "bad");
         world.apply(reports.report(self(), world.image(), 0).orElseThrow());
-        world.restart(2, true); // says nothing of it
+        world.restart(2, true); // The registration does not report the damage.
         assertThat(reports.report(self(), world.image(), 5_000 * MS)).isPresent();
         world.apply(new DeleteTopics(List.of(new TopicToDelete(World.uuid("t"), "t"))));
         assertThat(reports.report(self(), world.image(), 9_000 * MS)).isEmpty();
@@ -55,7 +55,7 @@ class DamageReportsTest {
     void shouldStartAfreshOnlyWhenOutAndAnotherLeads() {
         world.create("t", List.of(1, 2, 3), Map.of("min.insync.replicas", "1"));
         reports.found(T0, "bad");
-        assertThat(reports.startAfresh(self(), world.image())).isEmpty(); // the controller counts on it
+        assertThat(reports.startAfresh(self(), world.image())).isEmpty(); // The replica is still in the ISR.
         world.apply(reports.report(self(), world.image(), 0).orElseThrow());
         world.fence(3);
         world.fence(1);
@@ -87,7 +87,7 @@ class DamageReportsTest {
         world.apply(fresh);
         assertThat(reports.report(self(), world.image(), 5_000 * MS)).isEmpty();
 
-        world.apply(late); // sent again to another controller, and slow
+        world.apply(late); // a delayed duplicate
 
         assertThat(reports.isEmpty()).isFalse();
         assertThat(reports.report(self(), world.image(), 6_000 * MS)).contains(fresh);

@@ -76,7 +76,7 @@ class ReplicaRolesTest {
     }
 
     private MetadataUpdate update(MetadataImage before) {
-        // as if every fact of the newest image had been said by one delta
+        // One delta carries every record of the newest image.
         var image = world.image();
         return new MetadataUpdate(
                 List.of(new MetadataDelta(image.index(), image.term(), before.index(), image.records())), image, false);
@@ -110,7 +110,7 @@ class ReplicaRolesTest {
                 .isEmpty();
         var changes = roles.onUpdate(update(old), registered).changes();
         assertThat(changes).hasSize(1).allMatch(c -> c.replica().equals(replica) && !(c instanceof SetAside));
-        // and what the image of then does not know is put aside although it came by deltas
+        // An unlisted replica is set aside even if the image arrived through deltas.
         var late = new ReplicaRoles(1);
         late.found(new ReplicaId(uuid("gone"), 0));
         assertThat(late.onUpdate(update(old), registered).changes())
@@ -157,7 +157,7 @@ class ReplicaRolesTest {
         world.create("t", 3, 2, Map.of());
         roles.onUpdate(MetadataUpdate.reset(world.image()), 1);
         var image = world.image();
-        // the image has more news than the delta names: they come with the deltas that name them
+        // The image has more changes than the delta. They wait for their own deltas.
         var second = image.partition(T, 1).orElseThrow().nextEpoch();
         var third = image.partition(T, 2).orElseThrow().nextEpoch();
         var delta = new MetadataDelta(image.index() + 1, 1, image.index(), List.of(new PartitionRecord(T, second)));

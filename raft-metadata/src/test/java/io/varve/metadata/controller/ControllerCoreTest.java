@@ -17,7 +17,7 @@ import io.varve.proto.v1.Outcome;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Activation, sessions, and what others ask for. */
+/** Covers activation, sessions and callers' commands. */
 class ControllerCoreTest extends ControllerOverLog {
     @Test
     void shouldBeActiveOnlyAfterItsActivationWasApplied() {
@@ -50,7 +50,7 @@ class ControllerCoreTest extends ControllerOverLog {
         var rejection = (MetadataRejection) answers.get(0);
         assertThat(rejection.reason()).isEqualTo(ErrorReason.ERROR_REASON_NOT_CONTROLLER);
         assertThat(rejection.outcome()).isEqualTo(Outcome.OUTCOME_INDETERMINATE);
-        // the entry is applied all the same, and nobody is answered twice
+        // The entry is still applied, but the caller gets no second response.
         applyAll();
         assertThat(answers).hasSize(1);
         assertThat(core.activeTerm()).isZero();
@@ -78,7 +78,7 @@ class ControllerCoreTest extends ControllerOverLog {
         pass(1_000, 1, 2, 3);
         assertThat(fenced()).containsExactly(4);
         assertThat(count(FenceBrokers.class)).isEqualTo(1);
-        // heard again and caught up
+        // The node sends heartbeats again and has caught up.
         heartbeat(4);
         heartbeat(4);
         applyAll();

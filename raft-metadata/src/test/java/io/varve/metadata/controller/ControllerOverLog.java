@@ -131,7 +131,7 @@ abstract class ControllerOverLog {
         return ((HeartbeatAnswer.Accepted) core.onHeartbeat(heartbeat, now)).reply();
     }
 
-    /** A sign of life, after which it stays what it is. */
+    /** Sends a heartbeat that does not get a fenced node unfenced. */
     void heard(int id) {
         var unused = core.onHeartbeat(new BrokerHeartbeat(ref(id), 0, true, false), now);
     }
@@ -140,7 +140,7 @@ abstract class ControllerOverLog {
         return new BrokerRef(id, image.broker(id).orElseThrow().epoch());
     }
 
-    /** Passes of this many milliseconds, in which these nodes are heard. */
+    /** Advances the time while these nodes send heartbeats. */
     void pass(long millis, int... heard) {
         long end = now + millis * MS;
         while (now < end) {

@@ -120,7 +120,7 @@ class ControllerPropertyTest {
             }
             faults = false;
             log.faults = false;
-            // Neither can be taken back but by a new process.
+            // Only a restart reverses either state.
             nodes.stream().filter(n -> n.diskFailed || n.stopping).forEach(this::crash);
             log.elect();
             for (int i = 0; i < HEALING_STEPS; i++) {
@@ -251,7 +251,7 @@ class ControllerPropertyTest {
             });
         }
 
-        /** What nodes and people ask for, from metadata that may be old. */
+        /** Submits a node's or an operator's request, based on metadata that may be stale. */
         private void ask(int what) {
             var image = log.at(Math.max(0, log.size() - (faults ? random.nextInt(5) : 0)));
             if (image.topics().all().isEmpty()) {

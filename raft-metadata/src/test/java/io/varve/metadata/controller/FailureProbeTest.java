@@ -120,7 +120,7 @@ class FailureProbeTest extends ControllerOverLog {
         lead(1);
         dialed(3, DialResult.REFUSED);
         heartbeat(3);
-        // this one was under way when the heartbeat came
+        // this one was in flight when the heartbeat came
         dialed(3, DialResult.REFUSED);
         core.onHeartbeatStreamBroken(ref(3), now);
         dialed(3, DialResult.REFUSED);

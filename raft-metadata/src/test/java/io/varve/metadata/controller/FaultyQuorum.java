@@ -102,7 +102,7 @@ final class FaultyQuorum {
         leader = random.nextInt(VOTERS);
         term++;
         elections++;
-        // A leader that was cut off may hear of it late, or after it has been elected again.
+        // An isolated leader may learn of its deposition late, or after its reelection.
         if (before >= 0 && (before == leader || random.nextInt(3) > 0)) {
             voters.get(before).core.onNotLeader();
         }
@@ -120,7 +120,7 @@ final class FaultyQuorum {
 
     private void submit(Voter voter, MetadataCommand command, Completion completion) {
         if (voter.at != leader || (faults && random.nextInt(20) == 0)) {
-            // Perhaps it knows that it does not lead, perhaps it only heard nothing.
+            // The result is either a definite refusal or a timeout.
             boolean knows = random.nextBoolean();
             answer(voter, entries.size() + 1, () -> completion.failed(knows ? notLeader() : unknown()));
             return;
@@ -142,7 +142,7 @@ final class FaultyQuorum {
         }
     }
 
-    /** At the earliest when the voter has applied this index; never within the call. */
+    /** Delivers a response after the call has returned and the voter has applied this index. */
     private void answer(Voter voter, int index, Runnable answer) {
         int at = Math.max(index, voter.applied + 1);
         voter.answers.computeIfAbsent(at, i -> new ArrayList<>()).add(answer);

@@ -14,7 +14,7 @@ import java.util.TreeMap;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** With which feature level a cluster begins. */
+/** Covers the initial feature level of a cluster. */
 class FirstLevelTest extends ControllerOverLog {
 
     private static final FeatureRange FIRST = new FeatureRange(1, 1);

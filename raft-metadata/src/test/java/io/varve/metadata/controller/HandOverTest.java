@@ -16,7 +16,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
-/** Nodes that stop, disks that fail, partitions that nobody is known to hold. */
+/** Covers controlled shutdowns, failed disks and unclean recovery. */
 class HandOverTest extends ControllerOverLog {
     @Test
     void shouldLetNodeStopOnceOthersLeadAndAllKnow() {
@@ -28,7 +28,7 @@ class HandOverTest extends ControllerOverLog {
         applyAll();
         assertThat(image.broker(node).orElseThrow().eligible()).isFalse();
         assertThat(partitions()).noneMatch(p -> p.leader() == node || p.isr().contains(node));
-        // nobody has said yet that it has applied that
+        // No other node has reported that index yet.
         assertThat(mayStop(node)).isFalse();
         List.of(1, 3, 4).forEach(this::heartbeat);
         assertThat(mayStop(node)).isTrue();
@@ -78,7 +78,7 @@ class HandOverTest extends ControllerOverLog {
                 .mayStop();
     }
 
-    /** A partition of nodes 1 to 3 of which nobody is known to hold everything. */
+    /** Creates a partition on nodes 1 to 3, and empties its ISR and ELR. */
     private void loseEverybody(Map<String, String> configs) {
         var all = new TreeMap<>(configs);
         all.put("durability", "written");
@@ -92,7 +92,7 @@ class HandOverTest extends ControllerOverLog {
         assertThat(partitions().get(0).lastKnownElr()).containsExactly(2, 3);
     }
 
-    /** Loses everybody, and lets node 2 return, so that nodes 2 and 3 are asked for their logs. */
+    /** Empties the ISR and ELR, and lets node 2 return, so that nodes 2 and 3 are asked for their logs. */
     private void askLastMembers() {
         loseEverybody(Map.of());
         lead(1);
@@ -176,7 +176,7 @@ class HandOverTest extends ControllerOverLog {
         lead(3);
         assertThat(asked).containsExactlyInAnyOrder(ref(2), ref(3));
         report(3, 3, 900, 0);
-        // what a node said under an earlier registration counts for nothing
+        // A report from an earlier registration is ignored.
         core.onReplicaReport(new BrokerRef(2, 1), replica, new ReplicaAnswer.Report(new ReplicaReport(9, 9, 9)), now);
         applyAll();
         assertThat(partitions().get(0).hasLeader()).isFalse();
@@ -288,7 +288,7 @@ class HandOverTest extends ControllerOverLog {
         assertThat(partitions().get(0).leader()).isEqualTo(2);
     }
 
-    /** Of so many partitions of nodes 1 to 3 nobody is known to hold everything, and all three are there. */
+    /** Creates partitions whose ISR and ELR are empty although all nodes are up. */
     private void loseMany(int partitions) {
         world.create("t", partitions, 3, Map.of("durability", "written"));
         List.of(1, 2, 3, 4).forEach(id -> world.restart(id, false));

@@ -15,7 +15,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** Leaders that are where they should not be. */
+/** Covers the automatic transfers of leadership. */
 class LeaderBalanceTest extends ControllerOverLog {
 
     private static final long WELL_MILLIS = 61_000;

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Voters come and go while the others decide. */
+/** Adds and removes voters while the quorum keeps committing. */
 @Timeout(180)
 @Tag("release")
 class ChangingVotersTest {
@@ -112,7 +112,7 @@ class ChangingVotersTest {
         }
     }
 
-    /** Whoever was replaced while it was down believes in voters that are long gone, and has a log of its own. */
+    /** A voter that was replaced while it was down still has its log and an outdated set of voters. */
     @Test
     void shouldNeverHaveASecondQuorumOfVotersThatWereReplacedOneByOne() throws Exception {
         try (var group = group(3)) {
@@ -127,7 +127,7 @@ class ChangingVotersTest {
                 group.vote(voters.toArray(Integer[]::new));
             }
 
-            // The one that the last two of them know.
+            // Former voters 2 and 3 both know voter 4.
             if (group.leader() != 4) {
                 var leader = group.voter(group.leader()).quorum;
                 leader.handOver(group.voter(4).quorum.name()).get(20, TimeUnit.SECONDS);
@@ -144,7 +144,7 @@ class ChangingVotersTest {
         }
     }
 
-    /** Before anybody added it: it waits, and is added later. */
+    /** The voter restarts before the leader adds it. */
     @Test
     void shouldAddAVoterThatWasStartedAgainBeforeItCounted() throws Exception {
         try (var group = group(3)) {

@@ -32,22 +32,19 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Voters whose logs contradict their leader's, without anybody who would have asked them before they started. */
+/** Starts voters whose logs contradict the leader's, without the incarnation check that a node performs first. */
 @Timeout(120)
 @Tag("slow")
 class ForgetfulVotersTest {
 
-    /** Nobody is to lose the leadership because the machine is busy. */
+    /** Long timeouts prevent elections on a busy machine. */
     private static final RaftSettings.Tuning PATIENT = new RaftSettings.Tuning(
             Duration.ofSeconds(1), Duration.ofSeconds(2), Duration.ofMinutes(10), 20_000, 1 << 20);
 
     @TempDir
     Path directory;
 
-    /**
-     * It was stopped in the moment in which it led for the first time: what it wrote then, nobody else has. And the next
-     * leader's sign of life comes before its first entry.
-     */
+    /** The first leader stopped before it replicated its first entry. It then receives the next leader's heartbeat before any entry. */
     @Test
     void shouldFollowAfterItLedForAMomentBeforeAllOthers() throws Exception {
         try (var group = new VoterGroup(directory, 3, PATIENT)) {
@@ -72,7 +69,7 @@ class ForgetfulVotersTest {
         }
     }
 
-    /** As a leader does to a follower that it has sent something, and that has not answered yet. */
+    /** Sends a heartbeat without a previous entry, as a leader does while entries are in flight. */
     private static void giveSignOfLife(RaftSettings to, RaftSettings leader, long term) throws Exception {
         var channel = NettyChannelBuilder.forAddress(to.bindHost(), to.bindPort())
                 .usePlaintext()
@@ -111,7 +108,7 @@ class ForgetfulVotersTest {
         }
     }
 
-    /** Everybody voted for the first one, in term 1. */
+    /** Stores a vote for the first voter in term 1. */
     private static void vote(RaftSettings voter, RaftSettings first) throws Exception {
         Files.createDirectories(current(voter).resolveSibling("sm"));
         Files.createDirectories(current(voter));
@@ -145,7 +142,7 @@ class ForgetfulVotersTest {
                 .resolve("current");
     }
 
-    /** Its leader goes on, and never sends again what it knows the voter to have had. */
+    /** The leader never resends entries that the voter has acknowledged. */
     @Test
     void shouldNoticeThatItDoesNotGetOnAfterItWasSetBack() throws Exception {
         try (var group = new VoterGroup(directory, 3, PATIENT).startAll()) {
@@ -174,14 +171,14 @@ class ForgetfulVotersTest {
         }
     }
 
-    /** Two have forgotten what the third one knows, and have gone on. */
+    /** Two voters lose entries that the third has, and commit new ones. */
     @Test
     void shouldSayWhatWasLostWhenTheOthersHaveForgottenIt() throws Exception {
         try (var group = new VoterGroup(directory, 3, PATIENT).startAll()) {
             group.voter(group.leader()).populate("orders");
             group.awaitTopicEverywhere("orders");
-            // What is lost was decided by one leader: else both histories might have the same terms, and nothing tells
-            // them apart.
+            // One leader commits all lost entries. Otherwise both histories might have the same terms and be
+            // indistinguishable.
             int keeper = group.leader();
             List<Integer> others = List.copyOf(group.followers());
             for (int id : others) {
@@ -191,8 +188,7 @@ class ForgetfulVotersTest {
             }
             group.voter(group.leader()).create("more");
             group.awaitTopicEverywhere("more");
-            // That an entry was committed is written behind it: only with the next one a voter has it in its log for
-            // sure.
+            // The commit index follows an entry in the log, so only a further entry ensures that it is stored.
             group.voter(group.leader()).create("newest");
             group.awaitTopicEverywhere("newest");
             for (int id : new int[] {1, 2, 3}) {

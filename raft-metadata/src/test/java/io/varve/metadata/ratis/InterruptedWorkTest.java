@@ -13,10 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * What a crash or a power loss leaves when Ratis was moving, cutting or deleting files: each time the voter starts
- * again, with all it had.
- */
+/** A voter restarts with all its state after a crash interrupted Ratis while it moved, truncated or deleted files. */
 @Timeout(90)
 class InterruptedWorkTest {
 

@@ -43,7 +43,7 @@ class LogTailCheckTest {
                 new SegmentScan(segment(running), 0, RatisProperties.MAX_ENTRY_BYTES).nextIndex() > acknowledged + 1);
         Voter.copy(running, killed);
         voter.close();
-        Files.deleteIfExists(group(killed).resolve("applied")); // as if it had been killed before the first note
+        Files.deleteIfExists(group(killed).resolve("applied")); // Simulate a kill before the first mark.
         byte[] log = Files.readAllBytes(segment(killed));
         whole = log;
         end = log.length;
@@ -75,12 +75,12 @@ class LogTailCheckTest {
         return root;
     }
 
-    /** The index at which the log would be cut. */
+    /** Returns the index at which the log would be cut. */
     private static long check(byte[] log) {
         return new SegmentScan(log, 0, RatisProperties.MAX_ENTRY_BYTES).nextIndex();
     }
 
-    /** The log with a little of the zeros behind it. */
+    /** Returns the log and some of its trailing zeros. */
     private static byte[] log() throws IOException {
         return Arrays.copyOf(Files.readAllBytes(segment(killed)), end + 64);
     }
@@ -182,7 +182,7 @@ class LogTailCheckTest {
         return root;
     }
 
-    /** The byte at which the last command that was acknowledged begins. */
+    /** Returns the byte at which the last command that was acknowledged begins. */
     private static int lastCommand() {
         int at = end;
         while (check(Arrays.copyOf(whole, at)) > acknowledged) {

@@ -10,12 +10,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Streams between voters break while an entry is under way: whoever starts again closes those to it. */
+/** A restart breaks the streams between voters while an entry is in flight. */
 @Timeout(180)
 @Tag("slow")
 class LostAnswersTest {
 
-    private static final int RESTARTS = 12; // a quorum that sends nothing again stands still after two to five
+    private static final int RESTARTS = 12; // Without resending, the quorum stalls after two to five.
 
     private static final RaftSettings.Tuning SNAPSHOT_OFTEN = new RaftSettings.Tuning(
             Duration.ofMillis(300), Duration.ofMillis(600), Duration.ofMinutes(10), 10, 1 << 20);

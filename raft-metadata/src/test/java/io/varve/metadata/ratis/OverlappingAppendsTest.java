@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A leader whose stream broke sends again, with what has come since, while its follower still writes the first request. */
+/** After a broken stream, a leader resends an entry together with newer ones while the follower is still writing the first. */
 @Timeout(120)
 @Tag("slow")
 class OverlappingAppendsTest {

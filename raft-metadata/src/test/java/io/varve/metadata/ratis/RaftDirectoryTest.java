@@ -169,7 +169,7 @@ class RaftDirectoryTest {
         }
     }
 
-    /** Those that know may be down by then. */
+    /** The voters that reported it may be down at the next start. */
     @Test
     void shouldRememberThatItIsAnOlderCopyUntilItTakesPartAgain() throws Exception {
         RaftDirectory.format(directory, Voter.IDENTITY);

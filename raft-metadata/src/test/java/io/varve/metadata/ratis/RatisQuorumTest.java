@@ -69,7 +69,7 @@ class RatisQuorumTest {
         }
     }
 
-    /** Who submits is the controller, and has heartbeats to answer meanwhile. */
+    /** The caller is the controller, which must keep answering heartbeats. */
     @Test
     @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
     void shouldNotKeepWhoSubmitsWhileRatisIsBusy() throws Exception {
@@ -81,7 +81,7 @@ class RatisQuorumTest {
             CompletableFuture<ApplyReply> first;
             CompletableFuture<ApplyReply> second;
 
-            synchronized (server.getDivision(server.getGroupIds().iterator().next())) { // what every append needs
+            synchronized (server.getDivision(server.getGroupIds().iterator().next())) { // Appends need this lock.
                 first = voter.quorum.submit(noOp);
                 second = voter.quorum.submit(noOp);
                 assertThat(first).isNotDone();
@@ -213,7 +213,7 @@ class RatisQuorumTest {
                     .extracting(t -> ((RaftStartException) t).kind())
                     .isEqualTo(RaftStartException.Kind.ADDRESS);
         }
-        // and nothing of it is left in the way
+        // The failed start has released the directory.
         Voter.lead(directory).close();
     }
 }

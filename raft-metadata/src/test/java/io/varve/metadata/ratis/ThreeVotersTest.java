@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Three voters in one process: nothing here knows how many there are. */
+/** Runs three voters in one process. */
 @Timeout(120)
 @Tag("slow")
 class ThreeVotersTest {
@@ -135,7 +135,7 @@ class ThreeVotersTest {
         void on(Voter leader) throws Exception;
     }
 
-    /** On a busy machine that may be another one each time; what is done here does no harm when it is done twice. */
+    /** Retries idempotent work on the current leader, which may change on a busy machine. */
     private void whoeverLeads(Work work) {
         await().atMost(Duration.ofSeconds(30)).ignoreExceptions().until(() -> {
             work.on(leader());

@@ -99,7 +99,7 @@ final class Voter implements AutoCloseable {
                 : (MetadataRejection) java.util.Objects.requireNonNull(t.getCause());
     }
 
-    /** What a kill -9 at this moment would leave. */
+    /** Copies the files as a kill -9 at this moment would leave them. */
     static void copy(Path from, Path to) throws IOException {
         try (var files = Files.walk(from)) {
             for (var file : files.toList()) {

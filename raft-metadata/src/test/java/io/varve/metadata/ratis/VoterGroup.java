@@ -57,7 +57,7 @@ final class VoterGroup implements AutoCloseable {
     /**
      * Starts a voter that the others do not know yet, on an empty disk.
      *
-     * @param root of its own
+     * @param root its Raft directory
      */
     VoterSet.Voter join(int id, Path root) throws IOException {
         var identity = new RaftIdentity(World.uuid("cluster"), id, World.uuid(root.toString()));
@@ -69,16 +69,13 @@ final class VoterGroup implements AutoCloseable {
         return named(id);
     }
 
-    /** A running voter as the others are to know it. */
+    /** Returns the entry for a running voter in a set of voters. */
     VoterSet.Voter named(int id) {
         return new VoterSet.Voter(
                 voter(id).quorum.name(), id, "127.0.0.1:" + settings(id).bindPort(), "127.0.0.1:1");
     }
 
-    /**
-     * Has the leader decide that these nodes vote; those that do not yet run already. Asks again if another one leads meanwhile,
-     * and returns when it is known there.
-     */
+    /** Makes exactly these nodes the voters, and waits until the leader has applied that. New voters must already be running. */
     void vote(Integer... ids) throws Exception {
         while (true) {
             var leader = voter(leader()).quorum;
@@ -122,7 +119,7 @@ final class VoterGroup implements AutoCloseable {
         return voter;
     }
 
-    /** The id of the one that leads and is ready, when there is exactly one. */
+    /** Waits until exactly one leader is ready, and returns its id. */
     int leader() {
         await().atMost(LIMIT)
                 .pollInterval(Duration.ofMillis(5))
@@ -137,7 +134,6 @@ final class VoterGroup implements AutoCloseable {
                 .toList();
     }
 
-    /** The ids of those that do not lead. */
     List<Integer> followers() {
         int leader = leader();
         return running.keySet().stream().filter(id -> id != leader).toList();

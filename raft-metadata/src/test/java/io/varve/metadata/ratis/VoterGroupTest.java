@@ -33,7 +33,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** What several voters promise together, with the settings of a node. */
+/** Checks the guarantees of a quorum with a node's default settings. */
 @Timeout(120)
 @Tag("slow")
 class VoterGroupTest {
@@ -44,7 +44,7 @@ class VoterGroupTest {
     @TempDir
     Path directory;
 
-    /** With a registered node, which topics need. */
+    /** Starts a quorum and registers a node, which topics need. */
     private VoterGroup group(int count) throws Exception {
         var group = new VoterGroup(directory, count, RaftSettings.Tuning.DEFAULT).startAll();
         group.voter(group.leader()).populate("first");
@@ -136,7 +136,6 @@ class VoterGroupTest {
         }
     }
 
-    /** Leads, and says so only with everything of earlier terms applied; one voter for each term. */
     @Test
     void shouldBeReadyOnlyWithAllOfEarlierTermsAndOncePerTerm() throws Exception {
         try (var group = group(3)) {
@@ -280,7 +279,7 @@ class VoterGroupTest {
         return false;
     }
 
-    /** A byte of the entry behind the last command: only says how far the log was committed. */
+    /** Damages the entry after the last command, which only records the commit index. */
     private static void tearLastEntry(RaftSettings settings) throws IOException {
         for (var file : files(settings, "current", "log_inprogress_\\d+")) {
             byte[] log = Files.readAllBytes(file);

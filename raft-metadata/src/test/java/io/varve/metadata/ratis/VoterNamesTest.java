@@ -15,10 +15,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class VoterNamesTest {
-    /** As Ratis does it, from the address of a peer. */
+    /** Builds the channel from a peer's address, as Ratis does. */
     @ParameterizedTest
     @ValueSource(strings = {"shop_varve-1_1", "log-1.example", "localhost", "::1"})
-    @SuppressWarnings("deprecation") // the names of one channel, not of the process
+    @SuppressWarnings("deprecation") // This sets the resolver for one channel only.
     void shouldConnectToAVoterByWhateverNameTheSystemKnows(String host) throws Exception {
         Server server = NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
                 .build()

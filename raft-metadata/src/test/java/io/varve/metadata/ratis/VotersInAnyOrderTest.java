@@ -57,7 +57,7 @@ class VotersInAnyOrderTest {
         }
     }
 
-    /** Nobody is down at its end but those without a vote. */
+    /** Performs a random step, after which all voters are running. */
     private String step(VoterGroup group, Random random, int step) throws Exception {
         var present = List.copyOf(voters);
         int one = present.get(random.nextInt(present.size()));
@@ -80,7 +80,7 @@ class VotersInAnyOrderTest {
                 return "killed " + one;
             }
             case 3 -> {
-                // Its disk is gone; or it is not, and comes back under a name that does not count any more.
+                // The disk is replaced. The old one may return under its obsolete voter name.
                 boolean comesBack = random.nextBoolean();
                 group.kill(one);
                 var old = group.settings(one);

@@ -66,7 +66,7 @@ class SteadyTimerTest {
         assertThat(next(2)).containsExactly("test broke AssertionError", "next event");
     }
 
-    /** As whoever knows only Java's interface would do it. */
+    /** Covers callers that only know the JDK's interface. */
     @Test
     void shouldRepeatTaskThatWasScheduledByJavasOwnMethods() throws Exception {
         AtomicInteger runs = new AtomicInteger();

@@ -26,7 +26,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.TreeMap;
 
-/** What the quorum has agreed on, with every image on the way: what voters and followers are compared with. */
+/** A random committed log with every intermediate image, against which voters and followers are compared. */
 final class RandomHistory {
 
     private static final int NODES = 4;
@@ -53,7 +53,7 @@ final class RandomHistory {
         return deltas.get(position);
     }
 
-    /** The image after so many commands. */
+    /** Returns the image after so many commands. */
     MetadataImage imageAfter(int commands) {
         return commands == 0
                 ? MetadataImage.EMPTY
@@ -68,7 +68,7 @@ final class RandomHistory {
         return image;
     }
 
-    /** One more command, perhaps after entries that are none, perhaps in a new term. */
+    /** Appends a command, sometimes after an index gap or in a new term. */
     void append(Random random) {
         var before = newest();
         term += random.nextInt(20) == 0 ? 1 : 0;

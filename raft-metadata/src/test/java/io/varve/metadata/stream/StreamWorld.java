@@ -168,7 +168,7 @@ final class StreamWorld {
         final int id;
         final FeedFollower follower;
         private MetadataImage published = MetadataImage.EMPTY;
-        private final TreeMap<Long, Long> wire = new TreeMap<>(); // its number of a stream to the voter's
+        private final TreeMap<Long, Long> wire = new TreeMap<>(); // the follower's stream number to the voter's
         private final TreeMap<Long, Voter> peers = new TreeMap<>();
 
         Node(int id) {
