@@ -14,8 +14,8 @@ public final class VoterIncarnation {
     private VoterIncarnation() {}
 
     /** Returns the next incarnation. */
-    public static long after(long life, int chance) {
-        return (life >>> Integer.SIZE) + 1 << Integer.SIZE | Integer.toUnsignedLong(chance);
+    public static long after(long incarnation, int random) {
+        return (incarnation >>> Integer.SIZE) + 1 << Integer.SIZE | Integer.toUnsignedLong(random);
     }
 
     /**
@@ -24,7 +24,7 @@ public final class VoterIncarnation {
      *
      * @param last the voter's last admitted incarnation, according to its directory
      */
-    public static boolean isOlderCopy(long noted, long last, long begins) {
-        return noted >>> Integer.SIZE > last >>> Integer.SIZE && noted != begins;
+    public static boolean isOlderCopy(long recorded, long last, long next) {
+        return recorded >>> Integer.SIZE > last >>> Integer.SIZE && recorded != next;
     }
 }

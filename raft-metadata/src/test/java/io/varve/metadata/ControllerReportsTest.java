@@ -21,27 +21,27 @@ class ControllerReportsTest {
     private static final BrokerRef SELF = new BrokerRef(1, 9);
     private static final List<ReplicaId> REPLICA = List.of(new ReplicaId(new UUID(1, 1), 2));
 
-    private final List<MetadataCommand> said = new ArrayList<>();
+    private final List<MetadataCommand> sent = new ArrayList<>();
     private final Controller controller = new Controller(
             command -> {
-                said.add(command);
+                sent.add(command);
                 return new CompletableFuture<>();
             },
             () -> MetadataImage.EMPTY,
             () -> new UUID(7, 7));
 
     @Test
-    void shouldSayTheSameReportAgainAsTheSameRequest() {
+    void shouldRetryAReportWithTheSameRequestId() {
         CommandBody damage = new ReportDamage(SELF, REPLICA, "bad");
         report(damage, new ReportDamage(SELF, REPLICA, "bad"));
-        assertThat(said.get(0).requestId()).isPresent().isEqualTo(said.get(1).requestId());
+        assertThat(sent.get(0).requestId()).isPresent().isEqualTo(sent.get(1).requestId());
     }
 
     @Test
-    void shouldSayDamageThatIsFoundAfterAFreshStartAsAnotherRequest() {
+    void shouldUseANewRequestIdForDamageAfterAFreshStart() {
         CommandBody damage = new ReportDamage(SELF, REPLICA, "bad");
         report(damage, new ReportFreshStart(SELF, REPLICA), damage);
-        assertThat(said).extracting(MetadataCommand::requestId).doesNotHaveDuplicates();
+        assertThat(sent).extracting(MetadataCommand::requestId).doesNotHaveDuplicates();
     }
 
     private void report(CommandBody... reports) {

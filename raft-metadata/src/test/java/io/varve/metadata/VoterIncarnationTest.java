@@ -12,14 +12,14 @@ class VoterIncarnationTest {
     private final long third = VoterIncarnation.after(second, -1);
 
     @Test
-    void shouldGrowWhateverChanceSays() {
+    void shouldIncreaseRegardlessOfTheRandomPart() {
         assertThat(first).isPositive();
         assertThat(second).isGreaterThan(first);
         assertThat(third).isGreaterThan(second);
     }
 
     @Test
-    void shouldRecogniseADirectoryThatWasSetBackBeforeItsLastStart() {
+    void shouldRecognizeACopyFromBeforeTheLastStart() {
         long again = VoterIncarnation.after(first, 6);
 
         assertThat(VoterIncarnation.isOlderCopy(second, first, again)).isTrue();
@@ -30,7 +30,7 @@ class VoterIncarnationTest {
     }
 
     @Test
-    void shouldBelieveADirectoryThatKnowsAsMuchOrMoreThanWasNoted() {
+    void shouldAcceptADirectoryThatIsAtLeastAsNewAsRecorded() {
         assertThat(VoterIncarnation.isOlderCopy(second, second, third)).isFalse();
         assertThat(VoterIncarnation.isOlderCopy(first, second, third)).isFalse();
         assertThat(VoterIncarnation.isOlderCopy(VoterIncarnation.NONE, VoterIncarnation.NONE, first))
@@ -38,7 +38,7 @@ class VoterIncarnationTest {
     }
 
     @Test
-    void shouldBelieveAVoterThatAsksAgainBecauseItDidNotHearTheAnswer() {
+    void shouldAcceptARetryAfterALostResponse() {
         assertThat(VoterIncarnation.isOlderCopy(third, second, third)).isFalse();
     }
 }

@@ -62,12 +62,12 @@ public final class BrokerLifecycle {
     private State state = State.REGISTERING;
     private boolean shutdownWanted;
     private boolean directoryFailed;
-    private boolean registrationUnderWay;
+    private boolean registrationInFlight;
     private long brokerEpoch;
     private long appliedIndex;
     private long nextSendNanos;
     private boolean due = true; // whether to send without waiting for nextSendNanos
-    private long heardNanos; // send time of the newest heartbeat whose answer counts for the lease
+    private long contactNanos; // send time of the newest heartbeat whose answer counts for the lease
     private boolean isolated;
     private boolean superseded;
     private long leavingNanos;
@@ -104,7 +104,7 @@ public final class BrokerLifecycle {
      * {@link Connected} report the changes.
      */
     public boolean hasLease(long nowNanos) {
-        return isMember() && !isolated && nowNanos - heardNanos <= settings.leaseNanos();
+        return isMember() && !isolated && nowNanos - contactNanos <= settings.leaseNanos();
     }
 
     /** P69: a node has no lease while it knows that others may have taken over its roles, even if a controller still answers it. */
@@ -134,7 +134,7 @@ public final class BrokerLifecycle {
             } else {
                 heartbeat(nowNanos, actions);
             }
-            if (!isolated && nowNanos - heardNanos > settings.leaseNanos()) {
+            if (!isolated && nowNanos - contactNanos > settings.leaseNanos()) {
                 isolated = true;
                 actions.add(new Isolated());
             }
@@ -150,15 +150,15 @@ public final class BrokerLifecycle {
     }
 
     private void register(long nowNanos, List<BrokerAction> actions) {
-        if (registrationUnderWay && contact.isAwaiting()) {
+        if (registrationInFlight && contact.isAwaiting()) {
             if (!contact.isSilent(nowNanos, settings.registrationNanos())) {
                 return;
             }
             contact.tryNext(0); // If the registration was committed, the image will show it.
-        } else if (!registrationUnderWay && !due && nowNanos - nextSendNanos < 0) {
+        } else if (!registrationInFlight && !due && nowNanos - nextSendNanos < 0) {
             return;
         }
-        registrationUnderWay = true;
+        registrationInFlight = true;
         due = false;
         contact.forget();
         actions.add(new Register(contact.send(nowNanos, false), contact.target()));
@@ -196,7 +196,7 @@ public final class BrokerLifecycle {
     private List<BrokerAction> registered(long epoch) {
         brokerEpoch = epoch;
         state = State.STORING;
-        registrationUnderWay = false;
+        registrationInFlight = false;
         staleSince = OptionalLong.empty();
         contact.forget(); // Responses under an older epoch must not count for this one.
         return List.of(new StoreEpoch(epoch), new WantMetadata(epoch));
@@ -207,7 +207,7 @@ public final class BrokerLifecycle {
             return List.of();
         }
         state = State.FENCED;
-        heardNanos = nowNanos; // The session cannot begin before the first heartbeat.
+        contactNanos = nowNanos; // The session cannot begin before the first heartbeat.
         due = true;
         var actions = new ArrayList<BrokerAction>();
         if (isolated) {
@@ -233,7 +233,7 @@ public final class BrokerLifecycle {
         if (sent == null || !(isMember() || (state == State.REGISTERING && newest))) {
             return List.of();
         }
-        registrationUnderWay = false;
+        registrationInFlight = false;
         var reason = error.reason();
         if (reason == ErrorReason.ERROR_REASON_NOT_CONTROLLER) {
             if (sent.to() == contact.target()) {
@@ -268,7 +268,7 @@ public final class BrokerLifecycle {
     public List<BrokerAction> onUnreachable(int node, long nowNanos) {
         if (node == contact.target() && (isMember() || state == State.REGISTERING)) {
             contact.tryNext(0);
-            registrationUnderWay = false;
+            registrationInFlight = false;
             due = false;
             nextSendNanos = nowNanos + settings.retryNanos();
         }
@@ -290,11 +290,11 @@ public final class BrokerLifecycle {
         var actions = new ArrayList<BrokerAction>();
         // The response renews the lease only if the node is unfenced and has applied its last fencing.
         boolean current = !reply.fenced() && appliedIndex >= reply.fencedIndex();
-        if (current && heardNanos - sent.sentNanos() < 0) {
+        if (current && contactNanos - sent.sentNanos() < 0) {
             // The lease starts at the send time, because the controller cannot have renewed the session earlier.
-            heardNanos = sent.sentNanos();
+            contactNanos = sent.sentNanos();
         }
-        if (isolated && !superseded && nowNanos - heardNanos <= settings.leaseNanos()) {
+        if (isolated && !superseded && nowNanos - contactNanos <= settings.leaseNanos()) {
             isolated = false;
             actions.add(new Connected());
         }
@@ -413,7 +413,7 @@ public final class BrokerLifecycle {
             actions.add(new Exit(false));
             return;
         }
-        actions.add(new FlushAndMark(provenEpoch()));
+        actions.add(new FlushAndMark(markerEpoch()));
         state = State.FLUSHING;
         flushingNanos = nowNanos;
     }
@@ -422,7 +422,7 @@ public final class BrokerLifecycle {
      * Returns the epoch for the clean-shutdown marker (P29). A process that never registered has written nothing, so it restores the marker that it
      * found. If it found none, it returns 0, because its predecessor may have lost records.
      */
-    private long provenEpoch() {
+    private long markerEpoch() {
         return brokerEpoch > 0 ? brokerEpoch : former.clean() ? former.previousBrokerEpoch() : 0;
     }
 

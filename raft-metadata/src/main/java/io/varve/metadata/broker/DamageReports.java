@@ -31,7 +31,7 @@ import java.util.TreeSet;
  */
 public final class DamageReports {
 
-    private static final long AGAIN_NANOS = 1_000_000_000L;
+    private static final long RETRY_NANOS = 1_000_000_000L;
 
     private enum Stage {
         FOUND,
@@ -53,7 +53,7 @@ public final class DamageReports {
     // Recreated replicas. If a late damage report is applied for one of them, its fresh start is reported again.
     private final Set<ReplicaId> renewed = new TreeSet<>();
     private boolean due;
-    private long saidNanos;
+    private long reportedNanos;
 
     /** Records that a replica is damaged and no longer serves reads or writes. */
     public void found(ReplicaId replica, String why) {
@@ -82,21 +82,23 @@ public final class DamageReports {
             return Optional.empty();
         }
         cases.entrySet().removeIf(e -> isOver(e.getKey(), e.getValue(), broker.get(), image));
-        renewed.removeIf(id -> !isHere(id, broker.get(), image));
+        renewed.removeIf(id -> !isHosted(id, broker.get(), image));
         renewed.stream()
                 .filter(id -> broker.get().isDamaged(id) && !cases.containsKey(id))
                 .forEach(this::renew);
-        var unheard = of(Stage.FOUND).stream()
+        var unreported = of(Stage.FOUND).stream()
                 .filter(id -> !broker.get().isDamaged(id))
                 .toList();
         var fresh = of(Stage.FRESH);
-        if ((unheard.isEmpty() && fresh.isEmpty()) || (!due && nowNanos - saidNanos < AGAIN_NANOS)) {
+        if ((unreported.isEmpty() && fresh.isEmpty()) || (!due && nowNanos - reportedNanos < RETRY_NANOS)) {
             return Optional.empty();
         }
-        due = !unheard.isEmpty() && !fresh.isEmpty();
-        saidNanos = nowNanos;
+        due = !unreported.isEmpty() && !fresh.isEmpty();
+        reportedNanos = nowNanos;
         return Optional.of(
-                fresh.isEmpty() ? new ReportDamage(self, unheard, reason(unheard)) : new ReportFreshStart(self, fresh));
+                fresh.isEmpty()
+                        ? new ReportDamage(self, unreported, reason(unreported))
+                        : new ReportFreshStart(self, fresh));
     }
 
     /** Returns the replicas to recreate now. Each is returned once, unless {@link #notStarted} is called for it. */
@@ -106,7 +108,7 @@ public final class DamageReports {
             return List.of();
         }
         var now = of(Stage.FOUND).stream()
-                .filter(id -> broker.get().isDamaged(id) && othersHaveIt(self.nodeId(), id, image))
+                .filter(id -> broker.get().isDamaged(id) && canRefetch(self.nodeId(), id, image))
                 .toList();
         now.forEach(id -> stage(id, Stage.STARTING));
         return now;
@@ -142,10 +144,10 @@ public final class DamageReports {
     }
 
     private static boolean isOver(ReplicaId id, Case one, BrokerImage self, MetadataImage image) {
-        return !isHere(id, self, image) || (one.stage == Stage.FRESH && !self.isDamaged(id));
+        return !isHosted(id, self, image) || (one.stage == Stage.FRESH && !self.isDamaged(id));
     }
 
-    private static boolean isHere(ReplicaId id, BrokerImage self, MetadataImage image) {
+    private static boolean isHosted(ReplicaId id, BrokerImage self, MetadataImage image) {
         return image.topics()
                 .find(id)
                 .map(PartitionImage::replicas)
@@ -153,7 +155,7 @@ public final class DamageReports {
                 .contains(self.id());
     }
 
-    private static boolean othersHaveIt(int self, ReplicaId id, MetadataImage image) {
+    private static boolean canRefetch(int self, ReplicaId id, MetadataImage image) {
         return image.topics()
                 .find(id)
                 .filter(p -> p.hasLeader()
@@ -171,9 +173,9 @@ public final class DamageReports {
                 .toList();
     }
 
-    private String reason(List<ReplicaId> unheard) {
-        var first = cases.get(unheard.get(0));
+    private String reason(List<ReplicaId> unreported) {
+        var first = cases.get(unreported.get(0));
         return (first == null ? "" : first.why)
-                + (unheard.size() == 1 ? "" : "; and " + (unheard.size() - 1) + " more");
+                + (unreported.size() == 1 ? "" : "; and " + (unreported.size() - 1) + " more");
     }
 }

@@ -96,7 +96,7 @@ public final class ReplicaRoles {
         } else if (r instanceof PartitionRecord p) {
             var id = new ReplicaId(p.topicId(), p.partition().partition());
             boolean here = p.partition().replicas().contains(nodeId);
-            boolean before = placed.containsKey(id) ? placed.get(id) : isHere(last, id);
+            boolean before = placed.containsKey(id) ? placed.get(id) : isHosted(last, id);
             placed.put(id, here);
             if (before && !here && held.containsKey(id)) {
                 changes.add(forget(id, new Delete(id)));
@@ -121,7 +121,7 @@ public final class ReplicaRoles {
     public List<RoleChange> onImage(MetadataImage image) {
         var changes = new ArrayList<RoleChange>();
         for (var r : List.copyOf(held.keySet())) {
-            if (!isHere(image, r)) {
+            if (!isHosted(image, r)) {
                 changes.add(forget(r, new SetAside(r)));
             }
         }
@@ -140,7 +140,7 @@ public final class ReplicaRoles {
         }
     }
 
-    private boolean isHere(MetadataImage image, ReplicaId replica) {
+    private boolean isHosted(MetadataImage image, ReplicaId replica) {
         return image.topics()
                 .find(replica)
                 .map(PartitionImage::replicas)

@@ -28,14 +28,14 @@ import org.pcollections.PSortedMap;
 final class BalancedRecovery {
 
     /** The maximum number of elections in one command. */
-    static final int MOST_AT_ONCE = 500;
+    static final int MAX_BATCH = 500;
 
-    private static final long ASK_AGAIN_NANOS = 1_000_000_000;
+    private static final long RETRY_NANOS = 1_000_000_000;
     // How long to wait for a replica outside the last known ELR.
-    private static final long PATIENCE_NANOS = 10_000_000_000L;
+    private static final long REPORT_TIMEOUT_NANOS = 10_000_000_000L;
 
     private final BrokerPort port;
-    private final Map<BrokerRef, ReplicaQueryQueue> lines = new LinkedHashMap<>();
+    private final Map<BrokerRef, ReplicaQueryQueue> queues = new LinkedHashMap<>();
     private final Map<ReplicaId, Case> cases = new TreeMap<>();
     // The inputs of the last scan, which is repeated only when they change.
     private @Nullable TopicsImage scannedTopics;
@@ -66,13 +66,13 @@ final class BalancedRecovery {
 
     void clear() {
         cases.clear();
-        lines.clear();
+        queues.clear();
         scannedTopics = null;
         scannedBrokers = null;
     }
 
     /** Returns whether a partition has no leader, ISR or ELR, and uses balanced recovery. */
-    static boolean isHopeless(TopicImage topic, PartitionImage p) {
+    static boolean needsRecovery(TopicImage topic, PartitionImage p) {
         return !p.hasLeader()
                 && p.isr().isEmpty()
                 && p.elr().isEmpty()
@@ -90,7 +90,7 @@ final class BalancedRecovery {
         cases.clear();
         for (var topic : image.topics().all()) {
             for (var p : topic.partitions()) {
-                if (isHopeless(topic, p)) {
+                if (needsRecovery(topic, p)) {
                     var id = new ReplicaId(topic.id(), p.partition());
                     var known = before.get(id);
                     cases.put(
@@ -109,12 +109,12 @@ final class BalancedRecovery {
         if (one != null && answer instanceof ReplicaAnswer.Report r) {
             one.reports.put(broker.nodeId(), new NodeReport(broker.nodeId(), broker.brokerEpoch(), r.report()));
         }
-        var line = lines.get(broker);
-        if (line == null) {
+        var queue = queues.get(broker);
+        if (queue == null) {
             return;
         }
-        line.over(replica);
-        for (var next = line.next(); next.isPresent(); next = line.next()) {
+        queue.complete(replica);
+        for (var next = queue.next(); next.isPresent(); next = queue.next()) {
             var waiting = cases.get(next.get());
             if (waiting != null && !waiting.hasReport(broker)) {
                 ask(broker, next.get(), waiting, nowNanos);
@@ -125,11 +125,11 @@ final class BalancedRecovery {
     /** Sends the queries that are due, and returns the elections that can be decided now. */
     List<PartitionToElect> decide(MetadataImage image, long nowNanos) {
         scan(image);
-        lines.values().removeIf(line -> line.startOver(nowNanos - ASK_AGAIN_NANOS));
+        queues.values().removeIf(queue -> queue.startOver(nowNanos - RETRY_NANOS));
         var elections = new ArrayList<PartitionToElect>();
         for (var id : cases.keySet()) {
             decide(image, id, nowNanos).ifPresent(elections::add);
-            if (elections.size() == MOST_AT_ONCE) {
+            if (elections.size() == MAX_BATCH) {
                 break;
             }
         }
@@ -145,7 +145,7 @@ final class BalancedRecovery {
         }
         return topic.get()
                 .partition(id.partition())
-                .filter(p -> p.partitionEpoch() == one.partitionEpoch && isHopeless(topic.get(), p))
+                .filter(p -> p.partitionEpoch() == one.partitionEpoch && needsRecovery(topic.get(), p))
                 .flatMap(p -> decide(image, id, p, one, nowNanos))
                 .map(choice -> new PartitionToElect(id.topicId(), id.partition(), Optional.of(choice)));
     }
@@ -199,14 +199,14 @@ final class BalancedRecovery {
     /** Queries the replica if a query is due. Returns false once the wait for its report has timed out. */
     private boolean ask(BrokerRef ref, ReplicaId id, Case one, long nowNanos) {
         var asked = one.asked.get(ref);
-        if (asked == null || nowNanos - asked.lastNanos() >= ASK_AGAIN_NANOS) {
-            if (!lines.computeIfAbsent(ref, b -> new ReplicaQueryQueue()).begin(id, nowNanos)) {
+        if (asked == null || nowNanos - asked.lastNanos() >= RETRY_NANOS) {
+            if (!queues.computeIfAbsent(ref, b -> new ReplicaQueryQueue()).begin(id, nowNanos)) {
                 return true; // The query is queued.
             }
             asked = new Asked(asked == null ? nowNanos : asked.firstNanos(), nowNanos);
             one.asked.put(ref, asked);
             port.askReplica(ref, id);
         }
-        return nowNanos - asked.firstNanos() < PATIENCE_NANOS;
+        return nowNanos - asked.firstNanos() < REPORT_TIMEOUT_NANOS;
     }
 }

@@ -78,7 +78,7 @@ public final class ControllerCore {
     // Invariant: at most one of the two is not NONE.
     private long activatingTerm = NONE;
     private long activeTerm = NONE;
-    private boolean activationUnderWay;
+    private boolean activationInFlight;
     private final Set<Pending> pending = new LinkedHashSet<>();
     // Decisions in flight, so that none is submitted twice concurrently.
     private final Set<CommandBody> deciding = new LinkedHashSet<>();
@@ -159,7 +159,7 @@ public final class ControllerCore {
 
     private void activate() {
         long term = activatingTerm;
-        activationUnderWay = true;
+        activationInFlight = true;
         var command = MetadataCommand.decidedBy(term, new ActivateController(nodeId, incarnation));
         port.submit(command, new Completion() {
             @Override
@@ -167,7 +167,7 @@ public final class ControllerCore {
                 if (activatingTerm != term) {
                     return;
                 }
-                activationUnderWay = false;
+                activationInFlight = false;
                 if (reply.result().rejection().isPresent()) {
                     // Another term has begun, whose leader gets its own onLeaderReady.
                     activatingTerm = NONE;
@@ -180,7 +180,7 @@ public final class ControllerCore {
             @Override
             public void failed(MetadataRejection rejection) {
                 if (activatingTerm == term) {
-                    activationUnderWay = false; // the next tick tries again
+                    activationInFlight = false; // the next tick tries again
                 }
             }
         });
@@ -203,7 +203,7 @@ public final class ControllerCore {
     private void renounce() {
         activatingTerm = NONE;
         activeTerm = NONE;
-        activationUnderWay = false;
+        activationInFlight = false;
         begun = false;
         forming = false;
         deciding.clear();
@@ -289,10 +289,10 @@ public final class ControllerCore {
             return new HeartbeatAnswer.Refused(refusal.get());
         }
         contacts.touch(ref, nowNanos);
-        dialling.heard(ref);
+        dialling.onHeartbeat(ref);
         shutdown.reported(ref, heartbeat.appliedIndex());
-        balance.heard(ref, heartbeat.diskNearlyFull());
-        slowNodes.heard(heartbeat);
+        balance.onHeartbeat(ref, heartbeat.diskNearlyFull());
+        slowNodes.onHeartbeat(heartbeat);
         var broker = now.broker(ref.nodeId()).orElseThrow();
         var liveness = broker.liveness();
         if (heartbeat.directoryFailed() && !liveness.directoryOffline()) {
@@ -312,7 +312,7 @@ public final class ControllerCore {
         boolean mayStop = heartbeat.wantShutdown() && liveness.shuttingDown() && shutdown.mayStop(now, ref);
         long wantedIndex = Math.max(begunIndex, fencedIndex.getOrDefault(ref, 0L));
         return new HeartbeatAnswer.Accepted(
-                new HeartbeatReply(activeTerm, broker.fenced(), mayStop, wantedIndex, capacity.heard(heartbeat)));
+                new HeartbeatReply(activeTerm, broker.fenced(), mayStop, wantedIndex, capacity.onHeartbeat(heartbeat)));
     }
 
     private void unfence(BrokerImage broker, BrokerRef ref) {
@@ -399,7 +399,7 @@ public final class ControllerCore {
 
     /** @param lagNanos how long heartbeats may have waited on this node before they were read */
     public void tick(long nowNanos, long lagNanos) {
-        if (activatingTerm != NONE && !activationUnderWay) {
+        if (activatingTerm != NONE && !activationInFlight) {
             activate();
         }
         if (activeTerm == NONE) {
@@ -466,16 +466,16 @@ public final class ControllerCore {
         }
     }
 
-    private void decide(CommandBody body, Runnable whenOver) {
+    private void decide(CommandBody body, Runnable onDone) {
         port.submit(MetadataCommand.decidedBy(activeTerm, body), new Completion() {
             @Override
             public void applied(ApplyReply reply) {
-                whenOver.run();
+                onDone.run();
             }
 
             @Override
             public void failed(MetadataRejection rejection) {
-                whenOver.run();
+                onDone.run();
             }
         });
     }

@@ -45,7 +45,7 @@ final class FailureProbe {
 
     /** The probe of one suspected node. Invariant: at most one dial is in flight. */
     private static final class Attempt {
-        boolean underWay;
+        boolean inFlight;
         long sinceNanos;
         // Whether a heartbeat arrived after the current dial began, which invalidates its result.
         boolean outdated;
@@ -72,7 +72,7 @@ final class FailureProbe {
             return;
         }
         var attempt = attempts.computeIfAbsent(broker, b -> new Attempt());
-        if (attempt.underWay && nowNanos - attempt.sinceNanos < sessionNanos) {
+        if (attempt.inFlight && nowNanos - attempt.sinceNanos < sessionNanos) {
             attempt.again = attempt.outdated;
             return;
         }
@@ -80,7 +80,7 @@ final class FailureProbe {
     }
 
     private void dial(BrokerRef broker, Attempt attempt, long nowNanos) {
-        attempt.underWay = true;
+        attempt.inFlight = true;
         attempt.outdated = false;
         attempt.again = false;
         attempt.sinceNanos = nowNanos;
@@ -89,14 +89,14 @@ final class FailureProbe {
     }
 
     /** Clears the suspicion of a node that has sent a heartbeat. */
-    void heard(BrokerRef broker) {
+    void onHeartbeat(BrokerRef broker) {
         gone.remove(broker);
         closedNanos.remove(broker);
         var attempt = attempts.get(broker);
         if (attempt == null) {
             return;
         }
-        if (!attempt.underWay) {
+        if (!attempt.inFlight) {
             attempts.remove(broker);
             return;
         }
@@ -109,10 +109,10 @@ final class FailureProbe {
     /** Records the result of a dial, and returns whether it proves that the node is dead. */
     boolean dialed(BrokerRef broker, DialResult result, long nowNanos) {
         var attempt = attempts.get(broker);
-        if (attempt == null || !attempt.underWay) {
+        if (attempt == null || !attempt.inFlight) {
             return false;
         }
-        attempt.underWay = false;
+        attempt.inFlight = false;
         if (attempt.outdated) {
             if (attempt.again) {
                 dial(broker, attempt, nowNanos);

@@ -91,7 +91,7 @@ public final class HealingPolicy {
     }
 
     /** Takes a heartbeat that the controller has accepted. */
-    public void heard(BrokerHeartbeat heartbeat) {
+    public void onHeartbeat(BrokerHeartbeat heartbeat) {
         int node = heartbeat.broker().nodeId();
         if (heartbeat.diskNearlyFull()) {
             nearlyFull.add(node);
@@ -151,7 +151,7 @@ public final class HealingPolicy {
         if (obstacle.isPresent()) {
             return "healing is paused, because " + obstacle.get();
         }
-        int down = downNodes.isEmpty() ? HealingSurvey.NOBODY : downNodes.get(0);
+        int down = downNodes.isEmpty() ? HealingSurvey.NO_NODE : downNodes.get(0);
         HealingSurvey found = survey != null && survey.describes(image, down) ? survey : new HealingSurvey(image, down);
         survey = found;
         boolean isDead = isDead(down, config);

@@ -15,7 +15,7 @@ import java.util.UUID;
 final class HealingSurvey {
 
     /** In place of a node id: no node is down. */
-    static final int NOBODY = 0;
+    static final int NO_NODE = 0;
 
     private record Moving(UUID topicId, PartitionImage partition) {}
 

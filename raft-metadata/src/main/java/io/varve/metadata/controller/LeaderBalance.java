@@ -30,13 +30,13 @@ import org.jspecify.annotations.Nullable;
 final class LeaderBalance {
 
     /** Limits the elections per command, so that clients do not all look up new leaders at once. */
-    static final int MOST_AT_ONCE = 100;
+    static final int MAX_BATCH = 100;
 
     private static final long SCAN_NANOS = 1_000_000_000;
-    private static final int WELL_SESSIONS = 20;
+    private static final int HEALTHY_SESSIONS = 20;
 
-    private final long wellNanos;
-    private final Map<BrokerRef, Long> wellSince = new LinkedHashMap<>();
+    private final long healthyNanos;
+    private final Map<BrokerRef, Long> healthySince = new LinkedHashMap<>();
     private final Set<BrokerRef> nearlyFull = new HashSet<>();
     private long nextScanNanos;
     private boolean scanned;
@@ -45,18 +45,18 @@ final class LeaderBalance {
     private Map<Integer, Able> settledAble = Map.of();
 
     LeaderBalance(long sessionNanos) {
-        this.wellNanos = WELL_SESSIONS * sessionNanos;
+        this.healthyNanos = HEALTHY_SESSIONS * sessionNanos;
     }
 
     void clear() {
-        wellSince.clear();
+        healthySince.clear();
         nearlyFull.clear();
         scanned = false;
         settledTopics = null;
     }
 
     /** Records the disk state from a node's heartbeat. */
-    void heard(BrokerRef broker, boolean isNearlyFull) {
+    void onHeartbeat(BrokerRef broker, boolean isNearlyFull) {
         if (isNearlyFull) {
             nearlyFull.add(broker);
         } else {
@@ -82,7 +82,7 @@ final class LeaderBalance {
                 if (p.hasLeader()) {
                     sort(topic, p, able, away, home);
                 }
-                if (away.size() == MOST_AT_ONCE) {
+                if (away.size() == MAX_BATCH) {
                     nextScanNanos = nowNanos; // P52: the next batch follows as soon as this one is applied.
                     return Optional.of(new ElectLeaders(ElectionType.TRANSFER, away));
                 }
@@ -93,7 +93,7 @@ final class LeaderBalance {
         }
         if (!home.isEmpty()) {
             return Optional.of(
-                    new ElectLeaders(ElectionType.PREFERRED, home.subList(0, Math.min(home.size(), MOST_AT_ONCE))));
+                    new ElectLeaders(ElectionType.PREFERRED, home.subList(0, Math.min(home.size(), MAX_BATCH))));
         }
         settledTopics = image.topics();
         settledAble = able;
@@ -101,7 +101,7 @@ final class LeaderBalance {
     }
 
     /** A node that may take over leaderships. */
-    private record Able(BrokerRef ref, boolean wellForLong, boolean slow, boolean nearlyFull) {}
+    private record Able(BrokerRef ref, boolean stable, boolean slow, boolean nearlyFull) {}
 
     private Map<Integer, Able> able(MetadataImage image, long nowNanos) {
         var able = new HashMap<Integer, Able>();
@@ -111,24 +111,24 @@ final class LeaderBalance {
             if (broker.eligible()) {
                 current.add(ref);
                 if (broker.isSlow()) {
-                    wellSince.remove(ref); // P52
+                    healthySince.remove(ref); // P52
                 }
-                long since = wellSince.computeIfAbsent(ref, b -> nowNanos);
+                long since = healthySince.computeIfAbsent(ref, b -> nowNanos);
                 if (broker.duty() == Duty.ALL && !broker.isStalled()) { // P66
 
                     able.put(
                             broker.id(),
-                            new Able(ref, nowNanos - since >= wellNanos, broker.isSlow(), nearlyFull.contains(ref)));
+                            new Able(ref, nowNanos - since >= healthyNanos, broker.isSlow(), nearlyFull.contains(ref)));
                 }
             }
         }
-        wellSince.keySet().retainAll(current);
+        healthySince.keySet().retainAll(current);
         nearlyFull.retainAll(current);
         return able;
     }
 
-    private static boolean isWellForLong(@Nullable Able one) {
-        return one != null && one.wellForLong() && !one.nearlyFull();
+    private static boolean isStable(@Nullable Able one) {
+        return one != null && one.stable() && !one.nearlyFull();
     }
 
     private static void sort(
@@ -150,7 +150,7 @@ final class LeaderBalance {
                 && !p.leadership().chosen()
                 && p.move().isEmpty()
                 && p.isr().contains(preferred)
-                && isWellForLong(able.get(preferred))) {
+                && isStable(able.get(preferred))) {
             home.add(new PartitionToElect(topic.id(), p.partition(), Optional.empty()));
         }
     }

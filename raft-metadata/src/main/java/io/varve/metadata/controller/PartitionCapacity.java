@@ -67,7 +67,7 @@ final class PartitionCapacity {
     private Cost countedCost = new Cost();
 
     /** Takes a node's limit, and returns the most bytes that were refused for that node since its previous heartbeat, or 0. */
-    long heard(BrokerHeartbeat heartbeat) {
+    long onHeartbeat(BrokerHeartbeat heartbeat) {
         int node = heartbeat.broker().nodeId();
         heartbeat.partitionLimitBytes().ifPresentOrElse(limit -> limits.put(node, limit), () -> limits.remove(node));
         Long refused = refusedBytes.remove(node);

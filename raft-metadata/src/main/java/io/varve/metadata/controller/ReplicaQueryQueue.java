@@ -11,29 +11,29 @@ import java.util.Set;
 /** Limits the replica queries in flight to one node, and queues the rest. <i>Confined to the controller's loop.</i> */
 final class ReplicaQueryQueue {
 
-    static final int UNDER_WAY = 64;
+    static final int MAX_IN_FLIGHT = 64;
 
-    private final Map<ReplicaId, Long> underWay = new LinkedHashMap<>(); // oldest first
+    private final Map<ReplicaId, Long> inFlight = new LinkedHashMap<>(); // oldest first
     private final Set<ReplicaId> waiting = new LinkedHashSet<>();
 
     /** Returns whether the query may be sent now, and queues it otherwise. */
     boolean begin(ReplicaId replica, long nowNanos) {
-        underWay.remove(replica);
-        if (underWay.size() >= UNDER_WAY) {
+        inFlight.remove(replica);
+        if (inFlight.size() >= MAX_IN_FLIGHT) {
             waiting.add(replica);
             return false;
         }
-        underWay.put(replica, nowNanos);
+        inFlight.put(replica, nowNanos);
         return true;
     }
 
-    void over(ReplicaId replica) {
-        underWay.remove(replica);
+    void complete(ReplicaId replica) {
+        inFlight.remove(replica);
     }
 
     /** Dequeues the next query if there is room for it. */
     Optional<ReplicaId> next() {
-        if (waiting.isEmpty() || underWay.size() >= UNDER_WAY) {
+        if (waiting.isEmpty() || inFlight.size() >= MAX_IN_FLIGHT) {
             return Optional.empty();
         }
         var first = waiting.iterator().next();
@@ -44,7 +44,7 @@ final class ReplicaQueryQueue {
     /** Drops the queued queries and those sent up to {@code lostNanos}. Returns whether none remains in flight. */
     boolean startOver(long lostNanos) {
         waiting.clear();
-        underWay.values().removeIf(at -> at - lostNanos <= 0);
-        return underWay.isEmpty();
+        inFlight.values().removeIf(at -> at - lostNanos <= 0);
+        return inFlight.isEmpty();
     }
 }

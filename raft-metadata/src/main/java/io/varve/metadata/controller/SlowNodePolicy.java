@@ -67,7 +67,7 @@ final class SlowNodePolicy {
                 .map(stall -> new SetSlowness(stall.broker(), Optional.of(stall.mark())));
     }
 
-    void heard(BrokerHeartbeat heartbeat) {
+    void onHeartbeat(BrokerHeartbeat heartbeat) {
         heartbeat
                 .latencies()
                 .ifPresentOrElse(

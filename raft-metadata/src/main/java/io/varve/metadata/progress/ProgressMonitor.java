@@ -41,7 +41,7 @@ public final class ProgressMonitor {
     private final Map<Integer, Long> eligibleSinceNanos = new HashMap<>();
     private long ticks;
     private long tickNanos;
-    private long heardNanos;
+    private long contactNanos;
     private int lastSuspect;
     private boolean reachesNoPeer;
 
@@ -67,14 +67,14 @@ public final class ProgressMonitor {
         this.reports = new Reports(settings);
         this.judge = new StallJudge(settings, nowNanos);
         this.tickNanos = nowNanos;
-        this.heardNanos = nowNanos + FIRST_CONTACT_SESSIONS * settings.sessionNanos();
+        this.contactNanos = nowNanos + FIRST_CONTACT_SESSIONS * settings.sessionNanos();
     }
 
     /** Takes a peer's report, from its request or its response. */
     public void onReport(ProgressReport report, long nowNanos) {
         reports.add(report, nowNanos);
         refusing.remove(report.nodeId());
-        heardNanos = nowNanos;
+        contactNanos = nowNanos;
     }
 
     /** @param refused whether the voter's host answered that the node is not running */
@@ -91,7 +91,7 @@ public final class ProgressMonitor {
         long pauseNanos = Math.max(0, nowNanos - tickNanos - settings.tickNanos());
         tickNanos = nowNanos;
         // A paused node could not have received any report.
-        heardNanos += Math.min(pauseNanos, Math.max(0, nowNanos - heardNanos));
+        contactNanos += Math.min(pauseNanos, Math.max(0, nowNanos - contactNanos));
         List<ProgressReport> peers = reports.current(own.image(), nowNanos).values().stream()
                 .map(Current::report)
                 .filter(peer -> peer.nodeId() != own.broker().nodeId())
@@ -219,7 +219,7 @@ public final class ProgressMonitor {
         // A deposed controller has answered its own heartbeats until a moment ago, which does not show that it reaches
         // a peer.
         reachesNoPeer = !otherVoters.isEmpty()
-                && nowNanos - heardNanos >= stallNanos + settings.confirmNanos()
+                && nowNanos - contactNanos >= stallNanos + settings.confirmNanos()
                 && (reachesNoPeer || lacksController || own.image().controller().nodeId() == self)
                 && own.linkWaitNanos().values().stream().allMatch(nanos -> nanos >= stallNanos);
         if (reachesNoPeer) {

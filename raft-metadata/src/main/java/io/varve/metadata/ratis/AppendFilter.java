@@ -37,7 +37,7 @@ final class AppendFilter implements ServerInterceptor {
     private volatile RaftServer.@Nullable Division division; // volatile: set once the server has started
     private volatile long leaderCommit =
             RaftLog.INVALID_LOG_INDEX; // volatile: written by event loops, read by the watchdog
-    private volatile long heardNanos; // volatile: shared like leaderCommit
+    private volatile long contactNanos; // volatile: shared like leaderCommit
 
     /** @param onContradiction called for every contradicting request; must not block */
     AppendFilter(Consumer<RaftStartException> onContradiction) {
@@ -50,7 +50,7 @@ final class AppendFilter implements ServerInterceptor {
 
     /** Returns the leader's commit index, or {@code INVALID_LOG_INDEX} if no request arrived recently or entries are in transit. */
     long leaderCommit() {
-        return System.nanoTime() - heardNanos < SILENCE_NANOS ? leaderCommit : RaftLog.INVALID_LOG_INDEX;
+        return System.nanoTime() - contactNanos < SILENCE_NANOS ? leaderCommit : RaftLog.INVALID_LOG_INDEX;
     }
 
     @Override
@@ -121,7 +121,7 @@ final class AppendFilter implements ServerInterceptor {
         // a wrong MTU, this voter's log is not at fault.
         boolean inTransit = !append.hasPreviousLog() && append.getEntriesCount() == 0;
         leaderCommit = inTransit ? RaftLog.INVALID_LOG_INDEX : committed;
-        heardNanos = System.nanoTime();
+        contactNanos = System.nanoTime();
         if (append.hasPreviousLog()) {
             compare(TermIndex.valueOf(append.getPreviousLog()), append, own);
         }

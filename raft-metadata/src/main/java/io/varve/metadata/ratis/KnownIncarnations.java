@@ -28,7 +28,7 @@ final class KnownIncarnations {
 
     static final String NAME = "standings";
 
-    private static final String LIFE = "life of ";
+    private static final String INCARNATION = "life of ";
 
     private final Path directory;
     private final Map<String, String> values; // disk ids and incarnations by voter; guarded by this
@@ -49,25 +49,25 @@ final class KnownIncarnations {
     }
 
     /** Returns the last recorded incarnation of a voter. */
-    synchronized long life(VoterId voter) {
-        return Long.parseLong(values.getOrDefault(LIFE + voter, Long.toString(VoterIncarnation.NONE)));
+    synchronized long incarnation(VoterId voter) {
+        return Long.parseLong(values.getOrDefault(INCARNATION + voter, Long.toString(VoterIncarnation.NONE)));
     }
 
     /** Records a voter's disk and new incarnation, unless they conflict with what is already recorded. */
-    synchronized Note note(VoterId voter, UUID diskId, long lastLife, long life) throws IOException {
+    synchronized Note note(VoterId voter, UUID diskId, long previous, long incarnation) throws IOException {
         var key = voter.toString();
         var disk = Uuids.toText(diskId);
         if (!disk.equals(values.getOrDefault(key, disk))) {
             return Note.OTHER_DISK;
         }
-        long noted = life(voter);
-        if (life != VoterIncarnation.NONE && VoterIncarnation.isOlderCopy(noted, lastLife, life)) {
+        long noted = incarnation(voter);
+        if (incarnation != VoterIncarnation.NONE && VoterIncarnation.isOlderCopy(noted, previous, incarnation)) {
             return Note.OLDER_COPY;
         }
         var next = new TreeMap<>(values);
         next.put(key, disk);
-        if (life > noted) {
-            next.put(LIFE + voter, Long.toString(life));
+        if (incarnation > noted) {
+            next.put(INCARNATION + voter, Long.toString(incarnation));
         }
         if (!next.equals(values)) {
             RaftFiles.write(directory, NAME, next);

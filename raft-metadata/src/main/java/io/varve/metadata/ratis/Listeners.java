@@ -26,7 +26,7 @@ final class Listeners {
     private long readyTerm = NOT_READY; // guarded by this
     private VoterSet voters = VoterSet.NONE; // guarded by this
     private boolean closed; // guarded by this
-    private @Nullable Throwable deathCause; // guarded by this
+    private @Nullable Throwable fatalCause; // guarded by this
     // Volatile: read by every thread without the lock; written under it.
     private volatile MetadataImage image = MetadataImage.EMPTY;
 
@@ -40,8 +40,8 @@ final class Listeners {
         if (voters.isKnown()) {
             listener.onVoters(voters);
         }
-        if (deathCause != null) {
-            listener.onFatal(deathCause);
+        if (fatalCause != null) {
+            listener.onFatal(fatalCause);
         } else if (readyTerm != NOT_READY) {
             listener.onLeaderReady(readyTerm);
         }
@@ -50,41 +50,41 @@ final class Listeners {
     synchronized void applied(Applied applied) {
         image = applied.image();
         var delta = applied.delta();
-        tell(l -> l.onApplied(delta.index(), delta.term(), delta, image));
+        dispatch(l -> l.onApplied(delta.index(), delta.term(), delta, image));
     }
 
     synchronized void reset(MetadataImage next) {
         image = next;
-        tell(l -> l.onImageReset(next));
+        dispatch(l -> l.onImageReset(next));
     }
 
     synchronized void voters(VoterSet next) {
         voters = next;
-        tell(l -> l.onVoters(next));
+        dispatch(l -> l.onVoters(next));
     }
 
     synchronized void leaderReady(long term) {
         readyTerm = term;
-        tell(l -> l.onLeaderReady(term));
+        dispatch(l -> l.onLeaderReady(term));
     }
 
     synchronized void notLeader() {
         readyTerm = NOT_READY;
-        tell(QuorumListener::onNotLeader);
+        dispatch(QuorumListener::onNotLeader);
     }
 
     /** Reports the first fatal failure. Listeners receive no events after it. */
     synchronized void fatal(Throwable cause) {
-        if (deathCause == null && !closed) {
-            if (cause instanceof RaftStartException told && told.kind() == RaftStartException.Kind.NO_VOTE) {
-                LOG.info("{}: {}", told.getMessage(), told.hint()); // The removal was intended.
-            } else if (cause instanceof RaftStartException told) {
-                LOG.error("this voter of the metadata quorum is stopping: {}", told.getMessage());
+        if (fatalCause == null && !closed) {
+            if (cause instanceof RaftStartException known && known.kind() == RaftStartException.Kind.NO_VOTE) {
+                LOG.info("{}: {}", known.getMessage(), known.hint()); // The removal was intended.
+            } else if (cause instanceof RaftStartException known) {
+                LOG.error("this voter of the metadata quorum is stopping: {}", known.getMessage());
             } else {
                 LOG.error("this voter of the metadata quorum has failed", cause);
             }
-            tell(l -> l.onFatal(cause));
-            deathCause = cause;
+            dispatch(l -> l.onFatal(cause));
+            fatalCause = cause;
         }
     }
 
@@ -94,8 +94,8 @@ final class Listeners {
         listeners.clear();
     }
 
-    private void tell(Consumer<QuorumListener> what) {
-        if (closed || deathCause != null) {
+    private void dispatch(Consumer<QuorumListener> what) {
+        if (closed || fatalCause != null) {
             return;
         }
         for (var listener : listeners) {

@@ -48,14 +48,14 @@ public final class RaftDirectory implements Closeable {
     private static final String LOCK = "lock";
     private static final String EVER_STARTED = "everStarted";
     private static final String NOTED = "noted";
-    private static final String LIFE = "life";
+    private static final String INCARNATION = "life";
     private static final String ADMITTED = "admitted";
     private static final String LATER = "later";
 
     private final Path directory;
     private final RaftIdentity identity;
     private final RaftFormat format;
-    private final KnownIncarnations standings;
+    private final KnownIncarnations incarnations;
     private final FileChannel lock;
     private volatile VoterSet voters; // volatile: written under the lock, read by every thread
 
@@ -70,12 +70,12 @@ public final class RaftDirectory implements Closeable {
     }
 
     private RaftDirectory(
-            Path directory, RaftFormat format, VoterSet voters, KnownIncarnations standings, FileChannel lock) {
+            Path directory, RaftFormat format, VoterSet voters, KnownIncarnations incarnations, FileChannel lock) {
         this.voters = voters;
         this.directory = directory;
         this.identity = format.identity();
         this.format = format;
-        this.standings = standings;
+        this.incarnations = incarnations;
         this.lock = lock;
     }
 
@@ -240,16 +240,16 @@ public final class RaftDirectory implements Closeable {
     /**
      * Checks and durably records the disk and new incarnation of another voter. Thread-safe.
      *
-     * @param lastLife the previous incarnation according to that voter's directory
-     * @param life {@link VoterIncarnation#NONE} if the voter does not track incarnations
+     * @param previous the previous incarnation according to that voter's directory
+     * @param incarnation {@link VoterIncarnation#NONE} if the voter does not track incarnations
      */
-    public Note note(VoterId voter, UUID diskId, long lastLife, long life) throws IOException {
-        return standings.note(voter, diskId, lastLife, life);
+    public Note note(VoterId voter, UUID diskId, long previous, long incarnation) throws IOException {
+        return incarnations.note(voter, diskId, previous, incarnation);
     }
 
     /** Returns the last recorded incarnation of another voter. */
     public long notedLife(VoterId voter) {
-        return standings.life(voter);
+        return incarnations.incarnation(voter);
     }
 
     /**
@@ -278,38 +278,38 @@ public final class RaftDirectory implements Closeable {
 
     /** Returns this directory's last incarnation, or {@link VoterIncarnation#NONE}. */
     public long life() throws IOException {
-        return lifeOr(LIFE, VoterIncarnation.NONE);
+        return incarnationOr(INCARNATION, VoterIncarnation.NONE);
     }
 
     /** Returns the last incarnation with which this voter took part in the quorum. */
     public long admittedLife() throws IOException {
-        return lifeOr(ADMITTED, life());
+        return incarnationOr(ADMITTED, life());
     }
 
     /** Returns the later incarnation that another voter has reported for this one, or {@link VoterIncarnation#NONE}. */
     public long laterLife() throws IOException {
-        return lifeOr(LATER, VoterIncarnation.NONE);
+        return incarnationOr(LATER, VoterIncarnation.NONE);
     }
 
     /**
      * Records another voter's report that this directory is an older copy. It is kept until {@link #admitLife}, because that voter may be down at
      * the next start.
      */
-    public void noteLaterLife(long life) throws IOException {
+    public void noteLaterLife(long incarnation) throws IOException {
         RaftFiles.write(
                 directory,
-                LIFE,
+                INCARNATION,
                 Map.of(
-                        LIFE,
+                        INCARNATION,
                         Long.toString(life()),
                         ADMITTED,
                         Long.toString(admittedLife()),
                         LATER,
-                        Long.toString(life)));
+                        Long.toString(incarnation)));
     }
 
-    private long lifeOr(String key, long missing) throws IOException {
-        return RaftFiles.read(directory, LIFE)
+    private long incarnationOr(String key, long missing) throws IOException {
+        return RaftFiles.read(directory, INCARNATION)
                 .map(values -> values.get(key))
                 .map(Long::parseLong)
                 .orElse(missing);
@@ -325,13 +325,17 @@ public final class RaftDirectory implements Closeable {
             return last;
         }
         long next = VoterIncarnation.after(last, ThreadLocalRandom.current().nextInt());
-        RaftFiles.write(directory, LIFE, Map.of(LIFE, Long.toString(next), ADMITTED, Long.toString(last)));
+        RaftFiles.write(
+                directory, INCARNATION, Map.of(INCARNATION, Long.toString(next), ADMITTED, Long.toString(last)));
         return next;
     }
 
     /** Stores the incarnation with which this voter takes part: the last one that it began, or that other voters know. */
-    public void admitLife(long life) throws IOException {
-        RaftFiles.write(directory, LIFE, Map.of(LIFE, Long.toString(life), ADMITTED, Long.toString(life)));
+    public void admitLife(long incarnation) throws IOException {
+        RaftFiles.write(
+                directory,
+                INCARNATION,
+                Map.of(INCARNATION, Long.toString(incarnation), ADMITTED, Long.toString(incarnation)));
     }
 
     /** Requires a {@link #rebuild} before this voter starts again. */
@@ -350,8 +354,8 @@ public final class RaftDirectory implements Closeable {
     }
 
     /** Cancels the rebuild and keeps the outdated log, for when no other voter has a better one. */
-    public void keep(long life) throws IOException {
-        admitLife(life);
+    public void keep(long incarnation) throws IOException {
+        admitLife(incarnation);
         RaftRebuild.cancel(this);
     }
 
@@ -360,10 +364,10 @@ public final class RaftDirectory implements Closeable {
      * it was not taking part: any vote or acknowledgement that it has forgotten is then known to that majority, or obsolete.
      *
      * @param voters the voters at that entry or later; {@link VoterSet#NONE} if they never changed
-     * @param life this voter's last incarnation that the other voters know
+     * @param incarnation this voter's last incarnation that the other voters know
      */
-    public void rebuild(MetadataImage image, VoterSet voters, long life) throws IOException {
-        new RaftRebuild(this).run(image, voters, life);
+    public void rebuild(MetadataImage image, VoterSet voters, long incarnation) throws IOException {
+        new RaftRebuild(this).run(image, voters, incarnation);
     }
 
     /** Returns whether this voter has yet to apply a configuration that includes it. */

@@ -51,7 +51,7 @@ final class RaftRebuild {
     }
 
     /** @param voters at the image's last entry or later; {@link VoterSet#NONE} if they never changed */
-    void run(MetadataImage image, VoterSet voters, long life) throws IOException {
+    void run(MetadataImage image, VoterSet voters, long incarnation) throws IOException {
         RaftFiles.replace(directory.root(), UNFINISHED, BEGUN);
         Files.createDirectories(directory.current());
         Files.createDirectories(directory.snapshots());
@@ -66,7 +66,7 @@ final class RaftRebuild {
         writeVoters(voters);
         writeVote(image.term());
         RaftFiles.forceDirectory(directory.current().resolveSibling("."));
-        directory.admitLife(life);
+        directory.admitLife(incarnation);
         cancel(directory);
     }
 

@@ -48,7 +48,7 @@ public final class RatisQuorum implements MetadataQuorum {
     private static final Logger LOG = LoggerFactory.getLogger(RatisQuorum.class);
     private static final long TRANSFER_MILLIS = 3_000;
     private static final long SNAPSHOT_MILLIS = 10_000;
-    private static final int MOST_WAITING = 4_096;
+    private static final int MAX_QUEUED = 4_096;
 
     private final RaftGroupId group;
     private final RaftServer server;
@@ -58,7 +58,7 @@ public final class RatisQuorum implements MetadataQuorum {
     private final ClientId client = ClientId.randomId();
     // Ratis blocks the caller until the entry is in its log, but the caller must answer heartbeats. A single thread
     // preserves the order.
-    private final Executor submitter = BoundedPool.of("raft-submit", 1, MOST_WAITING);
+    private final Executor submitter = BoundedPool.of("raft-submit", 1, MAX_QUEUED);
     private final Watchdog watchdog;
     private final VoterConnections connections;
     private final RatisShutdown shutdown;
@@ -251,7 +251,7 @@ public final class RatisQuorum implements MetadataQuorum {
                 .setServersInNewConf(VoterPeers.peers(to))
                 .setMode(SetConfigurationRequest.Mode.COMPARE_AND_SET)
                 .build();
-        return asked(() -> server.setConfigurationAsync(
+        return invoke(() -> server.setConfigurationAsync(
                 new SetConfigurationRequest(client, server.getId(), group, CallId.getAndIncrement(), arguments)));
     }
 
@@ -260,17 +260,17 @@ public final class RatisQuorum implements MetadataQuorum {
         if (isStalled(voter)) {
             return CompletableFuture.failedFuture(Rejections.stalled(VoterPeers.nodeId(voter)));
         }
-        return asked(() -> server.transferLeadershipAsync(new TransferLeadershipRequest(
+        return invoke(() -> server.transferLeadershipAsync(new TransferLeadershipRequest(
                 client, server.getId(), group, CallId.getAndIncrement(), RaftPeerId.valueOf(voter), TRANSFER_MILLIS)));
     }
 
-    private interface Question {
-        CompletableFuture<RaftClientReply> ask() throws IOException;
+    private interface AdminCall {
+        CompletableFuture<RaftClientReply> send() throws IOException;
     }
 
-    private static CompletableFuture<Void> asked(Question question) {
+    private static CompletableFuture<Void> invoke(AdminCall call) {
         try {
-            return question.ask().handle((reply, failure) -> {
+            return call.send().handle((reply, failure) -> {
                 var why = failure == null ? reply.getException() : failure;
                 if (why != null) {
                     throw new CompletionException(Rejections.of(why));
@@ -323,13 +323,13 @@ public final class RatisQuorum implements MetadataQuorum {
         end(false);
     }
 
-    private void end(boolean tidily) {
+    private void end(boolean withSnapshot) {
         closed = true;
         watchdog.close();
         connections.close();
         stateMachine.expectClose();
         try {
-            if (tidily && stateMachine.snapshotImageIndex() < image().index()) {
+            if (withSnapshot && stateMachine.snapshotImageIndex() < image().index()) {
                 await(snapshot(), SNAPSHOT_MILLIS);
             }
             shutdown.run();
@@ -379,7 +379,7 @@ public final class RatisQuorum implements MetadataQuorum {
     }
 
     /** This voter as its watchdog sees it. */
-    private final class Division implements Watchdog.Patient {
+    private final class Division implements Watchdog.Target {
 
         @Override
         public boolean alive() {

@@ -29,7 +29,7 @@ import org.apache.ratis.util.ExitUtils;
 final class RatisStart {
 
     /** A deserialization filter that allows only the classes needed by Ratis' exceptions and by JMX. */
-    private static final String EXCEPTIONS =
+    private static final String SERIAL_FILTER =
             "maxdepth=64;maxbytes=4194304;java.**;javax.management.**;org.apache.ratis.**;io.varve.**;!*";
 
     static {
@@ -45,7 +45,7 @@ final class RatisStart {
         Thread.setDefaultUncaughtExceptionHandler(handler);
         // Ratis deserializes the Java exceptions that a remote server returns.
         if (ObjectInputFilter.Config.getSerialFilter() == null) {
-            ObjectInputFilter.Config.setSerialFilter(ObjectInputFilter.Config.createFilter(EXCEPTIONS));
+            ObjectInputFilter.Config.setSerialFilter(ObjectInputFilter.Config.createFilter(SERIAL_FILTER));
         }
     }
 

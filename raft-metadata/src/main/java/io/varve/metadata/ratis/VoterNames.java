@@ -64,7 +64,7 @@ final class VoterNames extends NameResolverProvider {
         private final String address;
         private final Args args;
         private @Nullable Listener2 listener;
-        private boolean looking;
+        private boolean resolving;
         private boolean closed;
 
         Resolver(String address, Args args) {
@@ -78,20 +78,20 @@ final class VoterNames extends NameResolverProvider {
         }
 
         @Override
-        public void start(Listener2 told) {
-            listener = told;
+        public void start(Listener2 observer) {
+            listener = observer;
             refresh();
         }
 
         @Override
         public void refresh() {
-            if (!looking && !closed) {
-                looking = true;
-                Objects.requireNonNull(args.getOffloadExecutor()).execute(this::look);
+            if (!resolving && !closed) {
+                resolving = true;
+                Objects.requireNonNull(args.getOffloadExecutor()).execute(this::resolve);
             }
         }
 
-        private void look() {
+        private void resolve() {
             StatusOr<List<EquivalentAddressGroup>> found;
             try {
                 found = StatusOr.fromValue(addresses());
@@ -103,7 +103,7 @@ final class VoterNames extends NameResolverProvider {
             ResolutionResult result =
                     ResolutionResult.newBuilder().setAddressesOrError(found).build();
             args.getSynchronizationContext().execute(() -> {
-                looking = false;
+                resolving = false;
                 if (listener != null && !closed) {
                     listener.onResult2(result);
                 }

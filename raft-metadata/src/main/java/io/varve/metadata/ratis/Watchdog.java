@@ -12,7 +12,7 @@ import java.time.Duration;
 final class Watchdog implements AutoCloseable {
 
     /** The monitored voter. */
-    interface Patient {
+    interface Target {
         boolean alive();
 
         void died();
@@ -43,7 +43,7 @@ final class Watchdog implements AutoCloseable {
     /** Gives Ratis time to report the cause, such as the voter's removal, which it does only after closing everything. */
     private static final int DEAD_TICKS = 5;
 
-    private final Patient patient;
+    private final Target target;
     private final long snapshotEveryTicks;
     private final SteadyTimer executor;
     private long ticks;
@@ -51,32 +51,32 @@ final class Watchdog implements AutoCloseable {
     private int ticksBehind;
     private long position;
 
-    Watchdog(Patient patient, Duration snapshotInterval) {
-        this.patient = patient;
+    Watchdog(Target target, Duration snapshotInterval) {
+        this.target = target;
         this.snapshotEveryTicks = Math.max(1, snapshotInterval.toMillis() / PERIOD.toMillis());
         this.executor = new SteadyTimer("raft-watchdog", TaskWatch.NONE);
         executor.every("watching the voter", PERIOD, this::tick);
     }
 
     private void tick() {
-        if (!patient.alive()) {
+        if (!target.alive()) {
             ticksDead++;
             if (ticksDead == DEAD_TICKS) {
-                patient.died();
+                target.died();
                 executor.shutdown();
             }
             return;
         }
-        patient.noteApplied();
-        long now = patient.position();
-        ticksBehind = patient.behind() && now == position ? ticksBehind + 1 : 0;
+        target.noteApplied();
+        long now = target.position();
+        ticksBehind = target.behind() && now == position ? ticksBehind + 1 : 0;
         position = now;
         if (ticksBehind == STUCK_TICKS) {
-            patient.stuck();
+            target.stuck();
         }
         ticks++;
-        if (ticks % snapshotEveryTicks == 0 && patient.snapshotDue()) {
-            patient.takeSnapshot();
+        if (ticks % snapshotEveryTicks == 0 && target.snapshotDue()) {
+            target.takeSnapshot();
         }
     }
 

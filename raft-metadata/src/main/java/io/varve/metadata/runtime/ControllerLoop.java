@@ -175,7 +175,7 @@ public final class ControllerLoop implements AutoCloseable {
                     var answer = core.onHeartbeat(heartbeat, loop.nowNanos());
                     if (answer instanceof HeartbeatAnswer.Accepted accepted) {
                         if (healing != null) {
-                            healing.heard(heartbeat);
+                            healing.onHeartbeat(heartbeat);
                         }
                         reply.complete(accepted.reply());
                     } else if (answer instanceof HeartbeatAnswer.Refused refused) {

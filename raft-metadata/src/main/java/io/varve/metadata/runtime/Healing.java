@@ -71,9 +71,9 @@ final class Healing implements HealingPolicy.Port {
         support.status().accept(now);
     }
 
-    void heard(BrokerHeartbeat heartbeat) {
+    void onHeartbeat(BrokerHeartbeat heartbeat) {
         if (policy != null) {
-            policy.heard(heartbeat);
+            policy.onHeartbeat(heartbeat);
         }
     }
 

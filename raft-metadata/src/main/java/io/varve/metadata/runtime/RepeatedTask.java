@@ -36,14 +36,14 @@ public final class RepeatedTask {
                     chore.run();
                     return pause;
                 })
-                .again(loop);
+                .scheduleNext(loop);
     }
 
-    private void again(Loop loop) {
+    private void scheduleNext(Loop loop) {
         loop.schedule(
                 afterFailure.toNanos(),
                 () -> loop.post(() -> {
-                    again(loop);
+                    scheduleNext(loop);
                     run();
                 }));
     }

@@ -61,12 +61,12 @@ public final class SteadyTimer extends ScheduledThreadPoolExecutor {
      */
     public void paced(String task, Duration first, Duration afterFailure, PacedChore chore) {
         setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
-        again(new RepeatedTask(task, afterFailure, watch, chore), first);
+        scheduleNext(new RepeatedTask(task, afterFailure, watch, chore), first);
     }
 
-    private void again(RepeatedTask task, Duration pause) {
+    private void scheduleNext(RepeatedTask task, Duration pause) {
         if (!isShutdown()) {
-            var unused = super.schedule(() -> again(task, task.run()), pause.toNanos(), TimeUnit.NANOSECONDS);
+            var unused = super.schedule(() -> scheduleNext(task, task.run()), pause.toNanos(), TimeUnit.NANOSECONDS);
         }
     }
 

@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
 public final class FeedFollower {
 
     /** The number of resyncs without progress after which another voter is tried. */
-    private static final int MAX_STUMBLES = 3;
+    private static final int MAX_RESYNCS = 3;
 
     private static final long NEVER = Long.MIN_VALUE;
 
@@ -43,11 +43,11 @@ public final class FeedFollower {
     private long stream;
     private long subscription;
     private long actNanos = NEVER; // while waiting: when to connect
-    private long heardNanos;
+    private long contactNanos;
     private long behindSinceNanos = NEVER;
     private boolean current;
-    private int stumbles;
-    private boolean mistrusts; // whether the local image is suspect
+    private int resyncs;
+    private boolean needsFullImage; // whether the local image is suspect
     private @Nullable PartialImage partial;
     private long wantedIndex;
     private long wantedUntilNanos = NEVER;
@@ -89,14 +89,14 @@ public final class FeedFollower {
             return;
         }
         long silence = settings.silence().toNanos();
-        if (nowNanos - heardNanos > silence || (behindSinceNanos != NEVER && nowNanos - behindSinceNanos > silence)) {
+        if (nowNanos - contactNanos > silence || (behindSinceNanos != NEVER && nowNanos - behindSinceNanos > silence)) {
             next(nowNanos);
         } else if (wantedUntilNanos != NEVER && nowNanos - wantedUntilNanos >= 0) {
             wantedTries++;
             if (wantedTries >= round.size()) {
                 forgetWanted(); // A caller that still needs the index will ask again.
             } else {
-                wantedUntilNanos = nowNanos + settings.patience().toNanos();
+                wantedUntilNanos = nowNanos + settings.catchUpTimeout().toNanos();
                 next(nowNanos);
             }
         }
@@ -115,7 +115,7 @@ public final class FeedFollower {
             return;
         }
         wantedTries = 0;
-        wantedUntilNanos = nowNanos + settings.patience().toNanos();
+        wantedUntilNanos = nowNanos + settings.catchUpTimeout().toNanos();
         if (!following) {
             connect(nowNanos);
         } else if (partial == null) {
@@ -134,7 +134,7 @@ public final class FeedFollower {
         if (!following || message.subscription() != subscription) {
             return;
         }
-        heardNanos = nowNanos;
+        contactNanos = nowNanos;
         if (message instanceof Deltas deltas) {
             apply(deltas.deltas(), nowNanos);
         } else if (message instanceof ImagePart part) {
@@ -171,7 +171,7 @@ public final class FeedFollower {
             try {
                 next = next.plus(d);
             } catch (IllegalArgumentException e) {
-                mistrusts = true; // The next delta does not apply, so this image differs from the voters'.
+                needsFullImage = true; // The next delta does not apply, so this image differs from the voters'.
                 gap = true;
                 break;
             }
@@ -191,15 +191,15 @@ public final class FeedFollower {
         partial = null;
         if (whole == null) {
             resync(nowNanos);
-        } else if (whole.index() > image.index() || (mistrusts && whole.index() == image.index())) {
-            mistrusts = false;
+        } else if (whole.index() > image.index() || (needsFullImage && whole.index() == image.index())) {
+            needsFullImage = false;
             moved(MetadataUpdate.reset(whole));
         }
     }
 
     private void moved(MetadataUpdate update) {
         image = update.image();
-        stumbles = 0;
+        resyncs = 0;
         behindSinceNanos = NEVER;
         round.progress();
         if (image.index() >= wantedIndex) {
@@ -209,14 +209,14 @@ public final class FeedFollower {
     }
 
     private void compare(Current c, long nowNanos) {
-        current = c.index() == image.index() && c.inTouch() && !mistrusts;
+        current = c.index() == image.index() && c.inTouch() && !needsFullImage;
         if (c.index() > image.index()) {
             resync(nowNanos); // The feed has sent everything, so a message was lost.
         } else if (c.index() < image.index() || !c.inTouch()) {
             behindSinceNanos = behindSinceNanos == NEVER ? nowNanos : behindSinceNanos;
         } else {
             behindSinceNanos = NEVER;
-            stumbles = 0;
+            resyncs = 0;
             round.progress();
         }
     }
@@ -228,8 +228,8 @@ public final class FeedFollower {
 
     private void resync(long nowNanos) {
         partial = null;
-        stumbles++;
-        if (stumbles > MAX_STUMBLES) {
+        resyncs++;
+        if (resyncs > MAX_RESYNCS) {
             next(nowNanos);
         } else {
             subscribe();
@@ -238,7 +238,7 @@ public final class FeedFollower {
 
     private void subscribe() {
         subscription = ++numbers;
-        port.send(stream, new Subscribe(nodeId, subscription, image.index(), image.term(), mistrusts));
+        port.send(stream, new Subscribe(nodeId, subscription, image.index(), image.term(), needsFullImage));
     }
 
     private void next(long nowNanos) {
@@ -258,14 +258,14 @@ public final class FeedFollower {
         subscription = 0;
         partial = null;
         current = false;
-        stumbles = 0;
+        resyncs = 0;
         behindSinceNanos = NEVER;
     }
 
     private void connect(long nowNanos) {
         following = true;
         stream = ++numbers;
-        heardNanos = nowNanos;
+        contactNanos = nowNanos;
         port.connect(round.voter(), stream);
         subscribe();
     }

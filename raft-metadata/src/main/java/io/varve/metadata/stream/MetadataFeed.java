@@ -125,7 +125,7 @@ public final class MetadataFeed {
     public void tick(long nowNanos) {
         long keepalive = settings.keepalive().toNanos();
         for (var s : subscribers.values()) {
-            if (nowNanos - s.spokeNanos >= keepalive) {
+            if (nowNanos - s.lastSentNanos >= keepalive) {
                 current(s, nowNanos);
             }
         }
@@ -170,7 +170,7 @@ public final class MetadataFeed {
     }
 
     private void send(Subscriber s, ToFollower message, long nowNanos) {
-        s.spokeNanos = nowNanos;
+        s.lastSentNanos = nowNanos;
         s.ready = port.send(s.stream, message);
     }
 }

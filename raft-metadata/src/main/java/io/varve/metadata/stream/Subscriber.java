@@ -22,7 +22,7 @@ final class Subscriber {
     private long sentIndex;
     private boolean wantsWhole;
     boolean ready = true;
-    long spokeNanos;
+    long lastSentNanos;
     private @Nullable MetadataImage image;
     private List<MetadataRecord> imageRecords = List.of();
     private int imageParts;
@@ -33,7 +33,7 @@ final class Subscriber {
         this.subscribe = subscribe;
         this.sentIndex = subscribe.lastIndex();
         this.wantsWhole = subscribe.whole();
-        this.spokeNanos = nowNanos;
+        this.lastSentNanos = nowNanos;
     }
 
     int nodeId() {

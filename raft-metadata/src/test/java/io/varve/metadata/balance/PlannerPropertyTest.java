@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Test;
 class PlannerPropertyTest {
 
     private static final int SEEDS = 300;
-    private static final int MOST_PARTITIONS = 400;
+    private static final int MAX_PARTITIONS = 400;
 
     /** Returns a random cluster with racks, fenced, drained or leaving nodes, and moving or offline partitions. */
     private static TestCluster any(Random random) {
@@ -39,7 +39,7 @@ class PlannerPropertyTest {
             var duty = random.nextInt(8) > 0 ? Duty.ALL : Duty.values()[random.nextInt(3)];
             cluster.node(id, racks == 0 ? "" : "r" + random.nextInt(racks), random.nextInt(10) > 0, duty);
         }
-        int partitions = random.nextInt(MOST_PARTITIONS);
+        int partitions = random.nextInt(MAX_PARTITIONS);
         int used = 1 + random.nextInt(nodes); // the others have joined
         for (int i = 0; i < partitions; i++) {
             var replicas = someOf(random, used, 1 + random.nextInt(3));
@@ -59,7 +59,7 @@ class PlannerPropertyTest {
         int nodes = replicas + random.nextInt(random.nextBoolean() ? 6 : 50);
         cluster.nodes(IntStream.rangeClosed(1, nodes).toArray());
         int used = replicas + random.nextInt(nodes - replicas + 1);
-        for (int i = random.nextInt(MOST_PARTITIONS); i > 0; i--) {
+        for (int i = random.nextInt(MAX_PARTITIONS); i > 0; i--) {
             cluster.partition(
                     "t" + random.nextInt(5),
                     sized ? size(random) : 10,
@@ -154,7 +154,7 @@ class PlannerPropertyTest {
     }
 
     @Test
-    void shouldEvenOutWhatNothingStandsInTheWayOf() {
+    void shouldBalanceAnUnconstrainedCluster() {
         for (int seed = 0; seed < SEEDS; seed++) {
             var random = new Random(seed);
             var cluster = plain(random, 1 + random.nextInt(3), true);
@@ -201,7 +201,7 @@ class PlannerPropertyTest {
                 cluster.rack("r" + id % racks, id);
             }
             int replicas = 1 + random.nextInt(Math.min(3, racks * each));
-            for (int i = random.nextInt(MOST_PARTITIONS); i > 0; i--) {
+            for (int i = random.nextInt(MAX_PARTITIONS); i > 0; i--) {
                 cluster.partition(
                         "t", 10, someOf(random, racks * each, replicas).toArray(new Integer[0]));
             }

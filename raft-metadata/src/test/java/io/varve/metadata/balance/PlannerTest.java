@@ -137,7 +137,7 @@ class PlannerTest {
     }
 
     @Test
-    void shouldNotBelieveInRacksWhileANodeSaysNothingOfItsOwn() {
+    void shouldIgnoreRacksWhileANodeHasNone() {
         var plan = three().node(4, "new", true, Duty.ALL).plan();
 
         assertThat(after(plan)).extracting(Share::replicas).containsOnly(9);
@@ -226,7 +226,7 @@ class PlannerTest {
     }
 
     @Test
-    void shouldNotMoveWhatNobodyCanCopy() {
+    void shouldNotMoveALeaderlessPartition() {
         cluster.nodes(1, 2, 3).withoutLeader("t", 1).withoutLeader("t", 1).withoutLeader("t", 1);
 
         assertThat(cluster.plan().moves()).isEmpty();

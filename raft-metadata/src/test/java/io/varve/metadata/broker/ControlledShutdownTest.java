@@ -18,7 +18,7 @@ class ControlledShutdownTest {
 
     private static final long MS = 1_000_000;
     private final LifecycleScript node = new LifecycleScript();
-    private final BrokerLifecycle life = node.life;
+    private final BrokerLifecycle lifecycle = node.lifecycle;
 
     private static HeartbeatReply reply(boolean mayStop) {
         return new HeartbeatReply(1, false, mayStop);
@@ -27,85 +27,86 @@ class ControlledShutdownTest {
     @Test
     void shouldLeaveWhenTheControllerHasRelievedIt() {
         var before = node.becomeUnfenced();
-        var asked = LifecycleScript.heartbeat(life.onShutdownWanted(10 * MS));
+        var asked = LifecycleScript.heartbeat(lifecycle.onShutdownWanted(10 * MS));
         assertThat(asked.heartbeat().wantShutdown()).isTrue();
-        assertThat(life.state()).isEqualTo(State.LEAVING);
-        assertThat(life.onHeartbeatAnswered(before.request(), reply(true), 11 * MS))
+        assertThat(lifecycle.state()).isEqualTo(State.LEAVING);
+        assertThat(lifecycle.onHeartbeatAnswered(before.request(), reply(true), 11 * MS))
                 .as("an answer to what did not ask")
                 .isEmpty();
-        assertThat(life.onHeartbeatAnswered(asked.request(), reply(false), 12 * MS))
+        assertThat(lifecycle.onHeartbeatAnswered(asked.request(), reply(false), 12 * MS))
                 .isEmpty();
-        var again = LifecycleScript.heartbeat(life.onTick(510 * MS));
-        assertThat(life.onHeartbeatAnswered(again.request(), reply(true), 511 * MS))
+        var again = LifecycleScript.heartbeat(lifecycle.onTick(510 * MS));
+        assertThat(lifecycle.onHeartbeatAnswered(again.request(), reply(true), 511 * MS))
                 .containsExactly(new FlushAndMark(node.epoch));
-        assertThat(life.onMarked(true)).containsExactly(new Exit(true));
-        assertThat(life.onTick(9_000 * MS)).isEmpty();
+        assertThat(lifecycle.onMarked(true)).containsExactly(new Exit(true));
+        assertThat(lifecycle.onTick(9_000 * MS)).isEmpty();
     }
 
     @Test
-    void shouldIgnoreALeaveThatADeposedControllerGives() {
+    void shouldIgnoreADeposedControllersPermissionToStop() {
         var before = node.becomeUnfenced();
-        life.onHeartbeatAnswered(before.request(), new HeartbeatReply(5, false, false), 4 * MS);
-        var asked = LifecycleScript.heartbeat(life.onShutdownWanted(10 * MS));
-        assertThat(life.onHeartbeatAnswered(asked.request(), new HeartbeatReply(4, false, true), 11 * MS))
+        lifecycle.onHeartbeatAnswered(before.request(), new HeartbeatReply(5, false, false), 4 * MS);
+        var asked = LifecycleScript.heartbeat(lifecycle.onShutdownWanted(10 * MS));
+        assertThat(lifecycle.onHeartbeatAnswered(asked.request(), new HeartbeatReply(4, false, true), 11 * MS))
                 .isEmpty();
-        assertThat(life.state()).isEqualTo(State.LEAVING);
+        assertThat(lifecycle.state()).isEqualTo(State.LEAVING);
     }
 
     @Test
-    void shouldFlushAllTheSameWhenNobodyRelievesIt() {
+    void shouldFlushWhenTheHandoverTimesOut() {
         node.becomeUnfenced();
-        life.onShutdownWanted(10 * MS);
-        assertThat(life.onTick(15_010 * MS)).doesNotContain(new FlushAndMark(node.epoch));
-        assertThat(life.onTick(15_011 * MS)).contains(new FlushAndMark(node.epoch));
+        lifecycle.onShutdownWanted(10 * MS);
+        assertThat(lifecycle.onTick(15_010 * MS)).doesNotContain(new FlushAndMark(node.epoch));
+        assertThat(lifecycle.onTick(15_011 * MS)).contains(new FlushAndMark(node.epoch));
     }
 
     @Test
     void shouldExitWithoutMarkerWhenFlushingTakesTooLong() {
         node.becomeFenced();
-        assertThat(life.onShutdownWanted(10 * MS)).contains(new FlushAndMark(node.epoch));
-        assertThat(life.onTick(30_010 * MS)).doesNotContain(new Exit(false));
-        assertThat(life.onTick(30_011 * MS)).contains(new Exit(false));
-        assertThat(life.onMarked(true)).as("too late").isEmpty();
+        assertThat(lifecycle.onShutdownWanted(10 * MS)).contains(new FlushAndMark(node.epoch));
+        assertThat(lifecycle.onTick(30_010 * MS)).doesNotContain(new Exit(false));
+        assertThat(lifecycle.onTick(30_011 * MS)).contains(new Exit(false));
+        assertThat(lifecycle.onMarked(true)).as("too late").isEmpty();
     }
 
     @Test
     void shouldExitWithoutMarkerWhenFlushingFails() {
         node.becomeFenced();
-        life.onShutdownWanted(10 * MS);
-        assertThat(life.onMarked(false)).containsExactly(new Exit(false));
+        lifecycle.onShutdownWanted(10 * MS);
+        assertThat(lifecycle.onMarked(false)).containsExactly(new Exit(false));
     }
 
     @Test
-    void shouldProveNothingAboutADirectoryThatFailed() {
+    void shouldWriteNoMarkerAfterADirectoryFailure() {
         node.becomeUnfenced();
-        var told = LifecycleScript.heartbeat(life.onDirectoryFailed(10 * MS)).heartbeat();
-        assertThat(told.directoryFailed()).isTrue();
-        assertThat(told.wantFence()).isTrue();
-        var asked = LifecycleScript.heartbeat(life.onShutdownWanted(11 * MS));
-        assertThat(life.onHeartbeatAnswered(asked.request(), reply(true), 12 * MS))
+        var heartbeat =
+                LifecycleScript.heartbeat(lifecycle.onDirectoryFailed(10 * MS)).heartbeat();
+        assertThat(heartbeat.directoryFailed()).isTrue();
+        assertThat(heartbeat.wantFence()).isTrue();
+        var asked = LifecycleScript.heartbeat(lifecycle.onShutdownWanted(11 * MS));
+        assertThat(lifecycle.onHeartbeatAnswered(asked.request(), reply(true), 12 * MS))
                 .containsExactly(new Exit(false));
     }
 
     @Test
     void shouldNotWaitForLeaveWhenItIsFenced() {
         node.becomeUnfenced();
-        life.onShutdownWanted(10 * MS);
+        lifecycle.onShutdownWanted(10 * MS);
         var image = node.fenced();
-        assertThat(life.onApplied(image.index(), image, 11 * MS))
+        assertThat(lifecycle.onApplied(image.index(), image, 11 * MS))
                 .containsExactly(new Fenced(), new FlushAndMark(node.epoch));
     }
 
     @Test
-    void shouldLetTheEpochBecomeDurableBeforeTheProofNamesIt() {
-        life.onTick(0);
-        life.onRegistered(1, node.epoch, MS);
-        assertThat(life.onShutdownWanted(2 * MS)).isEmpty();
-        assertThat(life.onEpochStored(node.epoch, 3 * MS)).contains(new FlushAndMark(node.epoch));
+    void shouldStoreTheEpochBeforeTheMarker() {
+        lifecycle.onTick(0);
+        lifecycle.onRegistered(1, node.epoch, MS);
+        assertThat(lifecycle.onShutdownWanted(2 * MS)).isEmpty();
+        assertThat(lifecycle.onEpochStored(node.epoch, 3 * MS)).contains(new FlushAndMark(node.epoch));
     }
 
     @Test
-    void shouldProveNothingAboutAnotherProcessWhenItNeverWasRegistered() { // P29
+    void shouldOnlyRestoreThePreviousMarkerIfItNeverRegistered() { // P29
         var afterACrash = LifecycleScript.startedAfter(new RestartClaim(42, false));
         afterACrash.onTick(0);
         assertThat(afterACrash.onShutdownWanted(MS)).contains(new FlushAndMark(0));

@@ -27,21 +27,21 @@ class DamageReportsTest {
     }
 
     @Test
-    void shouldSayDamageUntilImageHasIt() {
+    void shouldReportDamageUntilImageHasIt() {
         world.create("t", 1, 3, Map.of());
         assertThat(reports.report(self(), world.image(), 0)).isEmpty();
         reports.found(T0, "bad checksum at 7");
         assertThat(reports.report(new BrokerRef(2, 0), world.image(), 0)).isEmpty(); // not registered yet
-        var said = reports.report(self(), world.image(), 0).orElseThrow();
-        assertThat(said).isEqualTo(new ReportDamage(self(), List.of(T0), "bad checksum at 7"));
+        var sent = reports.report(self(), world.image(), 0).orElseThrow();
+        assertThat(sent).isEqualTo(new ReportDamage(self(), List.of(T0), "bad checksum at 7"));
         assertThat(reports.report(self(), world.image(), 999 * MS)).isEmpty();
-        assertThat(reports.report(self(), world.image(), 1_000 * MS)).contains(said);
-        world.apply(said);
+        assertThat(reports.report(self(), world.image(), 1_000 * MS)).contains(sent);
+        world.apply(sent);
         assertThat(reports.report(self(), world.image(), 5_000 * MS)).isEmpty();
     }
 
     @Test
-    void shouldSayItAgainUnderNewRegistrationAndForgetWhatLeft() {
+    void shouldReportAgainAfterRegisteringAndForgetRemovedReplicas() {
         world.create("t", 1, 3, Map.of());
         reports.found(T0, "bad");
         world.apply(reports.report(self(), world.image(), 0).orElseThrow());
@@ -67,9 +67,9 @@ class DamageReportsTest {
         reports.notStarted(T0);
         assertThat(reports.startAfresh(self(), world.image())).containsExactly(T0);
         reports.started(T0);
-        var said = reports.report(self(), world.image(), 1).orElseThrow();
-        assertThat(said).isEqualTo(new ReportFreshStart(self(), List.of(T0)));
-        world.apply(said);
+        var sent = reports.report(self(), world.image(), 1).orElseThrow();
+        assertThat(sent).isEqualTo(new ReportFreshStart(self(), List.of(T0)));
+        world.apply(sent);
         assertThat(reports.report(self(), world.image(), 5_000 * MS)).isEmpty();
         reports.found(T0, "bad again");
         assertThat(reports.report(self(), world.image(), 6_000 * MS)).isPresent();

@@ -22,7 +22,7 @@ final class LifecycleScript {
 
     final World world = new World().nodes(7);
     final long epoch = world.image().broker(7).orElseThrow().epoch();
-    final BrokerLifecycle life = startedAfter(new RestartClaim(0, false));
+    final BrokerLifecycle lifecycle = startedAfter(new RestartClaim(0, false));
 
     static BrokerLifecycle startedAfter(RestartClaim former) {
         return new BrokerLifecycle(7, uuid("incarnation7"), List.of(1, 2, 3), LifecycleSettings.DEFAULT, former);
@@ -51,15 +51,15 @@ final class LifecycleScript {
 
     /** Returns the first heartbeat, sent at 3 ms. */
     SendHeartbeat becomeFenced() {
-        life.onTick(0);
-        life.onRegistered(1, epoch, MS);
-        return heartbeat(life.onEpochStored(epoch, 3 * MS));
+        lifecycle.onTick(0);
+        lifecycle.onRegistered(1, epoch, MS);
+        return heartbeat(lifecycle.onEpochStored(epoch, 3 * MS));
     }
 
     /** Returns the newest heartbeat, sent at 3 ms. */
     SendHeartbeat becomeUnfenced() {
         becomeFenced();
-        return heartbeat(life.onApplied(epoch + 1, unfenced(), 3 * MS));
+        return heartbeat(lifecycle.onApplied(epoch + 1, unfenced(), 3 * MS));
     }
 
     /** An image in which its own registration stands under a later epoch. */

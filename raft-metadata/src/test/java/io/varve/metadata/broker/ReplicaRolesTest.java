@@ -92,9 +92,9 @@ class ReplicaRolesTest {
         var broker = new BrokerRecord(world.image().broker(2).orElseThrow());
         var index = world.image().index();
         var only = new MetadataDelta(index + 1, 1, index, List.of(broker));
-        var told = roles.onUpdate(MetadataUpdate.of(only, world.image().plus(only)), 1);
-        assertThat(told.changes()).isEmpty();
-        assertThat(told.changedMembers()).containsExactly(2);
+        var result = roles.onUpdate(MetadataUpdate.of(only, world.image().plus(only)), 1);
+        assertThat(result.changes()).isEmpty();
+        assertThat(result.changedMembers()).containsExactly(2);
     }
 
     @Test

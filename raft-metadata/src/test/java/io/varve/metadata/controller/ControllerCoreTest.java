@@ -42,7 +42,7 @@ class ControllerCoreTest extends ControllerOverLog {
     }
 
     @Test
-    void shouldFailWhatIsUnderWayWhenItRenounces() {
+    void shouldFailCommandsInFlightWhenItLosesLeadership() {
         lead(1);
         propose(new NoOp(0, 0));
         core.onNotLeader();
@@ -122,7 +122,7 @@ class ControllerCoreTest extends ControllerOverLog {
     }
 
     @Test
-    void shouldGiveEverybodyWholeSessionAfterFailover() {
+    void shouldGiveEveryNodeAFullSessionAfterFailover() {
         lead(1);
         pass(2_500, 1, 2);
         core.onNotLeader();
@@ -153,7 +153,7 @@ class ControllerCoreTest extends ControllerOverLog {
             submit(MetadataCommand.unfenced(new CommandBody.AllocateProducerIds(ref(1))), recorder);
             now += 1_000 * MS;
             for (int id : new int[] {1, 2, 3, 4}) {
-                heard(id);
+                keepAlive(id);
             }
             core.tick(now); // asks for a comparison with the image that the command before changes
             applyAll();

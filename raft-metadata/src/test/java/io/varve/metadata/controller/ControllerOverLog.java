@@ -132,7 +132,7 @@ abstract class ControllerOverLog {
     }
 
     /** Sends a heartbeat that does not get a fenced node unfenced. */
-    void heard(int id) {
+    void keepAlive(int id) {
         var unused = core.onHeartbeat(new BrokerHeartbeat(ref(id), 0, true, false), now);
     }
 
@@ -141,12 +141,12 @@ abstract class ControllerOverLog {
     }
 
     /** Advances the time while these nodes send heartbeats. */
-    void pass(long millis, int... heard) {
+    void pass(long millis, int... nodes) {
         long end = now + millis * MS;
         while (now < end) {
             now += SETTINGS.tick().toNanos();
-            for (int id : heard) {
-                heard(id);
+            for (int id : nodes) {
+                keepAlive(id);
             }
             core.tick(now);
             applyAll();

@@ -166,7 +166,7 @@ class FailureProbeTest extends ControllerOverLog {
     }
 
     @Test
-    void shouldNotTakeAnsweredDialForSignOfLife() {
+    void shouldNotCountAnAcceptedDialAsAHeartbeat() {
         lead(1);
         for (int i = 0; i < 7; i++) { // a new process, which is not registered yet, answers in place of the old one
             core.onHeartbeatStreamBroken(ref(3), now);

@@ -20,7 +20,7 @@ class FirstLevelTest extends ControllerOverLog {
     private static final FeatureRange FIRST = new FeatureRange(1, 1);
 
     @BeforeEach
-    void shouldBeginWithoutAnybody() {
+    void beginWithoutNodes() {
         image = new World().image();
         voters = Set.of(1, 2, 3);
     }

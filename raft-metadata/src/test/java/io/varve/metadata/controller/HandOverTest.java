@@ -79,7 +79,7 @@ class HandOverTest extends ControllerOverLog {
     }
 
     /** Creates a partition on nodes 1 to 3, and empties its ISR and ELR. */
-    private void loseEverybody(Map<String, String> configs) {
+    private void emptyIsrAndElr(Map<String, String> configs) {
         var all = new TreeMap<>(configs);
         all.put("durability", "written");
         world.create("t", List.of(1, 2, 3), all);
@@ -94,7 +94,7 @@ class HandOverTest extends ControllerOverLog {
 
     /** Empties the ISR and ELR, and lets node 2 return, so that nodes 2 and 3 are asked for their logs. */
     private void askLastMembers() {
-        loseEverybody(Map.of());
+        emptyIsrAndElr(Map.of());
         lead(1);
         heartbeat(2);
         applyAll();
@@ -110,8 +110,8 @@ class HandOverTest extends ControllerOverLog {
     }
 
     @Test
-    void shouldElectWhoHasMostOnceAllLastMembersAreBack() {
-        loseEverybody(Map.of());
+    void shouldElectTheLongestLogOnceTheLastKnownElrIsBack() {
+        emptyIsrAndElr(Map.of());
         lead(1);
         pass(1_000, 1, 2, 3, 4);
         assertThat(asked).isEmpty(); // node 2 is waited for
@@ -184,7 +184,7 @@ class HandOverTest extends ControllerOverLog {
 
     @Test
     void shouldLeaveManualRecoveryToPeople() {
-        loseEverybody(Map.of("unclean.recovery", "manual"));
+        emptyIsrAndElr(Map.of("unclean.recovery", "manual"));
         lead(1);
         heartbeat(2);
         applyAll();
@@ -199,7 +199,7 @@ class HandOverTest extends ControllerOverLog {
 
     @Test
     void shouldGoByTheRecoveryThatWasChosenWhileThePartitionWaited() {
-        loseEverybody(Map.of("unclean.recovery", "manual"));
+        emptyIsrAndElr(Map.of("unclean.recovery", "manual"));
         lead(1);
         heartbeat(2);
         applyAll();
@@ -262,7 +262,7 @@ class HandOverTest extends ControllerOverLog {
 
     @Test
     void shouldNotWaitForEverForReplicaThatWasNotAmongTheLast() {
-        loseEverybody(Map.of());
+        emptyIsrAndElr(Map.of());
         lead(1);
         heartbeat(1);
         heartbeat(2);
@@ -303,15 +303,15 @@ class HandOverTest extends ControllerOverLog {
         lead(1);
         int[] answered = {0};
         for (int round = 0; round < 2_000 && !questions.isEmpty(); round++) {
-            var underWay = new TreeMap<Integer, Integer>();
-            questions.forEach(q -> underWay.merge(q.broker().nodeId(), 1, Integer::sum));
-            assertThat(underWay.values()).allMatch(n -> n <= ReplicaQueryQueue.UNDER_WAY);
+            var inFlight = new TreeMap<Integer, Integer>();
+            questions.forEach(q -> inFlight.merge(q.broker().nodeId(), 1, Integer::sum));
+            assertThat(inFlight.values()).allMatch(n -> n <= ReplicaQueryQueue.MAX_IN_FLIGHT);
             var q = questions.remove();
             answered[0]++;
             core.onReplicaReport(q.broker(), q.replica(), new ReplicaAnswer.Report(new ReplicaReport(1, 10, 10)), now);
         }
         assertThat(answered[0]).as("each is asked once").isEqualTo(400 * 3);
-        assertThat(log).as("elections under way").hasSize(1);
+        assertThat(log).as("elections in flight").hasSize(1);
         applyAll();
         pass(500, 1, 2, 3, 4);
         assertThat(partitions()).allMatch(p -> p.hasLeader());

@@ -172,7 +172,7 @@ class HealingPolicyTest {
         begin(4, 3);
         world.fence(4);
         pass(AFTER_MILLIS - 1_000);
-        policy.heard(new BrokerHeartbeat(ref(4), 0, true, false));
+        policy.onHeartbeat(new BrokerHeartbeat(ref(4), 0, true, false));
         pass(AFTER_MILLIS - 1_000);
         policy = newController();
         pass(AFTER_MILLIS - 1_000);
@@ -230,11 +230,11 @@ class HealingPolicyTest {
         assertThat(policy.status()).contains("waits for another node", "cannot be moved off node 4");
 
         addNode5();
-        policy.heard(new BrokerHeartbeat(ref(5), 0, false, false, false, true));
+        policy.onHeartbeat(new BrokerHeartbeat(ref(5), 0, false, false, false, true));
         pass(4 * STEADY_MILLIS);
         assertThat(held(5)).as("replicas on a nearly full disk").isZero();
 
-        policy.heard(new BrokerHeartbeat(ref(5), 0, false, false));
+        policy.onHeartbeat(new BrokerHeartbeat(ref(5), 0, false, false));
         passCatchingUp(4 * STEADY_MILLIS);
         assertThat(held(5)).isEqualTo(4);
     }

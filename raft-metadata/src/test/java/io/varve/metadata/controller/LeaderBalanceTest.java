@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 /** Covers the automatic transfers of leadership. */
 class LeaderBalanceTest extends ControllerOverLog {
 
-    private static final long WELL_MILLIS = 61_000;
+    private static final long HEALTHY_MILLIS = 61_000;
 
     private void begin() {
         world.atLevel(FeatureRange.MOVES);
@@ -46,7 +46,7 @@ class LeaderBalanceTest extends ControllerOverLog {
         loseAndReturn();
         pass(30_000, 1, 2, 3, 4);
         assertThat(leader()).isEqualTo(2);
-        pass(WELL_MILLIS, 1, 2, 3, 4);
+        pass(HEALTHY_MILLIS, 1, 2, 3, 4);
         assertThat(leader()).isEqualTo(1);
     }
 
@@ -55,7 +55,7 @@ class LeaderBalanceTest extends ControllerOverLog {
         begin();
         loseAndReturn();
         var full = new BrokerHeartbeat(ref(1), 0, true, false, false, true);
-        for (long passed = 0; passed < 2 * WELL_MILLIS; passed += 1_000) {
+        for (long passed = 0; passed < 2 * HEALTHY_MILLIS; passed += 1_000) {
             heartbeat(full);
             pass(1_000, 2, 3, 4);
         }
@@ -63,11 +63,11 @@ class LeaderBalanceTest extends ControllerOverLog {
     }
 
     @Test
-    void shouldLeaveALeaderThatSomebodyChose() {
+    void shouldKeepALeaderChosenByAnOperator() {
         begin();
         var transfer = List.of(PartitionToElect.transfer(World.uuid("t"), 0, ref(3)));
         execute(new ElectLeaders(ElectionType.TRANSFER, transfer, true));
-        pass(2 * WELL_MILLIS, 1, 2, 3, 4);
+        pass(2 * HEALTHY_MILLIS, 1, 2, 3, 4);
         assertThat(leader()).isEqualTo(3);
     }
 
@@ -79,7 +79,7 @@ class LeaderBalanceTest extends ControllerOverLog {
         assertThat(leader()).isEqualTo(2);
         assertThat(partitions().get(0).isr()).containsExactly(1, 2, 3);
         // and it does not come back while the duty lasts
-        pass(2 * WELL_MILLIS, 1, 2, 3, 4);
+        pass(2 * HEALTHY_MILLIS, 1, 2, 3, 4);
         assertThat(leader()).isEqualTo(2);
     }
 }

@@ -42,7 +42,7 @@ class PartitionCapacityTest extends ControllerOverLog {
     private static final long LIMIT_BYTES = 2 * TOPIC_BYTES + 100 * (REPLICA_BYTES + PARTITION_BYTES);
 
     @BeforeEach
-    void leadAndHearTheLimit() {
+    void leadAndReportTheLimit() {
         image = world.atLevel(FeatureRange.MEMORY_BOUNDS).image();
         lead(1);
         report(LIMIT_BYTES);

@@ -285,7 +285,7 @@ class SlowNodesTest extends ControllerOverLog {
 
     @Test
     void shouldMoveTheNextBatchOfLeadershipsWithoutAPause() {
-        for (int i = 0; i < LeaderBalance.MOST_AT_ONCE; i++) {
+        for (int i = 0; i < LeaderBalance.MAX_BATCH; i++) {
             world.create("t" + i, NODES, Map.of());
         }
         world.apply(new SetSlowness(ref(1), Optional.of(new Slowness(Cause.DISK, 2, 1, 0))));

@@ -99,7 +99,7 @@ class StallMarkTest extends ControllerOverLog {
     @Test
     void shouldFenceAnUnreachableNodeAtOnceUnlessItHasSentAHeartbeatInThisTerm() {
         begin(2, 1, 2, 3);
-        heard(2);
+        keepAlive(2);
         core.onFindings(new Findings(Optional.empty(), List.of(), List.of(ref(2), ref(3))), now);
         applyAll();
         assertThat(fenced()).containsExactly(3);

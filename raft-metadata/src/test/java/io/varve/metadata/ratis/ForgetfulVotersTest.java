@@ -38,7 +38,7 @@ import org.junit.jupiter.api.io.TempDir;
 class ForgetfulVotersTest {
 
     /** Long timeouts prevent elections on a busy machine. */
-    private static final RaftSettings.Tuning PATIENT = new RaftSettings.Tuning(
+    private static final RaftSettings.Tuning LONG_TIMEOUTS = new RaftSettings.Tuning(
             Duration.ofSeconds(1), Duration.ofSeconds(2), Duration.ofMinutes(10), 20_000, 1 << 20);
 
     @TempDir
@@ -47,7 +47,7 @@ class ForgetfulVotersTest {
     /** The first leader stopped before it replicated its first entry. It then receives the next leader's heartbeat before any entry. */
     @Test
     void shouldFollowAfterItLedForAMomentBeforeAllOthers() throws Exception {
-        try (var group = new VoterGroup(directory, 3, PATIENT)) {
+        try (var group = new VoterGroup(directory, 3, LONG_TIMEOUTS)) {
             var first = group.settings(1);
             vote(group.settings(2), first);
             vote(group.settings(3), first);
@@ -61,7 +61,7 @@ class ForgetfulVotersTest {
             group.kill(3);
 
             group.start(1);
-            giveSignOfLife(first, group.settings(2), term);
+            sendHeartbeat(first, group.settings(2), term);
             group.start(2);
             group.start(3);
 
@@ -70,7 +70,7 @@ class ForgetfulVotersTest {
     }
 
     /** Sends a heartbeat without a previous entry, as a leader does while entries are in flight. */
-    private static void giveSignOfLife(RaftSettings to, RaftSettings leader, long term) throws Exception {
+    private static void sendHeartbeat(RaftSettings to, RaftSettings leader, long term) throws Exception {
         var channel = NettyChannelBuilder.forAddress(to.bindHost(), to.bindPort())
                 .usePlaintext()
                 .build();
@@ -144,8 +144,8 @@ class ForgetfulVotersTest {
 
     /** The leader never resends entries that the voter has acknowledged. */
     @Test
-    void shouldNoticeThatItDoesNotGetOnAfterItWasSetBack() throws Exception {
-        try (var group = new VoterGroup(directory, 3, PATIENT).startAll()) {
+    void shouldDetectThatItIsStuckAfterARestoreFromAnOlderCopy() throws Exception {
+        try (var group = new VoterGroup(directory, 3, LONG_TIMEOUTS).startAll()) {
             group.voter(group.leader()).populate("orders");
             int victim = group.followers().get(0);
             group.awaitTopicEverywhere("orders");
@@ -174,7 +174,7 @@ class ForgetfulVotersTest {
     /** Two voters lose entries that the third has, and commit new ones. */
     @Test
     void shouldSayWhatWasLostWhenTheOthersHaveForgottenIt() throws Exception {
-        try (var group = new VoterGroup(directory, 3, PATIENT).startAll()) {
+        try (var group = new VoterGroup(directory, 3, LONG_TIMEOUTS).startAll()) {
             group.voter(group.leader()).populate("orders");
             group.awaitTopicEverywhere("orders");
             // One leader commits all lost entries. Otherwise both histories might have the same terms and be

@@ -35,10 +35,10 @@ class OverlappingAppendsTest {
 
     @Test
     void shouldHaveEveryEntryThatItAcknowledges(@TempDir Path directory) throws Exception {
-        var patient = new RaftSettings.Tuning(
+        var tuning = new RaftSettings.Tuning(
                 Duration.ofMinutes(5), Duration.ofMinutes(6), Duration.ofHours(1), 20_000, 1 << 20);
         var settings = new RaftSettings(
-                new RaftIdentity(group.getUuid(), 1, new UUID(1, 2)), directory, "127.0.0.1", 0, List.of(), patient);
+                new RaftIdentity(group.getUuid(), 1, new UUID(1, 2)), directory, "127.0.0.1", 0, List.of(), tuning);
         try (RaftServer follower = RaftServer.newBuilder()
                 .setServerId(peer("follower").getId())
                 .setGroup(RaftGroup.valueOf(group, peer("follower"), peer("leader")))

@@ -72,7 +72,7 @@ class RatisQuorumTest {
     /** The caller is the controller, which must keep answering heartbeats. */
     @Test
     @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
-    void shouldNotKeepWhoSubmitsWhileRatisIsBusy() throws Exception {
+    void shouldNotBlockTheCallerWhileRatisIsBusy() throws Exception {
         try (var voter = Voter.lead(directory)) {
             var field = RatisQuorum.class.getDeclaredField("server");
             field.setAccessible(true);
@@ -103,18 +103,18 @@ class RatisQuorumTest {
     void shouldTellListenersEverythingInOrder() throws Exception {
         try (var voter = Voter.lead(directory)) {
             voter.populate("orders");
-            var heard = new CopyOnWriteArrayList<MetadataImage>();
+            var received = new CopyOnWriteArrayList<MetadataImage>();
             var terms = new ArrayList<Long>();
             voter.quorum.addListener(new QuorumListener() {
                 @Override
                 public void onImageReset(MetadataImage image) {
-                    heard.add(image);
+                    received.add(image);
                 }
 
                 @Override
                 public void onApplied(long index, long term, MetadataDelta delta, MetadataImage image) {
-                    assertThat(heard.get(heard.size() - 1).plus(delta)).isEqualTo(image);
-                    heard.add(image);
+                    assertThat(received.get(received.size() - 1).plus(delta)).isEqualTo(image);
+                    received.add(image);
                 }
 
                 @Override
@@ -124,8 +124,8 @@ class RatisQuorumTest {
             });
             voter.create("a");
             voter.create("b");
-            assertThat(heard).hasSize(3);
-            assertThat(heard.get(2)).isEqualTo(voter.quorum.image());
+            assertThat(received).hasSize(3);
+            assertThat(received.get(2)).isEqualTo(voter.quorum.image());
             assertThat(terms).containsExactly(voter.ready.get());
             assertThat(voter.quorum.leader()).isEqualTo(new LeaderInfo(1, terms.get(0), true));
         }

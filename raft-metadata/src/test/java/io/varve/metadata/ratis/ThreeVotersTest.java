@@ -111,9 +111,9 @@ class ThreeVotersTest {
             nothing.add(new CommandBody.TopicToDelete(World.uuid("t" + i), ""));
         }
         for (int i = 0; i < 30; i++) {
-            whoeverLeads(voter -> voter.apply(new CommandBody.DeleteTopics(nothing)));
+            onLeader(voter -> voter.apply(new CommandBody.DeleteTopics(nothing)));
         }
-        whoeverLeads(voter -> voter.create("more"));
+        onLeader(voter -> voter.create("more"));
         var away = settings.get(at);
         for (var s : settings) {
             await().atMost(Duration.ofSeconds(20)).until(() -> s == away || !hasFirstEntry(s));
@@ -124,7 +124,7 @@ class ThreeVotersTest {
         await().atMost(Duration.ofSeconds(20))
                 .until(() -> back.quorum.image().topic("more").isPresent());
         await().untilAsserted(() -> assertThat(back.resets.get()).isGreaterThan(1));
-        whoeverLeads(voter -> voter.create("most"));
+        onLeader(voter -> voter.create("most"));
         await().atMost(Duration.ofSeconds(20))
                 .until(() -> back.quorum.image().topic("most").isPresent());
         await().untilAsserted(() -> assertThat(SnapshotCodec.encode(back.quorum.image()))
@@ -136,7 +136,7 @@ class ThreeVotersTest {
     }
 
     /** Retries idempotent work on the current leader, which may change on a busy machine. */
-    private void whoeverLeads(Work work) {
+    private void onLeader(Work work) {
         await().atMost(Duration.ofSeconds(30)).ignoreExceptions().until(() -> {
             work.on(leader());
             return true;

@@ -183,7 +183,7 @@ class VoterGroupTest {
     }
 
     @Test
-    void shouldNameTheLeaderToWhoeverAsksAFollower() throws Exception {
+    void shouldNameTheLeaderInAFollowersRefusal() throws Exception {
         try (var group = group(3)) {
             int leader = group.leader();
             for (int id : group.followers()) {

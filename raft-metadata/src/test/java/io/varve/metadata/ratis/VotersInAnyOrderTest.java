@@ -39,21 +39,21 @@ class VotersInAnyOrderTest {
     @ValueSource(longs = {1, 2, 3, 4})
     void shouldKeepOneQuorumAndAllDecisions(long seed) throws Exception {
         var random = new Random(seed);
-        var said = new ArrayList<String>();
+        var history = new ArrayList<String>();
         try (var group = new VoterGroup(directory, 3, RaftSettings.Tuning.DEFAULT).startAll()) {
             group.running.values().forEach(this::watch);
             group.voter(leader(group)).populate("t");
             for (int step = 0; step < STEPS; step++) {
-                said.add(step(group, random, step));
+                history.add(step(group, random, step));
                 group.voter(leader(group)).create("t" + step);
             }
             int leader = leader(group);
             for (int step = 0; step < STEPS; step++) {
                 assertThat(group.voter(leader).quorum.image().topic("t" + step))
-                        .as("seed %d: %s", seed, said)
+                        .as("seed %d: %s", seed, history)
                         .isPresent();
             }
-            assertThat(wrong).as("seed %d: %s", seed, said).isEmpty();
+            assertThat(wrong).as("seed %d: %s", seed, history).isEmpty();
         }
     }
 

@@ -18,16 +18,17 @@ class SteadyTimerTest {
 
     private static final Duration SOON = Duration.ofMillis(1);
 
-    private final BlockingQueue<String> told = new LinkedBlockingQueue<>();
+    private final BlockingQueue<String> events = new LinkedBlockingQueue<>();
     private final SteadyTimer timer = new SteadyTimer("test", new TaskWatch() {
         @Override
         public void ran(String task, @Nullable Throwable failure) {
-            told.add(task + " " + (failure == null ? "ran" : failure.getClass().getSimpleName()));
+            events.add(
+                    task + " " + (failure == null ? "ran" : failure.getClass().getSimpleName()));
         }
 
         @Override
         public void broke(String name, Throwable failure) {
-            told.add(name + " broke " + failure.getClass().getSimpleName());
+            events.add(name + " broke " + failure.getClass().getSimpleName());
         }
     });
 
@@ -37,7 +38,7 @@ class SteadyTimerTest {
     }
 
     @Test
-    void shouldRepeatTaskThatThrewAnErrorAndTell() throws Exception {
+    void shouldRepeatAndReportATaskThatThrewAnError() throws Exception {
         timer.every("compaction", SOON, failingTwice());
         assertThat(next(4))
                 .containsExactly(
@@ -62,7 +63,7 @@ class SteadyTimerTest {
         timer.execute(() -> {
             throw new AssertionError("once");
         });
-        timer.schedule(() -> told.add("next event"), 0, TimeUnit.MILLISECONDS);
+        timer.schedule(() -> events.add("next event"), 0, TimeUnit.MILLISECONDS);
         assertThat(next(2)).containsExactly("test broke AssertionError", "next event");
     }
 
@@ -74,7 +75,7 @@ class SteadyTimerTest {
             if (runs.incrementAndGet() % 2 == 1) {
                 throw new StackOverflowError();
             }
-            told.add("ran");
+            events.add("ran");
         };
         var fixedRate = timer.scheduleAtFixedRate(failing, 0, 1, TimeUnit.MILLISECONDS);
         assertThat(next(4)).contains("ran", "test broke StackOverflowError");
@@ -85,12 +86,12 @@ class SteadyTimerTest {
     }
 
     @Test
-    void shouldDoWhatWasExecutedBeforeTheShutdownAndNothingThatComesAgain() throws Exception {
-        timer.every("strays", Duration.ofHours(1), () -> told.add("never"));
-        timer.execute(() -> told.add("last event"));
+    void shouldRunQueuedButNotPeriodicTasksOnShutdown() throws Exception {
+        timer.every("strays", Duration.ofHours(1), () -> events.add("never"));
+        timer.execute(() -> events.add("last event"));
         timer.shutdown();
         assertThat(timer.awaitTermination(30, TimeUnit.SECONDS)).isTrue();
-        assertThat(told).containsExactly("last event");
+        assertThat(events).containsExactly("last event");
     }
 
     private static SteadyTimer.Chore failingTwice() {
@@ -103,12 +104,12 @@ class SteadyTimerTest {
     }
 
     private List<String> next(int count) throws InterruptedException {
-        List<String> heard = new ArrayList<>();
-        while (heard.size() < count) {
-            String one = told.poll(30, TimeUnit.SECONDS);
-            assertThat(one).as("after %s", heard).isNotNull();
-            heard.add(one);
+        List<String> received = new ArrayList<>();
+        while (received.size() < count) {
+            String one = events.poll(30, TimeUnit.SECONDS);
+            assertThat(one).as("after %s", received).isNotNull();
+            received.add(one);
         }
-        return heard;
+        return received;
     }
 }
