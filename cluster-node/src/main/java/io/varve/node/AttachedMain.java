@@ -21,11 +21,11 @@ import java.util.concurrent.CompletableFuture;
 import org.slf4j.LoggerFactory;
 
 /**
- * A node for the test kit: formats and runs in one process, and lives as long as its standard input, so that it never
- * outlives a test that was killed. It has no command line but the name of its configuration: parsing one takes time.
+ * Formats and runs a node for the test kit. The process exits when its standard input closes, so it never outlives a killed test. Its only argument
+ * is the configuration file, which saves the start-up time of a command-line parser.
  */
 public final class AttachedMain {
-    /** Half a second of a start, in the order in which they are needed: another core can have them ready. */
+    /** These classes take half a second to load, so another thread preloads them in the order of their first use. */
     private static final List<String> SLOW_TO_LOAD = List.of(
             "io.netty.buffer.PooledByteBufAllocator",
             "org.apache.kafka.common.protocol.ApiKeys",
@@ -66,7 +66,7 @@ public final class AttachedMain {
         try {
             System.in.transferTo(OutputStream.nullOutputStream());
         } catch (IOException e) {
-            // As good as its end.
+            // A failed read counts as the end of the input.
         }
         Runtime.getRuntime().halt(0);
     }

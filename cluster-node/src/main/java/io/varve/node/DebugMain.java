@@ -19,7 +19,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** Entry point of the tools that look into a node's files. */
+/** Entry point of {@code varve debug}, which inspects a node's files. */
 @Command(
         name = "varve debug",
         description = "Inspect the files in a node's storage directory. These commands do not change any file.",

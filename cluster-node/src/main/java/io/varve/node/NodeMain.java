@@ -44,7 +44,7 @@ public final class NodeMain implements Runnable {
         System.exit(exitCode);
     }
 
-    /** The usual command line needs no parser. A start-up cache cannot hold picocli's classes, whose format is too old. */
+    /** Recognizes the usual command line, which skips picocli. Its classes load slowly, because their format is too old for a CDS archive. */
     private static boolean isPlainRun(String[] args) {
         return args.length == 3
                 && args[0].equals("run")
@@ -69,14 +69,14 @@ public final class NodeMain implements Runnable {
                 .setExecutionExceptionHandler((e, commandLine, parsed) -> printFailure(e, commandLine.getErr()));
     }
 
-    /** What every program of the node has in common. */
+    /** Applies the options that {@code varve node} and {@code varve debug} share. */
     static CommandLine prepared(CommandLine program) {
         String version = "varve " + Release.text();
         program.getCommandSpec().version(version);
         program.getSubcommands()
                 .values()
                 .forEach(command -> command.getCommandSpec().version(version));
-        // What users write is data, also where it begins with an @.
+        // An argument that begins with @ is a value, not the name of an argument file.
         return program.setExpandAtFiles(false).registerConverter(Path.class, new PathConverter());
     }
 

@@ -78,7 +78,7 @@ class DataPathsTest {
 
     private static final ByteString TOPIC_ID = Uuids.toBytes(TestDataPlane.TOPIC);
 
-    /** @param error its name, as both protocols spell it */
+    /** @param error the error's name, which is the same in both protocols */
     private record Result(String error, int throttleMillis) {}
 
     @Parameter

@@ -40,7 +40,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Who is let in by the public listeners, and to what. */
+/** Sets up authentication and authorization for the client listeners. */
 final class AccessStep implements NodeStep {
 
     private static final Logger LOG = LoggerFactory.getLogger(AccessStep.class);
@@ -184,7 +184,7 @@ final class AccessStep implements NodeStep {
                         .thenRun(() -> control()
                                 .audit()
                                 .changed(Caller.cluster(), next.get().toString()));
-        // What counts is the image: another node may have been faster.
+        // The next attempt checks the image instead of this result, because another node may have made the change first.
         var unused = asked.whenComplete((done, failure) -> later(() -> found(founding), FOUNDING_PAUSE_MILLIS));
     }
 
@@ -208,7 +208,7 @@ final class AccessStep implements NodeStep {
         return owner;
     }
 
-    /** Calls that were to judge each thing by themselves, and answered without a look at who asks. */
+    /** Returns the number of calls that were aborted because their handler responded without checking a permission. */
     long unchecked() {
         return unchecked.sum();
     }

@@ -9,12 +9,11 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 
-/** Turns what can go wrong with an address into a sentence. */
+/** Resolves and checks bind addresses, and reports their problems as a {@link StartFailure}. */
 final class Addresses {
 
     private Addresses() {}
 
-    /** Resolves an address to bind. */
     static InetSocketAddress resolve(String setting, HostPort address) throws StartFailure {
         InetSocketAddress resolved = address.resolve();
         if (resolved.isUnresolved()) {
@@ -26,10 +25,7 @@ final class Addresses {
         return resolved;
     }
 
-    /**
-     * Fails if the address cannot be bound now. A look in advance: the parts that bind later report the same trouble
-     * late and in their own words.
-     */
+    /** Fails if the address cannot be bound now. The components that bind it later would report the problem late and inconsistently. */
     static void requireFree(String setting, HostPort address) throws StartFailure {
         InetSocketAddress resolved = resolve(setting, address);
         try (ServerSocket probe = new ServerSocket()) {
@@ -40,7 +36,7 @@ final class Addresses {
         }
     }
 
-    /** What the system says of an address that is taken, in whatever language this process was started: nothing else tells it from one that is not ours. */
+    /** Returns the system's localized message for an address in use. Only the message distinguishes this from other bind failures. */
     private static String inUse() {
         try (ServerSocket first = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
                 ServerSocket second = new ServerSocket()) {
@@ -53,7 +49,6 @@ final class Addresses {
         return "in use";
     }
 
-    /** The sentence for an address that could not be bound. */
     static StartFailure failure(String setting, HostPort address, IOException cause) {
         String message = String.valueOf(cause.getMessage());
         if (message.contains(inUse())) {

@@ -18,9 +18,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Looks at every address before anything else is touched, so that a port in use is told at once and not after the
- * recovery of all logs. Chooses the ports that the configuration leaves open: nodes register their addresses before
- * they listen.
+ * Checks the bind addresses early, so that a port in use is reported before log recovery. It also chooses a free port wherever port 0 is
+ * configured, because a node registers its addresses before it listens on them. The accessors return the chosen ports.
  */
 final class AddressesStep implements NodeStep {
 
@@ -73,27 +72,25 @@ final class AddressesStep implements NodeStep {
         }
     }
 
-    /** With every port decided. */
     List<ListenerConfig> listeners() {
         return List.copyOf(listeners);
     }
 
-    /** With the port decided; on a node that is no voter, as configured. */
+    /** Returns the Raft bind address. It is unchecked and unchanged on a node that is not in {@code quorum.voters}. */
     HostPort raft() {
         return raft;
     }
 
-    /** Where this node listens for other nodes, with the port decided. */
+    /** Returns the bind address of the peer port. */
     HostPort peer() {
         return peer;
     }
 
-    /** What other nodes are told, with the port decided. */
     HostPort peerAdvertised() {
         return peerAdvertised;
     }
 
-    /** The voters, this node's own entry with the ports decided. */
+    /** Returns the configured voters, with the chosen ports in this node's entry. */
     QuorumConfig quorum() {
         return new QuorumConfig(config.quorum().voters().stream()
                 .map(v -> v.nodeId() == config.identity().id()
@@ -102,7 +99,7 @@ final class AddressesStep implements NodeStep {
                 .toList());
     }
 
-    /** Whether this node keeps the metadata too. */
+    /** Returns whether {@code quorum.voters} names this node. */
     boolean isVoter() {
         return config.quorum().isVoter(config.identity().id());
     }
@@ -113,7 +110,7 @@ final class AddressesStep implements NodeStep {
 
     @Override
     public void stop() {
-        // nothing is held
+        // This step holds no resources.
     }
 
     private static HostPort checked(String setting, HostPort address) throws StartFailure {

@@ -7,10 +7,10 @@ import io.varve.node.peer.PeerListener;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Under which addresses clients and other nodes reach this node. */
+/** The addresses at which clients and other nodes reach this node. */
 record AdvertisedAddresses(AddressesStep addresses, PeerListenerStep peers) {
 
-    /** To be registered, once the ports are known. */
+    /** Returns the endpoints to register with the controller. The ports must have been chosen. */
     List<Endpoint> endpoints() {
         List<Endpoint> endpoints = new ArrayList<>();
         addresses.listeners().stream()

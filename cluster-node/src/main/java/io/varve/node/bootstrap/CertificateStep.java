@@ -40,7 +40,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
-/** What this node shows and believes, where there is TLS; files that are replaced count without a restart. */
+/** Loads this node's TLS certificates and trusted CAs, and reloads replaced files without a restart. */
 final class CertificateStep implements NodeStep {
 
     private static final Logger LOG = LoggerFactory.getLogger(CertificateStep.class);
@@ -56,11 +56,11 @@ final class CertificateStep implements NodeStep {
     private final NodeConfig config;
     private final SecurityConfig security;
     private final NodeHealth health;
-    private final SteadyTimer timer; // of its own: the files may be on a disk that hangs
+    private final SteadyTimer timer; // dedicated, because the files may be on a disk that hangs
     private final Map<Path, ServerCertificate> forClients = new LinkedHashMap<>(); // by directory; filled at the start
     private final ClientCertificates ofClients;
     private @Nullable PeerTls forPeers;
-    private volatile String problem = ""; // volatile: found by the timer, told to whoever asks
+    private volatile String problem = ""; // volatile: written by the timer, read by any thread
 
     CertificateStep(NodeConfig config, NodeHealth health, TaskWatch tasks) {
         this.config = config;
@@ -118,7 +118,7 @@ final class CertificateStep implements NodeStep {
         return hosts;
     }
 
-    /** By the directory whose certificate they see. */
+    /** Returns the host names that each certificate must cover, by the certificate's directory. */
     private Map<Path, Set<String>> hostsForClients() {
         Map<Path, Set<String>> hosts = new LinkedHashMap<>();
         if (security.isOn()) {
@@ -154,7 +154,7 @@ final class CertificateStep implements NodeStep {
 
     private void look() {
         try {
-            // What other nodes would not believe is not shown to clients either.
+            // The peer certificate is reloaded first, so that a certificate that other nodes would reject is not presented to clients either.
             boolean changed = forPeers().reload();
             for (ServerCertificate certificate : forClients.values()) {
                 changed |= certificate.reload();
@@ -191,7 +191,7 @@ final class CertificateStep implements NodeStep {
         }
     }
 
-    /** The earliest expiry among the certificates that are due for a warning; empty if none is. */
+    /** Returns the earliest expiry among the certificates that are due for a warning, or empty if none is. */
     static Optional<Instant> nearExpiry(List<X509Certificate> certificates, Instant now) {
         return certificates.stream()
                 .filter(one -> !now.isBefore(warnFrom(one)))
@@ -214,7 +214,7 @@ final class CertificateStep implements NodeStep {
         health.warn(COMPONENT, isError ? "CERTIFICATE_PROBLEM" : "CERTIFICATE_EXPIRING", sentence);
     }
 
-    /** What is shown, to other nodes first. */
+    /** Returns the certificate chains that this node presents, beginning with the one for other nodes. */
     private Stream<List<X509Certificate>> chains() {
         return Stream.concat(
                         Stream.of(forPeers().chain()),
@@ -236,19 +236,19 @@ final class CertificateStep implements NodeStep {
         return told.build();
     }
 
-    /** What a listener shows; null if it is to have no TLS. */
+    /** Returns the listener's certificate, or null if it does not use TLS. */
     @Nullable
     ServerCertificate of(ListenerConfig listener) {
         return listener.tls() ? forClients.get(directory(listener)) : null;
     }
 
-    /** A file by which this machine believes what a listener with TLS shows. */
+    /** Returns the file with which a local client can verify the certificate of a TLS listener. */
     Path trustFor(ListenerConfig listener) {
         Path authorities = directory(listener).resolve(PeerTls.AUTHORITIES_FILE);
         return Files.exists(authorities) ? authorities : authorities.resolveSibling(ServerCertificate.CERTIFICATE_FILE);
     }
 
-    /** Null if the HTTP port is to have no TLS. */
+    /** Returns the certificate of the HTTP port, or null if it does not use TLS. */
     @Nullable
     ServerCertificate forHttp() {
         return security.isOn() ? forClients.get(security.tlsDirectory()) : null;
@@ -258,7 +258,6 @@ final class CertificateStep implements NodeStep {
         return ofClients;
     }
 
-    /** How other nodes and this one connect. */
     PeerTls forPeers() {
         return Objects.requireNonNull(forPeers);
     }

@@ -39,10 +39,7 @@ import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * One node: the list of its steps, and what surrounds them. A process may run several, on different ports and
- * directories. <i>Thread-safe.</i>
- */
+/** A node, assembled from its start-up steps. A process may run several, on different ports and directories. <i>Thread-safe.</i> */
 public final class ClusterNode implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(ClusterNode.class);
@@ -63,8 +60,8 @@ public final class ClusterNode implements AutoCloseable {
     private final StepSequence steps;
     private final CountDownLatch stopped = new CountDownLatch(1);
     private final AtomicReference<StartFailure> failure = new AtomicReference<>();
-    private volatile boolean serving; // volatile: set by the starting thread, read by whoever stops
-    private volatile boolean stopWanted; // volatile: set by whoever stops, read by the starting thread
+    private volatile boolean serving; // volatile: set by the starting thread, read by the stopping one
+    private volatile boolean stopWanted; // volatile: set by the stopping thread, read by the starting one
 
     private ClusterNode(LoadedConfig loaded, FileStore files, List<Function<FeatureContext, Feature>> furtherFeatures) {
         this.config = loaded.config();
@@ -126,30 +123,30 @@ public final class ClusterNode implements AutoCloseable {
                 why -> threads.loops().diskFull(why.orElse(null)));
     }
 
-    /** A node that is not started. */
+    /** Creates a node without starting it. */
     public static ClusterNode of(LoadedConfig loaded) {
         return new ClusterNode(loaded, new RealFiles(), List.of());
     }
 
-    /** A node that cannot tell where its settings come from, for tests. */
+    /** Creates a node for tests, which cannot describe its settings. */
     public static ClusterNode of(NodeConfig config) {
         return of(config, new RealFiles());
     }
 
-    /** The same with its logs on another kind of file system, for tests of what becomes of them. */
+    /** Creates a node whose logs use the given file store, so that tests can inject faults. */
     public static ClusterNode of(NodeConfig config, FileStore files) {
         return new ClusterNode(new LoadedConfig(config, List.of()), files, List.of());
     }
 
-    /** A node with one more feature, which starts after its own. */
+    /** Creates a node with an additional feature, which starts after the built-in ones. */
     public static ClusterNode with(NodeConfig config, Function<FeatureContext, Feature> feature) {
         return new ClusterNode(new LoadedConfig(config, List.of()), new RealFiles(), List.of(feature));
     }
 
     /**
-     * Starts all parts; takes requests when it returns.
+     * Starts all steps, and returns once the node serves requests or was stopped.
      *
-     * @throws StartFailure when the operator can do something about it
+     * @throws StartFailure for a problem that the operator can fix
      */
     public void start() throws Exception {
         try {
@@ -157,7 +154,7 @@ public final class ClusterNode implements AutoCloseable {
                 return;
             }
         } catch (StartFailure e) {
-            StartFailure cause = failure.get(); // the step ended because the node is to stop: this is why
+            StartFailure cause = failure.get(); // If a fatal failure ended the step, it is the real cause.
             throw cause == null ? e : cause;
         }
         bindMetrics();
@@ -189,7 +186,7 @@ public final class ClusterNode implements AutoCloseable {
                 .count();
     }
 
-    /** Stops all parts. Safe to call twice, during the start, and from any thread. */
+    /** Stops all steps. It is safe to call twice, during the start, and from any thread. */
     public void stop() {
         stopWanted = true;
         health.report(COMPONENT, "STOPPING", "the node is shutting down");
@@ -199,7 +196,7 @@ public final class ClusterNode implements AutoCloseable {
         stopped.countDown();
     }
 
-    /** While everything still works, and not if the node stops because something does not. */
+    /** Hands over this node's leaderships before the steps stop, unless the node stops because of a failure. */
     private void leave() {
         if (!serving || failure.get() != null) {
             return;
@@ -217,17 +214,17 @@ public final class ClusterNode implements AutoCloseable {
         stopped.await();
     }
 
-    /** Why the node stopped by itself. */
+    /** Returns the failure that made the node stop itself, if any. */
     public Optional<StartFailure> failure() {
         return Optional.ofNullable(failure.get());
     }
 
-    /** The HTTP port that was bound. */
+    /** Returns the HTTP port that was bound. */
     public int httpPort() {
         return http.address().port();
     }
 
-    /** Where a listener listens, with the port that was bound. */
+    /** Returns a listener's bind address, with the port that was bound. */
     public HostPort address(String listener) {
         return listeners.bound(listener);
     }
@@ -287,7 +284,7 @@ public final class ClusterNode implements AutoCloseable {
                 cause));
     }
 
-    /** Ratis names its own class first, and what the system said last. */
+    /** Appends the root cause's message, because Ratis wraps the operating system's error in its own exceptions. */
     private static String withRoot(Throwable cause) {
         Throwable root = cause;
         while (root.getCause() != null) {
@@ -316,7 +313,7 @@ public final class ClusterNode implements AutoCloseable {
                 "check that quorum.voters does not name the voters of another cluster"));
     }
 
-    /** Stops the node by itself; its process ends with the reason. */
+    /** Stops the node on another thread. The process then exits with the first failure that was reported. */
     private void fail(StartFailure why) {
         if (failure.compareAndSet(null, why)) {
             health.reportFatal(COMPONENT, why.reason().name(), String.valueOf(why.getMessage()));

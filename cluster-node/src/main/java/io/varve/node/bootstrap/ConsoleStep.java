@@ -40,7 +40,7 @@ final class ConsoleStep implements NodeStep {
     @Override
     public void start() {
         ServerCertificate shown = access.certificate().forHttp();
-        // Under the name of a listener, whose addresses answers then have.
+        // The console uses the name of the first gRPC listener, so responses contain that listener's addresses.
         String name = config.network().listeners().stream()
                 .filter(listener -> listener.protocol() == ListenerConfig.Protocol.GRPC)
                 .findFirst()

@@ -31,15 +31,13 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The controller: while this node votes its own, active when it leads the metadata quorum, and the way to whoever is active.
- */
+/** Runs a controller while this node is a voter, and the client that reaches the active controller on the quorum's leader. */
 final class ControllerStep implements NodeStep, QuorumStep.Listener {
 
-    /** How long one voter may take for one command. */
+    /** The timeout of one command on one voter. */
     private static final Duration ATTEMPT = Duration.ofSeconds(3);
 
-    /** How long a command is carried about while there is no controller. */
+    /** How long a command is retried while there is no active controller. */
     private static final Duration PATIENCE = Duration.ofSeconds(10);
 
     private static final int DIAL_THREADS = 8;
@@ -158,7 +156,7 @@ final class ControllerStep implements NodeStep, QuorumStep.Listener {
         }
     }
 
-    /** Itself first, if it votes. */
+    /** Returns the voters in the order in which to try them, beginning with this node if it is one. */
     private List<Integer> order() {
         int self = config.identity().id();
         Stream<Integer> own = here != null ? Stream.of(self) : Stream.empty();
@@ -172,7 +170,7 @@ final class ControllerStep implements NodeStep, QuorumStep.Listener {
         return Objects.requireNonNull(controller);
     }
 
-    /** Whether the active controller is here. */
+    /** Returns whether this node runs the active controller. */
     boolean isActive() {
         ControllerLoop own = here;
         return own != null && own.isActive();

@@ -5,7 +5,7 @@ import io.grpc.BindableService;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.node.config.NodeConfig;
 
-/** The steps that everything above them stands on. What they hand out is there once they have started. */
+/** The steps on which the later steps depend. Their accessors work once they have started. */
 record CoreSteps(
         NodeConfig config,
         ThreadsStep threads,

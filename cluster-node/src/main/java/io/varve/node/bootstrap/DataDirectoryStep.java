@@ -65,8 +65,8 @@ final class DataDirectoryStep implements NodeStep {
             StoredStateCheck.require(
                     config.identity().id(), replicas * (PartitionCosts.REPLICA_BYTES + PartitionCosts.PARTITION_BYTES));
             epochs = new BrokerEpochs(files, path, identity.directoryId());
-            // Before any log is opened for writing (P29). A process that fails to get the lock took nothing away: the
-            // one that has it took it long ago.
+            // P29: remove the clean-stop marker before any log is opened for writing. This is safe without the lock, because a process that holds
+            // the lock has already removed the marker.
             stoppedCleanly = epochs.takeCleanStop();
             directory = DataDirectory.open(
                     files,
@@ -107,7 +107,7 @@ final class DataDirectoryStep implements NodeStep {
         return Objects.requireNonNull(epochs);
     }
 
-    /** Whether the last process under this directory could prove that it had flushed everything. */
+    /** Returns whether the previous process left the clean-stop marker, which proves that it flushed all logs. */
     boolean stoppedCleanly() {
         return stoppedCleanly;
     }

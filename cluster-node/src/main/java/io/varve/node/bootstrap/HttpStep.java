@@ -15,7 +15,7 @@ import java.nio.file.Path;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** Health and metrics come first: whoever waits for the node can read why it is not ready. */
+/** Starts the HTTP endpoint for health and metrics. It starts early, so that an operator can see why the node is not ready. */
 final class HttpStep implements NodeStep {
 
     private static final String SETTING = "http.bind";
@@ -60,12 +60,12 @@ final class HttpStep implements NodeStep {
         }
     }
 
-    /** For all paths but those of health and metrics. */
+    /** Installs the handler for all paths other than health and metrics. */
     void serve(HttpHandler console) {
         Objects.requireNonNull(endpoint).serve(console);
     }
 
-    /** Where it listens. */
+    /** Returns the bind address, with the port that was bound. */
     HostPort address() {
         return bind.withPort(Objects.requireNonNull(endpoint).port());
     }

@@ -29,7 +29,7 @@ public final class Identities {
         }
     }
 
-    /** @param clusterId in base64; empty for any */
+    /** @param clusterId in base64; an empty string accepts any cluster */
     public static void requireCluster(Path directory, DirectoryIdentity identity, String clusterId)
             throws StartFailure {
         String found = Uuids.toText(identity.clusterId());
@@ -41,7 +41,7 @@ public final class Identities {
         }
     }
 
-    /** What the node's Raft directory was formatted as; empty if it never was. */
+    /** Returns how the node's Raft directory was formatted, or empty if it is not formatted. */
     public static Optional<RaftFormat> raftFormat(NodeConfig config) throws StartFailure {
         Path directory = config.storage().raftDirectory();
         try {

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** What a node does for a cluster that nobody has set up: its first administrator, and rules that count from the start. <i>Immutable.</i> */
+/** Decides on the commands that give a new cluster its first super user and enforce ACLs from the start. <i>Immutable.</i> */
 public final class InitialSecurity {
 
     private static final Logger LOG = LoggerFactory.getLogger(InitialSecurity.class);
@@ -29,11 +29,11 @@ public final class InitialSecurity {
     private final @Nullable SetUser administrator;
 
     /**
-     * @param image as it is when the node starts
-     * @throws IllegalArgumentException if admin.file is needed, and unusable
+     * @param image the metadata at the node's start
+     * @throws IllegalArgumentException if admin.file is needed but unusable
      */
     public InitialSecurity(NodeConfig config, MetadataImage image) {
-        // An open listener, or a topic, is the sign of a cluster that has clients without rules.
+        // A listener without authentication, or an existing topic, suggests that there are clients without ACLs, which must keep working.
         this.isBornSecure = config.security().isOn()
                 && config.network().listeners().stream().allMatch(ListenerConfig::mustLogIn)
                 && !image.security().isDecided()
@@ -63,7 +63,7 @@ public final class InitialSecurity {
         return isBornSecure;
     }
 
-    /** What is still to be asked for. Other nodes ask for the same. */
+    /** Returns the next command to submit, or empty if the setup is complete. Other nodes may submit the same commands. */
     public Optional<CommandBody.OfSecurity> next(SecurityImage now) {
         if (isBornSecure && !now.isDecided()) {
             return Optional.of(new SetAccessMode(AccessMode.ENFORCE, Secrets.draw(), true));

@@ -28,12 +28,12 @@ import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The public listeners: from here on clients are answered. */
+/** Starts the client listeners. */
 final class ListenersStep implements NodeStep {
 
     private static final Logger LOG = LoggerFactory.getLogger(ListenersStep.class);
 
-    /** Calls under way may finish within this time at shutdown. */
+    /** How long a shutdown waits for calls in flight. */
     private static final long DRAIN_MILLIS = 200;
 
     private final NodeConfig config;
@@ -118,7 +118,7 @@ final class ListenersStep implements NodeStep {
                 }
                 LOG.warn(
                         "{}; the listener is optional, so the node starts without it",
-                        failure.getMessage()); // taken since it was looked at
+                        failure.getMessage()); // The port was taken after AddressesStep checked it.
             }
         }
         started();
@@ -174,13 +174,13 @@ final class ListenersStep implements NodeStep {
         }
     }
 
-    /** Since the start, for being one too many of their address. */
+    /** Returns the number of connections that a per-address limit has refused since the start. */
     long refusedConnections() {
         return limit.refused()
                 + listenerLimits.stream().mapToLong(ConnectionLimit::refused).sum();
     }
 
-    /** How to come in on this machine, whatever the rules say. */
+    /** Writes the file with which {@code --owner} connects from this machine, regardless of ACLs. */
     private void tellTheOwner() {
         for (ListenerConfig listener : listeners.keySet()) {
             if (listener.protocol() == ListenerConfig.Protocol.GRPC) {
@@ -199,7 +199,7 @@ final class ListenersStep implements NodeStep {
         }
     }
 
-    /** Where each listener listens, for people. */
+    /** Describes the listeners and their addresses for the log. */
     String describe() {
         List<String> all = new ArrayList<>();
         listeners

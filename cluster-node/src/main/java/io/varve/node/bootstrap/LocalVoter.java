@@ -34,8 +34,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * This node's voter from the opening of its Raft directory to its end: it asks the others whether it may start, recovers what it
- * has forgotten, and tells them that it lives. <i>Confined to the thread that starts and stops it.</i>
+ * The life cycle of this node's voter. It opens the Raft directory, asks the other voters whether it may start, recovers lost metadata, and sends
+ * them liveness notes periodically. <i>Confined to the thread that starts and stops it.</i>
  */
 final class LocalVoter {
 
@@ -59,7 +59,7 @@ final class LocalVoter {
     private @Nullable Runnable leaderWatchEnd;
     private @Nullable Runnable renewalEnd;
 
-    /** @param stopWanted asked while other voters are waited for */
+    /** @param stopWanted polled while this voter waits for the others */
     LocalVoter(
             NodeConfig config,
             AddressesStep addresses,
@@ -80,10 +80,9 @@ final class LocalVoter {
     }
 
     /**
-     * Returns when it runs, which may take as long as others are away.
+     * Starts the voter. It blocks for as long as too few other voters are reachable.
      *
-     * @throws RaftStartException if it must not vote: NO_VOTE if the quorum goes on without it, DISK_LOST if it has only an empty
-     *     disk
+     * @throws RaftStartException if it must not vote: NO_VOTE if it was removed from the quorum, DISK_LOST if it has lost its disk
      */
     RatisQuorum start() throws StartFailure, InterruptedException, IOException {
         RaftSettings.Tuning tuning = RaftSettings.Tuning.DEFAULT;
@@ -108,7 +107,7 @@ final class LocalVoter {
         return started;
     }
 
-    /** What it has applied itself, and what other nodes have told since. */
+    /** Fails if the newest voter set, from the directory or from other nodes, lacks this voter, unless it is still joining. */
     private void requireVote(RaftDirectory directory) {
         var newest = known.decided().index() > directory.voters().index() ? known.decided() : directory.voters();
         boolean joins = directory.format().joinedAs().isPresent() && !directory.isEstablished();
@@ -140,7 +139,7 @@ final class LocalVoter {
         return asking;
     }
 
-    /** As this voter's own log says; until it says anything, those that it was formatted for. */
+    /** Returns the voters in this voter's log, or the initial voters while the log names none. */
     private List<VoterAddress> voters(RaftDirectory directory) {
         return known.addresses(directory.voters());
     }
@@ -152,8 +151,8 @@ final class LocalVoter {
     }
 
     /**
-     * If the directory is an older copy, the records beside it are as old, and may lack what was acknowledged since.
-     * Returns whether this voter now has what the others decided; if not, they never will without what it has.
+     * Recovers a directory that was restored from an older copy. The partition logs beside it may lack acknowledged records too. Returns true if
+     * the metadata was rebuilt from the other voters, and false if they cannot form a majority without this voter's log.
      */
     private boolean recover(RaftDirectory directory, VoterStart asking)
             throws StartFailure, InterruptedException, IOException {
@@ -193,13 +192,13 @@ final class LocalVoter {
 
     private Runnable keepTelling(VoterStart telling, RatisQuorum voter) {
         VoterStartResponder answering = notes;
-        Semaphore turn = new Semaphore(1); // one waits for a disk that hangs, not all threads
+        Semaphore turn = new Semaphore(1); // A disk that hangs blocks only one of the pool's threads.
         return threads.timer().every("sending this voter's liveness note", RENEWAL, () -> {
             if (turn.tryAcquire()) {
                 threads.voterNotes().execute(() -> {
                     try {
                         if (answering != null) {
-                            answering.setBack(false); // by now those that were set back with this one know
+                            answering.setBack(false); // Other restored voters have seen the flag by now.
                         }
                         renew(telling, voter);
                     } finally {
@@ -233,7 +232,7 @@ final class LocalVoter {
     }
 
     private void waitingFor(List<VoterAddress> missing, RaftDirectory directory) {
-        requireVote(directory); // of those that it knows, nobody may be left to tell it
+        requireVote(directory); // The voters that could report its removal may all be gone.
         String message = "too few other voters have confirmed that this voter may start; waiting for " + names(missing);
         health.report(COMPONENT, "WAITING_FOR_VOTERS", message);
         long now = System.nanoTime();
@@ -243,7 +242,7 @@ final class LocalVoter {
         }
     }
 
-    /** Those of the formation are told to the first start only. */
+    /** Builds the Raft settings. Only the first start uses their list of initial voters. */
     private RaftSettings settings(RaftFormat format, RaftSettings.Tuning tuning) {
         HostPort bind = addresses.raft();
         List<RaftSettings.Voter> voters = new ArrayList<>();

@@ -9,11 +9,11 @@ import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Says at the start that a node may grow beyond what its machine or container has: under load the kernel would kill it without a word. */
+/** Warns at start-up if the node can outgrow its machine, its container or its direct memory. The kernel kills such a process silently. */
 final class MemoryCheck {
 
     private static final Logger LOG = LoggerFactory.getLogger(MemoryCheck.class);
-    /** Classes, compiled code, stacks and the collector of a node that works hard. */
+    /** The JVM's overhead under load: classes, compiled code, thread stacks and the garbage collector. */
     private static final long REST_BYTES = 192L << 20;
 
     private MemoryCheck() {}
@@ -27,7 +27,7 @@ final class MemoryCheck {
         }
     }
 
-    /** @param total what the container or the machine has */
+    /** @param total the memory of the container or the machine, in bytes */
     static Optional<String> complaint(long heap, long direct, long total) {
         return heap + direct + REST_BYTES <= total
                 ? Optional.empty()

@@ -21,7 +21,7 @@ import java.util.stream.Collectors;
 final class MemoryReports {
     private MemoryReports() {}
 
-    /** Returns what stops the periodic check. */
+    /** Returns a task that cancels the periodic check. */
     static Runnable start(MemoryWatch watch, CoreSteps base, List<MemoryBudget> budgets, NodeMetrics metrics) {
         long limitBytes = MemoryPlan.CURRENT.directBytes();
         watch.addDirectHolder(() -> MemoryPlan.CURRENT.shortfall(DirectMemory.largestPayloadBytes()));

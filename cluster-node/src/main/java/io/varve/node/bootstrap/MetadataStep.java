@@ -23,10 +23,7 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Where this node's metadata comes from: while it votes from the quorum's log, which it then hands on to nodes that do not vote;
- * else from a voter.
- */
+/** Provides this node's metadata. A voter reads it from the Raft log and serves it to observers. An observer streams it from a voter. */
 final class MetadataStep implements NodeStep, QuorumStep.Listener {
 
     private final int nodeId;
@@ -35,12 +32,12 @@ final class MetadataStep implements NodeStep, QuorumStep.Listener {
     private final TaskWatch tasks;
     private final Consumer<String> onDiverged;
     private final MetadataSwitch source = new MetadataSwitch();
-    private @Nullable FeedLoop feed; // guarded by this, as all below
+    private @Nullable FeedLoop feed; // guarded by this, as are the fields below
     private @Nullable MetadataFeedService service;
     private @Nullable MetadataStream stream;
     private boolean stopped;
 
-    /** @param onDiverged hears that what this node has is not the cluster's */
+    /** @param onDiverged called if this node's metadata has diverged from the cluster's */
     MetadataStep(int nodeId, PeerListenerStep peers, QuorumStep quorum, TaskWatch tasks, Consumer<String> onDiverged) {
         this.nodeId = nodeId;
         this.peers = peers;
@@ -93,7 +90,7 @@ final class MetadataStep implements NodeStep, QuorumStep.Listener {
         stream = null;
         source.follow(own, () -> {
             if (former != null) {
-                quorum.inTurn(former::close); // that waits
+                quorum.inTurn(former::close); // Closing blocks.
             }
         });
     }
@@ -129,7 +126,7 @@ final class MetadataStep implements NodeStep, QuorumStep.Listener {
         }
     }
 
-    /** Itself if it knows nobody else: then it waits. */
+    /** Returns the other voters. If none is known, it returns this node, so that the stream waits. */
     private List<Integer> others() {
         List<Integer> others =
                 known().toAsk().stream().filter(voter -> voter != nodeId).toList();
@@ -140,17 +137,15 @@ final class MetadataStep implements NodeStep, QuorumStep.Listener {
         return source;
     }
 
-    /** Who votes, as far as this node knows. */
     KnownVoters known() {
         return quorum.known();
     }
 
-    /** The steps that depend on this node's vote. */
     QuorumStep quorum() {
         return quorum;
     }
 
-    /** This node's voter; empty while it has none. */
+    /** Returns this node's voter, or empty on an observer. */
     Optional<MetadataQuorum> voter() {
         return quorum.voter();
     }

@@ -39,7 +39,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Takes up this node's replicas from the image, is unfenced by the controller, and leads what it is given. */
+/** Opens the replicas that the metadata assigns to this node, and waits until the controller has unfenced the node. */
 final class PartitionsStep implements NodeStep {
 
     private static final Logger LOG = LoggerFactory.getLogger(PartitionsStep.class);
@@ -54,10 +54,10 @@ final class PartitionsStep implements NodeStep {
     private final Consumer<Throwable> onFatal;
     private volatile @Nullable NodePartitions partitions; // written at the start, read by loops
 
-    /** What rings after every change of the metadata that was taken up; others listen. */
+    /** Notifies its listeners after the replicas have applied a metadata change. */
     static final class ChangeBell {
 
-        // volatile: set once during start-up by another thread than the one that rings
+        // volatile: written by the starting thread, read by the thread that applies metadata
         private volatile Runnable listener = () -> {};
 
         void listen(Runnable next) {
@@ -74,8 +74,8 @@ final class PartitionsStep implements NodeStep {
     }
 
     /**
-     * @param stopWanted asked while the quorum is waited for
-     * @param onFatal hears when this node's replicas can follow the metadata no further
+     * @param stopWanted polled while the step waits for the quorum
+     * @param onFatal called if this node's replicas cannot apply a metadata change
      */
     PartitionsStep(
             CoreSteps base,
@@ -139,7 +139,7 @@ final class PartitionsStep implements NodeStep {
                 made.table(),
                 () -> base.registration().broker().brokerEpoch());
         base.serve(new ReplicaGrpcService(reports::report));
-        // What the image does not know is set aside: one that has this registration knows all that came before it.
+        // Logs that the image does not know are set aside, so wait for an image that contains this registration and all earlier changes.
         awaited(base.controller().client().reached(base.registration().broker().brokerEpoch()), "send it the metadata");
         chargePartitions(session);
         logIsrRemovals();
@@ -182,7 +182,7 @@ final class PartitionsStep implements NodeStep {
         }
     }
 
-    /** As long as it takes: a voter that gave up would be missed by the quorum that it waits for. */
+    /** Waits without a timeout, because the quorum may need this node's vote to make progress. */
     private void awaited(CompletableFuture<Void> step, String what) throws Exception {
         int nodeId = base.nodeId();
         for (long looks = 1; ; looks++) {
@@ -203,7 +203,7 @@ final class PartitionsStep implements NodeStep {
         }
     }
 
-    /** What partitions tell, each to whom it concerns. */
+    /** Routes failures and resignations to their handler, and leadership changes to the coordinators. */
     private record News(PartitionEvents failures, List<InternalTopic> coordinators) implements PartitionEvents {
         @Override
         public void onResigned(Partition partition, Resignation resignation) {
@@ -226,7 +226,7 @@ final class PartitionsStep implements NodeStep {
         }
     }
 
-    /** What its partitions know of this node. */
+    /** The state of this node that its partitions read. */
     private final class Facts implements NodeFacts {
 
         private final AtomicLong sessions = new AtomicLong();
@@ -258,7 +258,7 @@ final class PartitionsStep implements NodeStep {
         }
     }
 
-    /** What replicas have to say to the controller. */
+    /** Sends the resignations of leaders to the controller. */
     private final class ToController implements Resignations.Controller {
         @Override
         public CompletableFuture<?> resign(LogId replica, Resignation resignation) {

@@ -21,14 +21,12 @@ import java.util.Objects;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The peer port, and channels to those of other nodes. Comes before the quorum: its voters ask each other through it.
- */
+/** Opens the peer port and the channels to other nodes. It starts before the quorum, whose voters use both during their start. */
 final class PeerListenerStep implements NodeStep {
 
     private static final String SETTING = "peer.bind";
 
-    /** What one command changes in the metadata is one message, and may touch every partition. */
+    /** The metadata delta of one command is sent as one message, and may cover every partition. */
     private static final int DELTA_BYTES = 64 << 20;
 
     private final NodeConfig config;
@@ -73,7 +71,7 @@ final class PeerListenerStep implements NodeStep {
                         .collect(Collectors.toMap(VoterAddress::nodeId, VoterAddress::peer)));
     }
 
-    /** Takes services from its start on; whoever adds one takes calls at once. */
+    /** Returns the running listener. A service that is added to it receives calls at once. */
     PeerListener listener() {
         return Objects.requireNonNull(listener);
     }
@@ -82,18 +80,15 @@ final class PeerListenerStep implements NodeStep {
         return Objects.requireNonNull(channels);
     }
 
-    /** How nodes connect to each other. */
     PeerTls tls() {
         return certificate.forPeers();
     }
 
-    /** The same for voters. */
     RaftTls raftTls() {
         PeerTls tls = tls();
         return new RaftTls(tls.keys(), tls.trust(), tls.dials(), tls::refusal, tls.revocations()::admit);
     }
 
-    /** What other nodes are told. */
     HostPort advertised() {
         return addresses.peerAdvertised();
     }

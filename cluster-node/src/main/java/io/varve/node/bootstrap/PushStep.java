@@ -22,7 +22,7 @@ import java.util.Objects;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/** Push replication: the links to other nodes, and the service for theirs. Comes before the partitions, which it carries. */
+/** Starts push replication: the links to other nodes, and the service that accepts theirs. It starts before the partitions, which use it. */
 final class PushStep implements NodeStep {
 
     private final CoreSteps base;
@@ -71,12 +71,12 @@ final class PushStep implements NodeStep {
         return Objects.requireNonNull(push);
     }
 
-    /** From now on messages find their replicas. */
+    /** Routes replication messages to these replicas from now on. */
     void carry(NodePartitions made) {
         partitions = made;
     }
 
-    /** The replicas have taken up this image. A registration that was sent twice may have given this node another epoch. */
+    /** Reports an image that the replicas have applied. It also updates the broker epoch, which a retried registration may have changed. */
     void imageApplied(MetadataImage image) {
         push().registered(base.registration().broker().brokerEpoch());
         push().imageApplied(ReplicaMetadata.members(image), image.brokers().keySet());

@@ -43,10 +43,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * This node's vote in the metadata quorum, if it has one. It may get one while it runs, and lose it: the parts that depend on it
- * listen.
- */
+/** Runs this node's voter in the metadata quorum, if it has one. A running node can gain or lose its vote, which listeners are notified of. */
 final class QuorumStep implements NodeStep {
 
     static final String COMPONENT = "metadata quorum";
@@ -66,28 +63,28 @@ final class QuorumStep implements NodeStep {
     private final List<Listener> listeners = new ArrayList<>(); // guarded by this
     private @Nullable KnownVoters known;
     private @Nullable VoterChanges changes;
-    private @Nullable ExecutorService turns; // whatever changes this node's vote, one after the other
-    private @Nullable ExecutorService changing; // where this node, as the leader, changes who votes
+    private @Nullable ExecutorService turns; // serializes all changes of this node's vote
+    private @Nullable ExecutorService changing; // runs changes of the voter set while this node leads
     private @Nullable Runnable pollEnd;
-    private volatile boolean stopping; // volatile: set by whoever stops, read in turns
+    private volatile boolean stopping; // volatile: set by the stopping thread, read by the voter thread
     private volatile boolean
-            heardWhoVotes; // volatile: whether another node has said who votes since this one has no vote
-    private volatile @Nullable LocalVoter own; // volatile: written in turns, read by every thread
-    private volatile @Nullable MetadataQuorum quorum; // volatile: written in turns, read by every thread
+            heardWhoVotes; // volatile: whether a poll was answered since the vote was lost
+    private volatile @Nullable LocalVoter own; // volatile: written by the voter thread, read by any
+    private volatile @Nullable MetadataQuorum quorum; // volatile: written by the voter thread, read by any
 
-    /** A part that depends on this node's vote. Called one at a time. */
+    /** A component that depends on this node's vote. Its methods are never called concurrently. */
     interface Listener {
 
-        /** From now on this node votes. Also called at once if it does. */
+        /** Reports that this node has become a voter, or already is one when the listener is added. */
         void gained(MetadataQuorum quorum);
 
-        /** It does no more. */
+        /** Reports that this node is no longer a voter. */
         void lost();
     }
 
     /**
-     * @param stopWanted asked while other voters are waited for
-     * @param onFatal hears when this node's voter is dead
+     * @param stopWanted polled while this node waits for other voters
+     * @param onFatal called if this node's voter fails permanently
      */
     QuorumStep(
             NodeConfig config,
@@ -147,7 +144,7 @@ final class QuorumStep implements NodeStep {
         }
     }
 
-    /** If nobody may have added it yet, the node does not wait for it. */
+    /** Starts the voter and waits for it, unless it is joining: the quorum may not have added it yet. */
     private void startVoter() throws StartFailure, InterruptedException, IOException {
         boolean waits = !joins();
         Future<?> begun = turns().submit(() -> {
@@ -171,7 +168,7 @@ final class QuorumStep implements NodeStep {
         }
     }
 
-    /** What the configuration says has to agree with what the Raft directory was formatted as, until the quorum is formed. */
+    /** Returns whether to start a voter. Until the quorum has formed, {@code quorum.voters} must match the Raft directory's initial voters. */
     private boolean votes(Optional<RaftFormat> format) throws StartFailure {
         int self = config.identity().id();
         boolean voter = format.map(RaftFormat::votes).orElse(false);
@@ -196,13 +193,13 @@ final class QuorumStep implements NodeStep {
                 .equals(quorum.voters().stream().map(VoterAddress::nodeId).collect(Collectors.toSet()));
     }
 
-    /** Whether the quorum was there before this node's vote, which counts only when its log says so. */
+    /** Returns whether this voter is joining an existing quorum. Its vote counts only once its log lists it as a voter. */
     private boolean joins() throws StartFailure {
         return Identities.raftFormat(config).flatMap(RaftFormat::joinedAs).isPresent()
                 && !RaftDirectory.hasStarted(path());
     }
 
-    /** Starts this node's voter, which waits for others if it has to. Without a vote when it turns out that it has none. */
+    /** Starts this node's voter, which may wait for other voters. If it turns out to have no vote, the node continues as an observer. */
     private void begin() throws StartFailure, InterruptedException, IOException {
         boolean joins = joins();
         LocalVoter starting = new LocalVoter(config, addresses, threads, data, peers, health, known(), this::mustStop);
@@ -226,8 +223,8 @@ final class QuorumStep implements NodeStep {
     }
 
     /**
-     * A voter that never started has promised nothing. Its vote went with the disk that was here before; what that one promised
-     * still counts until the others are told to go on without it.
+     * Returns whether an empty disk has replaced the voter's. The new disk has promised nothing, so the node can run as an observer. The promises
+     * of the lost disk still count until an operator replaces or removes that voter.
      */
     private boolean isEmptyDisk(RaftStartException e) {
         return e.kind() == Kind.DISK_LOST && !RaftDirectory.hasStarted(path());
@@ -249,7 +246,7 @@ final class QuorumStep implements NodeStep {
         }
     }
 
-    /** The listener hears at once if this node votes. */
+    /** Adds a listener, and calls it at once if this node is a voter. */
     synchronized void listen(Listener listener) {
         listeners.add(listener);
         if (quorum != null) {
@@ -257,7 +254,7 @@ final class QuorumStep implements NodeStep {
         }
     }
 
-    /** The quorum's leader wants this node to vote: in turns. Returns as whom it does, or will when it is added. */
+    /** Starts a voter at the request of the quorum's leader, and returns the identity to add to the voter set. It runs on the voter thread. */
     private VoterSet.Voter grant(VoterSet voters) throws StartFailure, InterruptedException, IOException {
         known().learn(voters);
         Optional<RatisQuorum> present = Optional.ofNullable(own).flatMap(LocalVoter::quorum);
@@ -269,7 +266,7 @@ final class QuorumStep implements NodeStep {
             if (former.filter(format -> voters.contains(format.self().peerName()))
                     .isEmpty()) {
                 if (former.isPresent()) {
-                    RaftVote.giveUp(path(), identity()); // it never ran, and nobody knows it
+                    RaftVote.giveUp(path(), identity()); // That voter is neither running nor in the voter set.
                 }
                 RaftVote.give(path(), identity(), voters);
             }
@@ -285,7 +282,7 @@ final class QuorumStep implements NodeStep {
         return VoteAddresses.voter(name, config, addresses);
     }
 
-    /** Ended by Ratis, or by what other voters say: they are asked once more before anything is given up. */
+    /** Restarts a voter that appears to have been removed. The restart checks the removal again before the node gives up its vote. */
     private void leave(RatisQuorum voter) {
         LocalVoter leaving = own;
         if (mustStop() || leaving == null || !leaving.quorum().equals(Optional.of(voter))) {
@@ -336,7 +333,7 @@ final class QuorumStep implements NodeStep {
         }
     }
 
-    /** Now and then: what voters learn from their log, others are told. */
+    /** Polls other nodes for the voter set. An observer learns the set this way, and a voter detects a forced recovery. */
     private void look(VoterPoll poll) {
         if (quorum != null) {
             poll.ask(this::leaveIfRecovered);
@@ -387,7 +384,7 @@ final class QuorumStep implements NodeStep {
         }
     }
 
-    /** Runs it after what is under way; not at all if the node stops. */
+    /** Queues a task on the voter thread, or drops it if the node is stopping. */
     void inTurn(Runnable change) {
         try {
             turns().execute(change);
@@ -420,17 +417,16 @@ final class QuorumStep implements NodeStep {
         return Objects.requireNonNull(turns);
     }
 
-    /** Who votes, as far as this node knows. */
     KnownVoters known() {
         return Objects.requireNonNull(known);
     }
 
-    /** What this node does when it leads the quorum and others are to vote. */
+    /** Returns the handler that changes the voter set while this node leads the quorum. */
     VoterChanges changes() {
         return Objects.requireNonNull(changes);
     }
 
-    /** This node's voter; empty while it has none. */
+    /** Returns this node's voter, or empty on an observer. */
     Optional<MetadataQuorum> voter() {
         return Optional.ofNullable(quorum);
     }
@@ -442,7 +438,7 @@ final class QuorumStep implements NodeStep {
             pollEnd.run();
         }
         if (changing != null) {
-            changing.shutdownNow(); // it waits for others
+            changing.shutdownNow(); // Its task may be waiting for other nodes.
         }
         if (turns != null) {
             ThreadPools.stop("voter", turns);

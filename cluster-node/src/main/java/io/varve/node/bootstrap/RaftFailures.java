@@ -5,7 +5,7 @@ import io.varve.metadata.ratis.RaftStartException;
 import io.varve.node.bootstrap.StartFailure.Reason;
 import java.nio.file.Path;
 
-/** Turns what can go wrong with the metadata quorum's voter into a sentence. */
+/** Translates a voter's {@link RaftStartException} into a {@link StartFailure}. */
 public final class RaftFailures {
 
     private RaftFailures() {}

@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Registers the node: it then has an epoch, and is fenced until it has caught up. */
+/** Registers the node with the controller. The node then has a broker epoch, and is fenced until it has caught up with the metadata. */
 final class RegistrationStep implements NodeStep {
 
     private static final Logger LOG = LoggerFactory.getLogger(RegistrationStep.class);
@@ -53,8 +53,8 @@ final class RegistrationStep implements NodeStep {
     private volatile boolean running; // volatile: written at the start, read by the session
 
     /**
-     * @param stopWanted asked while there is no controller
-     * @param onEnd hears that the process must end, after the start
+     * @param stopWanted polled while there is no active controller
+     * @param onEnd called if the node must shut down after it has registered
      */
     RegistrationStep(
             NodeConfig config,
@@ -146,17 +146,17 @@ final class RegistrationStep implements NodeStep {
         }
     }
 
-    /** The listener hears on the session's thread whether this node counts as cut off from the controller. */
+    /** Adds a listener that is called on the session's thread when this node loses or regains contact with the controller. */
     void onIsolated(Consumer<Boolean> listener) {
         onIsolated = onIsolated.andThen(listener);
     }
 
-    /** Who hears, once and on an I/O thread, that the data directory went offline. */
+    /** Sets the listener that is called once, on an I/O thread, if the data directory goes offline. */
     void onOffline(Consumer<LogException> listener) {
         onOffline = listener;
     }
 
-    /** Whom the node's signs of life ask how full its disk is. */
+    /** Sets the source of the disk state that heartbeats report. */
     void askDisk(BooleanSupplier isNearlyFull) {
         diskNearlyFull = isNearlyFull;
     }
@@ -169,10 +169,7 @@ final class RegistrationStep implements NodeStep {
         return session().current();
     }
 
-    /**
-     * Lets others lead what this node leads, for a few seconds at most. Returns at once if nobody else is there, or this
-     * node never took part.
-     */
+    /** Moves this node's leaderships to other nodes, with a timeout. It does nothing if no other node is eligible or this one was never unfenced. */
     void leave() throws InterruptedException {
         BrokerSession leaving = session;
         if (leaving == null || !running || !leaving.unfenced().isDone() || !othersLive()) {

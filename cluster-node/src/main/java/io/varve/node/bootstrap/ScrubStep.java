@@ -13,7 +13,7 @@ import io.varve.replication.BackgroundPace;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
-/** Reads again what is on the disk, on a thread of its own that nobody waits for. */
+/** Runs the scrubber, which rereads stored data to detect corruption, on its own background thread. */
 final class ScrubStep implements NodeStep {
 
     private static final long STOP_SECONDS = 10;
@@ -46,7 +46,7 @@ final class ScrubStep implements NodeStep {
         scrubber.start(timer);
     }
 
-    /** Interrupts nobody: a thread interrupted in a file operation loses the file. */
+    /** Stops without an interrupt, which would close the file channel that the thread is using. */
     @Override
     public void stop() throws InterruptedException {
         timer.shutdown();

@@ -51,7 +51,7 @@ final class ServicesStep implements NodeStep {
     private Runnable stopHistory = () -> {};
     private Runnable stopMemoryReports = () -> {};
 
-    /** @param settings what the node was started with, for people */
+    /** @param settings the effective node settings, which operators can list */
     ServicesStep(
             PartitionsStep partitions,
             Features features,

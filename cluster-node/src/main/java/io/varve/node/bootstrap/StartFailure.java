@@ -2,8 +2,8 @@
 package io.varve.node.bootstrap;
 
 /**
- * The node cannot start (or be formatted), and the operator can do something about it: a reason for scripts, one
- * sentence that names the thing, the way out. Shown without a stack trace.
+ * A failure to start or format a node that the operator can fix. It has a reason for scripts, a one-sentence message and a hint at the remedy. It
+ * is printed without a stack trace.
  */
 public final class StartFailure extends Exception {
 
@@ -12,7 +12,7 @@ public final class StartFailure extends Exception {
     private final Reason reason;
     private final String hint;
 
-    /** Why, with the process's exit code. */
+    /** The kind of failure, with the process's exit code. */
     public enum Reason {
         USAGE(2),
         INVALID_CONFIG(2),
@@ -32,7 +32,7 @@ public final class StartFailure extends Exception {
         ADDRESS_IN_USE(4),
         ADDRESS_UNUSABLE(1),
         QUORUM_UNAVAILABLE(1),
-        /** Another start puts it right, without a person. */
+        /** The voter was restored from an older copy. The node recovers by restarting itself. */
         VOTER_SET_BACK(1),
         DISK_FULL(1),
         CERTIFICATE_UNUSABLE(1),
@@ -66,7 +66,7 @@ public final class StartFailure extends Exception {
         return reason;
     }
 
-    /** What to do about it; empty when there is nothing to add. */
+    /** Returns the remedy, or an empty string if there is none. */
     public String hint() {
         return hint;
     }

@@ -24,16 +24,16 @@ final class StepSequence {
     private final Deque<NodeStep> started = new ArrayDeque<>(); // guarded by this
     private volatile boolean stopWanted;
 
-    /** @param onStep hears the name of each step before it starts */
+    /** @param onStep receives the name of each step before it starts */
     StepSequence(List<NodeStep> steps, Consumer<String> onStep) {
         this.steps = List.copyOf(steps);
         this.onStep = onStep;
     }
 
     /**
-     * Starts all steps. When one fails, those before it and itself are stopped before its exception is thrown.
+     * Starts all steps. If one fails, it and the earlier steps are stopped before its exception is thrown.
      *
-     * @return false if somebody asked for a stop meanwhile; everything is stopped then
+     * @return false if a stop was requested meanwhile, in which case all steps are stopped
      */
     synchronized boolean start() throws Exception {
         StringBuilder times = new StringBuilder();
@@ -60,12 +60,12 @@ final class StepSequence {
         return true;
     }
 
-    /** A start under way stops everything before its next step. Does not wait. */
+    /** Makes a start in progress stop all steps instead of starting the next one. It does not block. */
     void requestStop() {
         stopWanted = true;
     }
 
-    /** Stops what runs. A second call finds nothing to do; a call during the start waits for the step under way. */
+    /** Stops the started steps. It is idempotent, and a call during the start waits for the current step. */
     void stop() {
         requestStop();
         synchronized (this) {

@@ -5,7 +5,7 @@ import io.varve.node.bootstrap.StartFailure.Reason;
 import io.varve.storage.LogException;
 import java.nio.file.Path;
 
-/** Turns what can go wrong with the data directory into a sentence. */
+/** Translates a failure of the data directory into a {@link StartFailure}. */
 public final class StorageFailures {
 
     private StorageFailures() {}

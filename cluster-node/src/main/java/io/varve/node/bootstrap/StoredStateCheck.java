@@ -10,7 +10,7 @@ import io.varve.node.bootstrap.StartFailure.Reason;
 final class StoredStateCheck {
     private static final long MIB = 1 << 20;
 
-    /** What a node takes besides stored state while it loads. The collector needs an eighth of the heap as well. */
+    /** The heap that a loading node needs besides stored state. The garbage collector needs an eighth of the heap as well. */
     private static final long FIXED_BYTES = 28 * MIB;
 
     private StoredStateCheck() {}

@@ -9,7 +9,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Makes the node's thread pools: named daemons, a fixed number, gone when idle. */
+/** Creates the node's thread pools. Each has a fixed maximum of named daemon threads, which exit when idle. */
 final class ThreadPools {
 
     private static final Logger LOG = LoggerFactory.getLogger(ThreadPools.class);
@@ -18,7 +18,7 @@ final class ThreadPools {
 
     private ThreadPools() {}
 
-    /** The queue is bounded by whoever submits: one task per log, per reader, per call. */
+    /** Creates a pool with an unbounded queue. Callers must limit their tasks, for example to one per log, reader or call. */
     static ExecutorService fixed(String name, int threads) {
         AtomicInteger number = new AtomicInteger();
         ThreadPoolExecutor pool = new ThreadPoolExecutor(
@@ -31,7 +31,7 @@ final class ThreadPools {
         return pool;
     }
 
-    /** Lets what is queued finish. Interrupts nobody: a thread interrupted in a file operation loses the file. */
+    /** Lets queued tasks finish. It does not interrupt them, because an interrupt closes the file channel that a thread is using. */
     static void stop(String name, ExecutorService pool) throws InterruptedException {
         pool.shutdown();
         if (!pool.awaitTermination(STOP_SECONDS, TimeUnit.SECONDS)) {

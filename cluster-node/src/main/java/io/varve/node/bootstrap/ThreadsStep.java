@@ -26,12 +26,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The threads that several parts share; they outlive all of these. */
+/** Owns the threads that several components share. It starts before these components and stops after them. */
 final class ThreadsStep implements NodeStep {
 
     private static final long TIMER_STOP_SECONDS = 5;
 
-    /** One for what other voters ask, one for what this one tells. */
+    /** One thread answers other voters, and one sends this voter's liveness notes. */
     private static final int VOTER_NOTES = 2;
 
     /** A recompression holds 16 MiB of records, or the largest batch, about three times, and must leave half of the heap to others. */
@@ -58,7 +58,7 @@ final class ThreadsStep implements NodeStep {
     private final TaskWatch tasks;
     private @Nullable SteadyTimer timer;
 
-    /** @param tasks hears how everything goes that is done again and again */
+    /** @param tasks receives the outcome of each run of a periodic task */
     ThreadsStep(NodeConfig config, TaskWatch tasks) {
         this.config = config;
         this.readCache = new ReadCache(
@@ -101,7 +101,7 @@ final class ThreadsStep implements NodeStep {
         return BATCHES_PER_CODEC_THREAD * Math.max(16 << 20, config.memory().maxBatchBytes());
     }
 
-    /** One per core, as far as the heap allows. */
+    /** Returns one thread per core, limited by the heap. */
     private int codecThreads() {
         Runtime runtime = Runtime.getRuntime();
         return (int) Math.max(1, Math.min(runtime.availableProcessors(), runtime.maxMemory() / heapPerCodecThread()));
@@ -132,7 +132,7 @@ final class ThreadsStep implements NodeStep {
         return Objects.requireNonNull(network);
     }
 
-    /** Carries this node's heartbeats and its other calls to nodes. */
+    /** Returns the event loop for this node's heartbeats and its other calls to nodes. */
     EventLoops control() {
         return Objects.requireNonNull(control);
     }
@@ -149,22 +149,22 @@ final class ThreadsStep implements NodeStep {
         return pace;
     }
 
-    /** Runs unary calls and frames their answers. */
+    /** Returns the pool that runs unary calls and encodes their responses. */
     ExecutorService calls() {
         return Objects.requireNonNull(calls);
     }
 
-    /** For what voters note of each other: they wait for the Raft directory's disk, which may hang alone. */
+    /** Returns the pool for the voters' liveness notes. It is separate because it waits for the Raft directory's disk, which may hang. */
     ExecutorService voterNotes() {
         return Objects.requireNonNull(voterNotes);
     }
 
-    /** For short tasks only: signs of life depend on it. */
+    /** Returns the shared timer. Its tasks must be short, because each delays all others. */
     SteadyTimer timer() {
         return Objects.requireNonNull(timer);
     }
 
-    /** The heap for stored state, which all parts of the node share. */
+    /** Returns the heap budget for stored state, which all components share. */
     StateMemory stateMemory() {
         return stateMemory;
     }

@@ -26,7 +26,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** Housekeeping, on a thread of its own because it waits for the disk. */
+/** Runs retention, flushes, checkpoints, disk checks and compaction. They have their own threads, because they wait for the disk. */
 final class UpkeepStep implements NodeStep {
 
     private static final long STOP_SECONDS = 10;
@@ -40,7 +40,7 @@ final class UpkeepStep implements NodeStep {
     private final BackgroundPace pace;
     private final NodeMetrics metrics;
     private final SteadyTimer timer;
-    /** Its own: a pass may take long, and sleeps between its steps. */
+    /** Compaction has its own thread, because a pass may take long and sleeps between its steps. */
     private final SteadyTimer compactionTimer;
 
     private @Nullable Compactor compactor;
@@ -76,7 +76,7 @@ final class UpkeepStep implements NodeStep {
         // Appends must not begin on a disk that is full already.
         upkeep.checkDisk();
         upkeep.start(timer, config.timers(), config.disk().checkInterval());
-        compactionTimer.execute(new CodecCheck(health)); // aside: it takes a moment, and nobody waits for it
+        compactionTimer.execute(new CodecCheck(health)); // The start does not wait for this check.
         timer.every("writing topic names", Duration.ofSeconds(1), this::writeTopicNames);
         startCompaction();
     }

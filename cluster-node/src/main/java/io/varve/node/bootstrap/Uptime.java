@@ -4,12 +4,12 @@ package io.varve.node.bootstrap;
 import java.time.Duration;
 import java.time.Instant;
 
-/** How long the process has been there. */
+/** The uptime of the process. */
 final class Uptime {
 
     private Uptime() {}
 
-    /** Milliseconds since the process began, the virtual machine's own start included. */
+    /** Returns the milliseconds since the process began, including the JVM's own start-up. */
     static long millis() {
         Instant now = Instant.now();
         return Duration.between(ProcessHandle.current().info().startInstant().orElse(now), now)

@@ -9,7 +9,7 @@ import io.varve.node.config.VoterAddress;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 
-/** Where the others reach a node that gets a vote. Stateless. */
+/** Determines the addresses at which other voters reach a node that becomes a voter. */
 final class VoteAddresses {
 
     private VoteAddresses() {}
@@ -22,7 +22,7 @@ final class VoteAddresses {
                 addresses.peerAdvertised().toString());
     }
 
-    /** As {@code quorum.voters} says; else where the node listens for voters, under the name by which all nodes reach it. */
+    /** Returns the node's Raft address from {@code quorum.voters}, or else its advertised peer host with the port of {@code raft.bind}. */
     private static HostPort raft(NodeConfig config, AddressesStep addresses) {
         return config.quorum()
                 .voter(config.identity().id())
@@ -31,7 +31,7 @@ final class VoteAddresses {
                         addresses.peerAdvertised().withPort(addresses.raft().port()));
     }
 
-    /** A mistake here would otherwise show as a voter that never catches up. */
+    /** Rejects an unreachable {@code raft.bind}, which would otherwise appear as a voter that never catches up. */
     static void requireReachable(NodeConfig config, AddressesStep addresses) throws StartFailure {
         HostPort bind = addresses.raft();
         HostPort told = raft(config, addresses);

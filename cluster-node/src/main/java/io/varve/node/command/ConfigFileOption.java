@@ -40,7 +40,7 @@ public final class ConfigFileOption {
         }
     }
 
-    /** The topic configs that the metadata machine knows. */
+    /** Validates topic defaults against {@link TopicConfigCatalog}. */
     private static final class TopicDefaultsOfMachine implements ConfigReader.TopicDefaults {
 
         @Override

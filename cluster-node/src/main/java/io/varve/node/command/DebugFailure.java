@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.command;
 
-/** A file or a topic that {@code varve debug} was asked for is not there. Shown without a stack trace; the exit code is 3. */
+/** A file or topic that was passed to {@code varve debug} does not exist. It is printed without a stack trace. */
 public final class DebugFailure extends Exception {
     private static final long serialVersionUID = 1L;
 

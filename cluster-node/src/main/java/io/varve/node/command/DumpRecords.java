@@ -25,7 +25,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** Exit code 0 if everything could be read, 1 if something is damaged, 3 if a path or the topic is not there. */
+/** {@code varve debug dump-records}: prints the records in a node's files. */
 @Command(
         name = "dump-records",
         description = "Print the records in a node's files, including uncommitted ones, as one JSON object per"

@@ -19,7 +19,7 @@ record InitialVoter(int nodeId, HostPort address, UUID directoryId) {
 
     private static final Set<Integer> SIZES = Set.of(1, 3, 5);
 
-    /** What the option and {@code --standalone} say together. */
+    /** Returns the initial voters that {@code --initial-voters} and {@code --standalone} specify together. */
     static InitialVoterSpec formation(@Nullable String option, boolean standalone, QuorumConfig quorum)
             throws StartFailure {
         if (standalone && option != null) {

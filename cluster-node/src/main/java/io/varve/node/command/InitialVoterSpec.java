@@ -12,15 +12,15 @@ import java.util.UUID;
 import java.util.stream.Collectors;
 
 /**
- * Which voters the metadata quorum begins with, as whoever formats a node says. <i>Immutable.</i>
+ * The initial voters of the metadata quorum, as specified when a node is formatted. <i>Immutable.</i>
  *
- * @param voters of {@link Kind#GIVEN}; else empty
+ * @param voters empty unless the kind is {@link Kind#GIVEN}
  */
 public record InitialVoterSpec(Kind kind, List<VoterId> voters) {
 
-    /** What was said. */
+    /** How the voters are specified. */
     public enum Kind {
-        /** {@code quorum.voters}, with directory ids that every node works out alike; a sole voter's is random. */
+        /** The nodes in {@code quorum.voters}, with directory ids that are derived from the cluster id. A sole voter's id is random. */
         DERIVED,
         /** All voters with their directory ids. */
         GIVEN,
@@ -44,7 +44,7 @@ public record InitialVoterSpec(Kind kind, List<VoterId> voters) {
         return new InitialVoterSpec(Kind.GIVEN, voters);
     }
 
-    /** Fails unless all nodes can come to the same cluster id and voters. */
+    /** Fails unless all nodes can agree on the cluster id and the voters. */
     void check(NodeConfig config, Optional<UUID> clusterId) throws StartFailure {
         if (clusterId.isEmpty() && !isSole(config)) {
             throw new StartFailure(
@@ -71,7 +71,7 @@ public record InitialVoterSpec(Kind kind, List<VoterId> voters) {
         return ids.stream().sorted().toList();
     }
 
-    /** The directory id that the node must have; empty for one of its own choice. */
+    /** Returns the directory id that the node must have, or empty if it may generate one. */
     Optional<UUID> directoryId(NodeConfig config, Optional<UUID> clusterId) {
         int self = config.identity().id();
         return switch (kind) {
@@ -88,7 +88,7 @@ public record InitialVoterSpec(Kind kind, List<VoterId> voters) {
         };
     }
 
-    /** The voters as a directory with these ids knows them. */
+    /** Returns the initial voters to store in a Raft directory with these ids. */
     List<VoterId> voters(NodeConfig config, UUID clusterId, UUID directoryId) {
         return switch (kind) {
             case NONE -> List.of();

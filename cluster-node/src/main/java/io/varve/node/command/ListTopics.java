@@ -21,7 +21,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** Exit code 0, or 3 if a directory is not there. */
+/** {@code varve debug list-topics}: lists the topics in storage directories. */
 @Command(
         name = "list-topics",
         description = "List the topics that have records in the storage directories of one or more nodes. Exits"

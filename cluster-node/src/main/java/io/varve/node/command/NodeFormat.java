@@ -21,7 +21,7 @@ import java.nio.file.Path;
 import java.util.Optional;
 import java.util.UUID;
 
-/** Gives a node's directories their identity, once. A second time finishes a first one that was cut short. */
+/** Writes the identity of a node's directories. Running it again completes an interrupted format. */
 public final class NodeFormat {
 
     private static final FileStore FILES = new RealFiles();
@@ -29,13 +29,12 @@ public final class NodeFormat {
     private NodeFormat() {}
 
     /**
-     * Formats the directories of the configuration.
+     * Formats the configured directories, and returns their identity.
      *
-     * @param clusterId to join; none for a new cluster of this node alone
-     * @param formation who votes in it
-     * @return what the directories now are
-     * @throws StartFailure USAGE if the formation does not fit the configuration; ALREADY_FORMATTED, unless {@code again} allows it; INCONSISTENT_CLUSTER_ID or
-     *     INCONSISTENT_NODE_ID if they were formatted as something else
+     * @param clusterId the cluster to join; empty for a new cluster with this node as its only voter
+     * @param formation the initial voters
+     * @throws StartFailure USAGE if the voters do not match the configuration; ALREADY_FORMATTED, unless {@code again} is set;
+     *     INCONSISTENT_CLUSTER_ID or INCONSISTENT_NODE_ID if the directories belong to another cluster or node
      */
     public static DirectoryIdentity format(
             NodeConfig config, Optional<UUID> clusterId, InitialVoterSpec formation, boolean again)
@@ -70,7 +69,7 @@ public final class NodeFormat {
         }
     }
 
-    /** Whether the node's storage directory has an identity already. */
+    /** Returns whether the node's storage directory already has an identity. */
     public static boolean isFormatted(NodeConfig config) throws StartFailure {
         Path directory = config.storage().directory();
         try {
@@ -101,12 +100,12 @@ public final class NodeFormat {
         Identities.requireCluster(directory, identity, config.cluster().clusterId());
     }
 
-    /** Whether the node's Raft directory is that of a voter. */
+    /** Returns whether the node's Raft directory is that of a voter. */
     public static boolean votes(NodeConfig config) throws StartFailure {
         return Identities.raftFormat(config).map(RaftFormat::votes).orElse(false);
     }
 
-    /** A directory that was formatted for this node stays what it is, so that a vote once lost is not given again. */
+    /** Formats the Raft directory unless it is already formatted for this node, so that formatting never restores a lost vote. */
     private static void formatRaft(NodeConfig config, DirectoryIdentity identity, InitialVoterSpec formation)
             throws StartFailure {
         Optional<RaftFormat> present = Identities.raftFormat(config);

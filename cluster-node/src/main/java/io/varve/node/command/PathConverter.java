@@ -5,7 +5,7 @@ import io.varve.proto.UserPath;
 import java.nio.file.Path;
 import picocli.CommandLine;
 
-/** Reads every path on a command line. Stateless. */
+/** Converts the path arguments of all commands with {@link UserPath}. */
 public final class PathConverter implements CommandLine.ITypeConverter<Path> {
 
     @Override

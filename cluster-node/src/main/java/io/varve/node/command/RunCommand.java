@@ -26,7 +26,7 @@ import picocli.CommandLine.Mixin;
         mixinStandardHelpOptions = true)
 public final class RunCommand implements Callable<Integer> {
 
-    /** A stop that takes longer is given up; the next start recovers as after a crash. */
+    /** After this timeout the process exits anyway, and the next start recovers as after a crash. */
     private static final long STOP_TIMEOUT_SECONDS = 30;
 
     @Mixin
@@ -79,7 +79,7 @@ public final class RunCommand implements Callable<Integer> {
         return 0;
     }
 
-    /** Runs the node to its end, and says whether another start puts right what ended it. */
+    /** Runs the node until it stops, and returns whether it must restart to rebuild its metadata log. */
     private static boolean mustStartAgain(ClusterNode node) throws Exception {
         try {
             node.start();
@@ -95,7 +95,7 @@ public final class RunCommand implements Callable<Integer> {
                 .isPresent();
     }
 
-    /** Ends the process: 0 after a clean stop, which the virtual machine by itself would report as 143. */
+    /** Stops the node and halts the process, so that a clean stop exits with 0 instead of the JVM's 143 for SIGTERM. */
     private static void stopWithin(ClusterNode node, Logger log) {
         log.info("stopping");
         Thread stopper = new Thread(node::stop, "stop");

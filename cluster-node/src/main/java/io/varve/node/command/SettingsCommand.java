@@ -7,7 +7,7 @@ import java.util.concurrent.Callable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 
-/** {@code varve node settings}: every setting there is. */
+/** {@code varve node settings}: lists all node settings. */
 @Command(
         name = "settings",
         description = "List all node settings with their defaults, valid values and descriptions.",

@@ -22,7 +22,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** Exit code 0 if everything is what was written, 1 if not, 3 if there is no such directory. */
+/** {@code varve debug verify}: checks the files of a storage directory for corruption. */
 @Command(
         name = "verify",
         description = "Check every file of a storage directory, or of one partition's log, for corruption. On a"

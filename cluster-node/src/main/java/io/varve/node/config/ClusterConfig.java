@@ -4,11 +4,10 @@ package io.varve.node.config;
 import java.util.Map;
 
 /**
- * Which cluster, and what the node does for it as controller. <i>Immutable.</i>
+ * The settings for the cluster's identity, its membership and new topics. <i>Immutable.</i>
  *
- * @param clusterId that the directories must belong to, in base64; empty for any
- * @param membership how it knows that nodes live
- * @param topicDefaults configs of topics that are created without them
+ * @param clusterId the cluster that the directories must belong to, in base64; empty for any
+ * @param topicDefaults the default configs of new topics
  * @param autoCreateTopics whether a Metadata request of a Kafka client creates the missing topics that it names
  */
 public record ClusterConfig(

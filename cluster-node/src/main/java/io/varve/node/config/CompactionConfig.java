@@ -4,10 +4,10 @@ package io.varve.node.config;
 import java.time.Duration;
 
 /**
- * How the node compacts the logs of topics that say so. <i>Immutable.</i>
+ * The settings of log compaction. <i>Immutable.</i>
  *
- * @param checkInterval how often it looks for logs that are due
- * @param bytesPerSecond what it reads and writes for it at most, over time
- * @param keyMapBytes heap for the keys of the one log that it compacts at a time
+ * @param checkInterval how often the node looks for logs that are due
+ * @param bytesPerSecond the maximum average rate of reads and writes together
+ * @param keyMapBytes the heap for the key map; the node compacts one log at a time
  */
 public record CompactionConfig(Duration checkInterval, long bytesPerSecond, long keyMapBytes) {}

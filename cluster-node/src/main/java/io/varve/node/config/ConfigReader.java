@@ -19,10 +19,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Reads a configuration: YAML first, then the environment, which wins. Finds all problems before it complains.
- * <i>Immutable.</i>
- */
+/** Reads a configuration from YAML and from environment variables, which override it. It reports all problems together. <i>Immutable.</i> */
 public final class ConfigReader {
 
     /** Prefix of environment variables; the rest is the key in capitals with {@code _} for {@code .} and {@code -}. */

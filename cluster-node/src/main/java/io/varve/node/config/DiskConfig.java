@@ -4,10 +4,10 @@ package io.varve.node.config;
 import java.time.Duration;
 
 /**
- * What the node does as its disk fills. <i>Immutable.</i>
+ * The disk watermarks. <i>Immutable.</i>
  *
- * @param softFreeBytes with less free space than this, a warning
- * @param hardFreeBytes with less free space than this, appends are refused with DISK_FULL; everything else goes on
- * @param checkInterval how often free space is looked at
+ * @param softFreeBytes the free space below which the node warns and throttles producers
+ * @param hardFreeBytes the free space below which the node refuses appends with DISK_FULL
+ * @param checkInterval how often the node measures the free space
  */
 public record DiskConfig(long softFreeBytes, long hardFreeBytes, Duration checkInterval) {}

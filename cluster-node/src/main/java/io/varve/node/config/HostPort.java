@@ -45,17 +45,16 @@ public record HostPort(String host, int port) {
         }
     }
 
-    /** The same host with another port. */
     public HostPort withPort(int other) {
         return new HostPort(host, other);
     }
 
-    /** Whether only this machine gets there. */
+    /** Returns whether the host is written as a loopback address. It does not resolve names. */
     public boolean isLoopback() {
         return host.equals("localhost") || host.equals("::1") || host.matches("127(\\.\\d{1,3}){3}");
     }
 
-    /** Whether it stands for every address of the machine: good to listen on, not to connect to. */
+    /** Returns whether the host stands for all local addresses. A node can bind such an address, but must not advertise it. */
     public boolean isWildcard() {
         return WILDCARDS.contains(host);
     }

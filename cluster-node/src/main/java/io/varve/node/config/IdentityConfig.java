@@ -4,10 +4,10 @@ package io.varve.node.config;
 import io.varve.broker.data.ReplicaSelector;
 
 /**
- * Who the node is. <i>Immutable.</i>
+ * The node's identity and location. <i>Immutable.</i>
  *
  * @param id unique in the cluster, at least 1
- * @param rack where it stands; empty for unknown
- * @param replicaSelector whether it sends consumers to followers in their racks
+ * @param rack the rack or availability zone; empty if unknown
+ * @param replicaSelector whether the node sends consumers to followers in their racks
  */
 public record IdentityConfig(int id, String rack, ReplicaSelector replicaSelector) {}

@@ -8,15 +8,13 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One way in for clients. A metadata answer names the advertised address of the listener that the question came in on.
- * <i>Immutable.</i>
+ * A client listener. A metadata response contains the advertised addresses of the listener that received the request. <i>Immutable.</i>
  *
- * @param name unique among the node's listeners, the same on every node
- * @param bind where the node listens
- * @param advertised what clients are told; port 0 stands for the port bound
- * @param optional whether the node does without it when the port is taken
- * @param tls whether it wants TLS, and nothing else
- * @param tlsDirectory of a certificate of its own; null for the node's
+ * @param name unique among the node's listeners, and the same on every node
+ * @param advertised the address that clients connect to; port 0 stands for the bound port
+ * @param optional whether the node starts without the listener if its address cannot be bound
+ * @param tls whether the listener accepts only TLS
+ * @param tlsDirectory the directory of the listener's own certificate; null to use the node's
  */
 public record ListenerConfig(
         String name,
@@ -28,7 +26,7 @@ public record ListenerConfig(
         Admission admission,
         @Nullable Path tlsDirectory) {
 
-    /** What clients speak there. */
+    /** The wire protocol of a listener. */
     public enum Protocol {
         GRPC,
         KAFKA,
@@ -40,7 +38,7 @@ public record ListenerConfig(
             return name().toLowerCase(Locale.ROOT).replace('_', '-');
         }
 
-        /** Whether clients are sent from node to node by address. The others are served by any node that they reach. */
+        /** Returns whether clients are directed to nodes by their advertised addresses. With the other protocols, any node serves a client. */
         public boolean isAdvertised() {
             return this == GRPC || this == KAFKA;
         }
@@ -72,7 +70,7 @@ public record ListenerConfig(
                 null);
     }
 
-    /** The same with other addresses. */
+    /** Returns a copy with other addresses. */
     public ListenerConfig at(HostPort otherBind, HostPort otherAdvertised) {
         return new ListenerConfig(name, protocol, otherBind, otherAdvertised, optional, tls, admission, tlsDirectory);
     }

@@ -19,9 +19,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads {@code listeners}: in YAML a list of elements with the fields in {@link #NAMES}; as one text (environment)
- * {@code NAME=BIND}, {@code NAME=BIND@ADVERTISED} or the same with {@code NAME:PROTOCOL}, each with {@code ?tls=on&auth=required} behind it
- * or a part of that, separated by commas.
+ * Reads {@code listeners}. In YAML, it is a list of elements with the fields in {@link #NAMES}. As a string, for example in an environment
+ * variable, it is a comma-separated list of {@code NAME[:PROTOCOL]=BIND[@ADVERTISED][?OPTIONS]}.
  */
 final class ListenerSettings {
 
@@ -56,7 +55,7 @@ final class ListenerSettings {
         this.paths = paths;
     }
 
-    /** @param isSecure whether TLS and logins are what a listener has unless it says otherwise */
+    /** @param isSecure whether listeners require TLS and authentication by default */
     static List<ListenerConfig> take(SettingValues values, boolean isSecure, Function<RawSetting, Path> paths) {
         return new ListenerSettings(values, isSecure, paths).take();
     }
@@ -69,7 +68,7 @@ final class ListenerSettings {
             }
         }
         for (int i = 0; takeElement(KEY + "[" + i + "]"); i++) {
-            // every element adds itself
+            // The condition adds each listener.
         }
         if (listeners.isEmpty()) {
             listeners.add(new ListenerConfig(

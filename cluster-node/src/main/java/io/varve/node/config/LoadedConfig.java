@@ -6,9 +6,9 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * A configuration and how it came about. <i>Immutable.</i>
+ * A configuration with the origins of its values. <i>Immutable.</i>
  *
- * @param settings every one that is in force, sorted by name
+ * @param settings all effective settings, sorted by name
  */
 public record LoadedConfig(NodeConfig config, List<NodeSetting> settings) {
 
@@ -16,7 +16,7 @@ public record LoadedConfig(NodeConfig config, List<NodeSetting> settings) {
         settings = List.copyOf(settings);
     }
 
-    /** Name and value of every setting, sorted by name; a value that was set says where. */
+    /** Returns the value of every setting, sorted by name. An explicitly set value is followed by its origin. */
     public Map<String, String> effective() {
         Map<String, String> lines = new TreeMap<>();
         settings.forEach(setting -> lines.put(setting.name(), setting.line()));

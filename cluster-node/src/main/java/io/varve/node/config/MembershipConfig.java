@@ -5,10 +5,9 @@ import io.varve.metadata.controller.SlowNodeSettings;
 import java.time.Duration;
 
 /**
- * How the controller knows that a node lives. <i>Immutable.</i>
+ * The settings by which the controller detects failed and slow nodes. <i>Immutable.</i>
  *
- * @param heartbeatInterval between two signs of life
- * @param sessionTimeout without a sign of life for so long, a node is fenced; above the interval
+ * @param sessionTimeout the time without a heartbeat after which a node is fenced; longer than the heartbeat interval
  * @param slowThreshold a shorter flush or round trip never makes a node slow; zero disables the detection
  */
 public record MembershipConfig(Duration heartbeatInterval, Duration sessionTimeout, Duration slowThreshold) {

@@ -51,7 +51,7 @@ public record MemoryPlan(long heapBytes, long directBytes) {
         return Math.min(directBytes / 16 * 3, heapBytes / 4);
     }
 
-    /** It counts a batch once for each follower, and most of these batches are in the produce budget or the tail cache anyway. */
+    /** Returns the budget for live replication. It counts a batch once per follower; most are in the produce budget or the tail cache anyway. */
     public long livePushBytes() {
         return directBytes / 4;
     }
@@ -60,27 +60,27 @@ public record MemoryPlan(long heapBytes, long directBytes) {
         return directBytes / 8;
     }
 
-    /** What one stream may make a follower hold. It has a maximum because the follower may be a smaller node. */
+    /** Returns the bytes that one stream may make a follower hold. The value is capped because the follower may be a smaller node. */
     public long streamInFlightBytes() {
         return Math.min(directBytes / 16, 32 * MIB);
     }
 
-    /** What a node with two peers holds for replication beyond its other budgets. */
+    /** Returns the direct memory that a node with two peers holds for replication beyond its other budgets. */
     public long replicationBytes() {
         return catchUpPushBytes() + 2 * streamInFlightBytes();
     }
 
-    /** The heap for the responses of all mirror links' sources (X25). It is used only while there are links. */
+    /** Returns the heap for the responses of all mirror links' sources (X25). It is used only while there are links. */
     public long mirrorResponseBytes() {
         return Math.min(heapBytes / 16, 256 * MIB);
     }
 
-    /** The heap for the objects that are being uploaded (O12). It is used only while the node leads a tiered partition. */
+    /** Returns the heap for the objects that are being uploaded (O12). It is used only while the node leads a tiered partition. */
     public long uploadBytes() {
         return Math.min(heapBytes / 16, 256 * MIB);
     }
 
-    /** The part of the heap for stored state at which the schema registry refuses new versions. */
+    /** Returns the heap usage at which the schema registry refuses new versions. It is a part of the heap for stored state. */
     public long schemaBytes() {
         return heapBytes / 10;
     }

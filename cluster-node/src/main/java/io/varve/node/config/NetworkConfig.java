@@ -4,13 +4,13 @@ package io.varve.node.config;
 import java.util.List;
 
 /**
- * Where the node can be reached. <i>Immutable.</i>
+ * The node's addresses. <i>Immutable.</i>
  *
- * @param listeners public gRPC, at least one
- * @param peerBind where other nodes reach this one; for trusted nodes only
- * @param peerAdvertised what other nodes are told; port 0 stands for the port bound
- * @param raftBind the metadata quorum; for trusted peers only
- * @param httpBind health and metrics
+ * @param listeners the client listeners, of which at least one uses gRPC
+ * @param peerBind the port for other nodes, which only trusted nodes may reach
+ * @param peerAdvertised the address that other nodes connect to; port 0 stands for the bound port
+ * @param raftBind the port of the metadata quorum, which only trusted nodes may reach
+ * @param httpBind the port for health checks, metrics and the console
  */
 public record NetworkConfig(
         List<ListenerConfig> listeners,

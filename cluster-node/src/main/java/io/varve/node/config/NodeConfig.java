@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 
-/** The whole configuration; each component is handed its part only. <i>Immutable.</i> */
+/** The node's whole configuration, with one record per component. <i>Immutable.</i> */
 public record NodeConfig(
         IdentityConfig identity,
         LoggingConfig logging,
@@ -31,12 +31,12 @@ public record NodeConfig(
                 .orElseThrow(() -> new IllegalStateException("Features.SETTINGS has no reader for " + type));
     }
 
-    /** Whether the console takes requests from other addresses than loopback. */
+    /** Returns whether the console accepts requests from addresses other than loopback. */
     public boolean isConsoleRemote() {
         return security.consoleClients() == SecurityConfig.ConsoleClients.ANY;
     }
 
-    /** Whether the console requires authentication; it is never an easier way in than a listener. */
+    /** Returns whether the console requires authentication. It does if any listener does, so that it cannot be used to bypass one. */
     public boolean consoleMustLogIn() {
         return security.isOn() || network.listeners().stream().anyMatch(ListenerConfig::mustLogIn);
     }

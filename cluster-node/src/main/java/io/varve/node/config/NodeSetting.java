@@ -4,15 +4,15 @@ package io.varve.node.config;
 import java.util.Optional;
 
 /**
- * One setting of a node as it is in force. <i>Immutable.</i>
+ * The effective value of one node setting. <i>Immutable.</i>
  *
- * @param fallback what would be in force if nobody had said anything; empty if that depends, or if it must be said
- * @param unit of the value; empty for none
- * @param origin where it stands, {@code node.yaml:3} or the name of a variable; empty for a default
+ * @param fallback the default; empty if the setting is required or has no fixed default
+ * @param unit the unit of the value; empty for none
+ * @param origin where the value was set, such as {@code node.yaml:3} or the name of a variable; empty for a default
  */
 public record NodeSetting(String name, String value, String fallback, String unit, String origin) {
 
-    /** Whether anybody said something. */
+    /** Returns whether the value was set explicitly. */
     public boolean isSet() {
         return !origin.isEmpty();
     }
@@ -21,7 +21,7 @@ public record NodeSetting(String name, String value, String fallback, String uni
         return origin.startsWith(ConfigReader.ENVIRONMENT_PREFIX);
     }
 
-    /** The value, and where it stands if that is anywhere. */
+    /** Returns the value, followed by its origin if it was set explicitly. */
     String line() {
         return value + (isSet() ? "   # " + origin : "");
     }

@@ -61,7 +61,7 @@ final class OidcKeys {
             "oidc.console.client.secret.file",
             "A file whose first line is the secret of the console's client. Leave it unset for a public client.");
 
-    /** In the order of the reference. */
+    /** All of these settings, in the order of the reference. */
     static final List<SettingKey<?>> ALL =
             List.of(ISSUER, AUDIENCE, SUBJECT_CLAIM, GROUPS_CLAIM, PREFIX, CA_FILE, CONSOLE_CLIENT, CONSOLE_SECRET);
 

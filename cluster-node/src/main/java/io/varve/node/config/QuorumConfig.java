@@ -5,8 +5,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Who keeps the cluster's metadata: 1, 3 or 5 nodes, the same list on every node. Who a voter really is, is in the
- * quorum's own log from its formation on; this says where it is. <i>Immutable.</i>
+ * The configured voters: 1, 3 or 5 nodes, the same on every node. Once the quorum has formed, its log decides which nodes are voters, and this list
+ * only supplies addresses. <i>Immutable.</i>
  *
  * @param voters with distinct node ids
  */
@@ -16,7 +16,6 @@ public record QuorumConfig(List<VoterAddress> voters) {
         voters = List.copyOf(voters);
     }
 
-    /** The voter of that node id; empty if that node is none. */
     public Optional<VoterAddress> voter(int nodeId) {
         return voters.stream().filter(v -> v.nodeId() == nodeId).findFirst();
     }

@@ -8,8 +8,8 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Reads {@code quorum.voters} and the two addresses that other nodes use, which have to agree: in YAML a list of
- * {@code ID@HOST:RAFT_PORT:PEER_PORT}, as one text (environment) the same separated by commas.
+ * Reads {@code quorum.voters} and this node's Raft and peer addresses, and checks that they agree. The voters are a YAML list or a comma-separated
+ * string of {@code ID@HOST:RAFT_PORT:PEER_PORT}.
  */
 final class QuorumSettings {
 
@@ -98,7 +98,7 @@ final class QuorumSettings {
         }
     }
 
-    /** A mistake here would otherwise show as a quorum that never finds together. */
+    /** Checks this node's entry against its own addresses. A mismatch would otherwise appear as a quorum that never forms. */
     private void checkOwnEntry(VoterAddress self, Optional<HostPort> advertised) {
         checkAgainstBind("raft.bind", raftBind, self.raft());
         if (advertised.isEmpty()) {

@@ -2,10 +2,10 @@
 package io.varve.node.config;
 
 /**
- * One setting as somebody wrote it.
+ * One setting before its value is parsed.
  *
- * @param name the key, dotted; an element of a list has its index in brackets, as in {@code listeners[0].bind}
- * @param origin where it stands, for messages: {@code node.yaml:3} or {@code VARVE_NODE_IO_THREADS}
+ * @param name the dotted key; an element of a list has its index in brackets, as in {@code listeners[0].bind}
+ * @param origin where it was set, for messages: {@code node.yaml:3} or {@code VARVE_NODE_IO_THREADS}
  */
 public record RawSetting(String name, String text, String origin) {
 

@@ -4,9 +4,9 @@ package io.varve.node.config;
 import java.time.Duration;
 
 /**
- * How what is on the disk is read again before somebody needs it. <i>Immutable.</i>
+ * The settings of the scrubber, which rereads stored data to detect corruption. <i>Immutable.</i>
  *
- * @param bytesPerSecond 0: never
- * @param interval from the end of one pass over everything to the beginning of the next
+ * @param bytesPerSecond the maximum read rate; 0 disables scrubbing
+ * @param interval the pause between two complete passes
  */
 public record ScrubConfig(long bytesPerSecond, Duration interval) {}

@@ -7,13 +7,13 @@ import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How the node keeps strangers out. Names of files, never what is in them. <i>Immutable.</i>
+ * The node's security settings. They hold the paths of secrets, never the secrets themselves. <i>Immutable.</i>
  *
- * @param isOn whether everything has TLS and wants a login, unless a setting of its own says otherwise
- * @param tlsDirectory the node's certificate and key, and the cluster's authorities
- * @param peerTls whether nodes speak TLS with each other
+ * @param isOn whether every port requires TLS and authentication by default
+ * @param tlsDirectory holds the node's certificate and key, and the cluster's CA certificates
+ * @param peerTls whether connections between nodes use mTLS
  * @param oidc null without single sign-on
- * @param connectionsPerAddress to the public listeners together; 0 for no limit
+ * @param connectionsPerAddress the limit for all client listeners together; 0 for no limit
  * @param consoleActions whether the console may change anything
  */
 public record SecurityConfig(
@@ -28,7 +28,7 @@ public record SecurityConfig(
         ConsoleClients consoleClients,
         boolean consoleActions) {
 
-    /** From which addresses the console takes requests. */
+    /** The client addresses from which the console accepts requests. */
     public enum ConsoleClients {
         LOOPBACK,
         ANY

@@ -134,7 +134,7 @@ public record SettingKey<T>(
         return new SettingKey<>(name, String::strip, "", false, "path", "a directory", description);
     }
 
-    /** The same where another setting decides about its default. */
+    /** Returns a copy with another default, for a setting whose default depends on other settings. */
     public SettingKey<T> orElse(T other) {
         return new SettingKey<>(name, parser, other, required, unit, range, description, defaultNote);
     }
@@ -158,7 +158,7 @@ public record SettingKey<T>(
         return inRange(value, min, max, text);
     }
 
-    /** A number alone, or one with its unit. */
+    /** Parses a number with an optional unit. */
     private static long quantity(String text, ToLongFunction<String> reading, long min, long max) {
         if (text.strip().matches("[+-]?[\\d_]+")) {
             return number(text, min, max);

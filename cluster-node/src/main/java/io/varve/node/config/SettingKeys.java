@@ -364,7 +364,7 @@ final class SettingKeys {
         return Runtime.getRuntime().availableProcessors();
     }
 
-    /** Tools that write YAML turn on into true. */
+    /** Accepts booleans too, because tools that write YAML turn {@code on} into {@code true}. */
     private static String security(String text) {
         return switch (text.strip().toLowerCase(Locale.ROOT)) {
             case "on", "true", "yes" -> "on";

@@ -14,10 +14,7 @@ import java.util.TreeSet;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The settings given, taken one by one; collects every problem on the way. What nobody took at the end is unknown.
- * <i>Not thread-safe.</i>
- */
+/** Parses the given settings on request and collects their problems. A setting that no reader takes is unknown. <i>Not thread-safe.</i> */
 public final class SettingValues {
 
     private static final Pattern INDEX = Pattern.compile("\\[\\d+]");
@@ -34,7 +31,7 @@ public final class SettingValues {
         this.problems.addAll(problems);
     }
 
-    /** The value, or the key's fallback when it is absent or wrong; the latter two are noted where they are problems. */
+    /** Returns the value, or the key's fallback if it is absent or invalid. An invalid value or a missing required one is noted as a problem. */
     public <T> T take(SettingKey<T> key) {
         RawSetting setting = takeRaw(key.name());
         if (setting == null && key.required()) {
@@ -86,7 +83,7 @@ public final class SettingValues {
         return Duration.ofMillis(take(key));
     }
 
-    /** The elements of a list, also if it was given as one text with commas. */
+    /** Returns the elements of a YAML list or of a comma-separated string. */
     public List<RawSetting> takeList(String name) {
         RawSetting whole = takeRaw(name);
         List<RawSetting> elements = new ArrayList<>();
@@ -101,7 +98,7 @@ public final class SettingValues {
         return elements;
     }
 
-    /** Every setting whose name begins with the prefix. */
+    /** Returns the settings whose names begin with the prefix, by the rest of their names. */
     Map<String, RawSetting> takePrefix(String prefix) {
         Map<String, RawSetting> found = new TreeMap<>();
         given.forEach((name, setting) -> {
@@ -113,12 +110,12 @@ public final class SettingValues {
         return found;
     }
 
-    /** A value that is more than what was written: resolved, or of several settings. */
+    /** Records the effective value to display for a setting that is resolved, hidden or combined from several. */
     public void show(String name, String value) {
         show(name, value, name);
     }
 
-    /** @param written the name under which it was given, or the beginning of it */
+    /** @param written the name of the setting or list from which the origin is taken */
     public void show(String name, String value, String written) {
         NodeSetting known = effective.get(name);
         effective.put(
@@ -142,7 +139,7 @@ public final class SettingValues {
         problems.add(sentence);
     }
 
-    /** Notes a problem for each setting that nobody took, naming the nearest of the known names. */
+    /** Notes a problem for each setting that was not taken, and suggests the nearest known name. */
     void noteUnknown(Set<String> knownNames) {
         for (RawSetting setting : given.values()) {
             if (!taken.contains(setting.name())) {
@@ -159,7 +156,7 @@ public final class SettingValues {
         return problems;
     }
 
-    /** Every setting, sorted by name. */
+    /** Returns all effective settings, sorted by name. */
     List<NodeSetting> effective() {
         return List.copyOf(effective.values());
     }

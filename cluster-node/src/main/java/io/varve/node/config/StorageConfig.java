@@ -4,10 +4,9 @@ package io.varve.node.config;
 import java.nio.file.Path;
 
 /**
- * Where the node keeps what must survive it. <i>Immutable.</i>
+ * The node's storage settings. <i>Immutable.</i>
  *
- * @param directory logs and their small files
- * @param raftDirectory the metadata quorum's log and snapshots
- * @param scrub how it is read again
+ * @param directory holds the partition logs and their checkpoints
+ * @param raftDirectory holds the metadata quorum's log and snapshots
  */
 public record StorageConfig(Path directory, Path raftDirectory, ScrubConfig scrub) {}

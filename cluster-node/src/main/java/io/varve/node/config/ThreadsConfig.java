@@ -2,11 +2,11 @@
 package io.varve.node.config;
 
 /**
- * How many threads work on what; each at least 1. <i>Immutable.</i>
+ * The sizes of the node's thread pools, each at least 1. <i>Immutable.</i>
  *
- * @param io write and flush logs, one task per log at a time
- * @param coldReads read files for consumers that are behind the tail
- * @param partitionLoops own the state of partitions
- * @param network decode, copy and frame gRPC messages
+ * @param io the threads that write and flush logs, one task per log at a time
+ * @param coldReads the threads that read records that are not in the tail cache
+ * @param partitionLoops the loops that own the state of partitions
+ * @param network the threads that serve connections and run the partition loops
  */
 public record ThreadsConfig(int io, int coldReads, int partitionLoops, int network) {}

@@ -4,13 +4,12 @@ package io.varve.node.config;
 import java.time.Duration;
 
 /**
- * How often housekeeping runs. <i>Immutable.</i>
+ * The intervals of housekeeping tasks. <i>Immutable.</i>
  *
- * @param retentionCheck old segments are removed
- * @param flush logs whose topics are not flushed before the acknowledgement are flushed
- * @param checkpoint high watermarks, recovery points and log starts are stored
+ * @param retentionCheck how often expired segments are deleted
+ * @param flush how often the logs of topics with {@code durability=written} are flushed
+ * @param checkpoint how often high watermarks, recovery points and log start offsets are stored
  * @param producerMinIdle how long a producer must have been idle before it can be evicted
- * @param compaction of logs whose topics say so
  */
 public record TimersConfig(
         Duration retentionCheck,

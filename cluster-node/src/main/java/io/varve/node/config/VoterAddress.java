@@ -2,20 +2,19 @@
 package io.varve.node.config;
 
 /**
- * A voter of the metadata quorum as the other nodes reach it, written {@code ID@HOST:RAFT_PORT:PEER_PORT}.
- * <i>Immutable.</i>
+ * The advertised addresses of a voter, written {@code ID@HOST:RAFT_PORT:PEER_PORT}. <i>Immutable.</i>
  *
- * @param raft where the voters of the quorum talk to each other
- * @param peer where it answers other nodes
+ * @param raft the address for Raft traffic between voters
+ * @param peer the address for all other calls between nodes
  */
 public record VoterAddress(int nodeId, HostPort raft, HostPort peer) {
 
-    /** Reads {@code ID@HOST:RAFT_PORT:PEER_PORT}; throws IllegalArgumentException with the end of a sentence. */
+    /** Parses {@code ID@HOST:RAFT_PORT:PEER_PORT}, or throws an IllegalArgumentException whose message follows the setting's name. */
     static VoterAddress parse(String text) {
         String stripped = text.strip();
         int at = stripped.indexOf('@');
         int colon = stripped.lastIndexOf(':');
-        // An IPv6 address stands in brackets, so what is behind the last colon is a port or nothing is.
+        // An IPv6 address is in brackets, so the last two colons must come after the closing bracket.
         int before = colon < 1 ? -1 : stripped.lastIndexOf(':', colon - 1);
         if (at < 1 || before < at || stripped.indexOf(']') > before) {
             throw new IllegalArgumentException("must be ID@HOST:RAFT_PORT:PEER_PORT, but is '" + text + "'");
@@ -33,7 +32,7 @@ public record VoterAddress(int nodeId, HostPort raft, HostPort peer) {
                 return parsed;
             }
         } catch (NumberFormatException e) {
-            // told as below
+            // The exception below covers this case.
         }
         throw new IllegalArgumentException("must begin with a node id of at least 1, but is '" + text + "'");
     }

@@ -12,10 +12,10 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * A batch as it lies in a file, ready to be printed. <i>Immutable.</i>
+ * The printable header of a stored batch. <i>Immutable.</i>
  *
- * @param fields names and values in the order of the format; only the place where the length cannot be believed
- * @param damaged false also for the zeros that may end a log
+ * @param fields names and values in output order; only the position, size and status if the batch's length is implausible
+ * @param damaged whether the batch is corrupt; false for the preallocated zeros at the end of a log
  */
 public record DumpedBatch(Map<String, Object> fields, boolean damaged) {
 
@@ -64,7 +64,7 @@ public record DumpedBatch(Map<String, Object> fields, boolean damaged) {
         return size >= BatchHeader.SIZE_BYTES && size == batch.sizeBytes();
     }
 
-    /** Space that was written ahead. */
+    /** Returns whether the header lies in preallocated space. */
     private static boolean isZero(ByteBuffer header) {
         ByteBuffer whole = header.duplicate().clear();
         return whole.mismatch(ByteBuffer.allocate(whole.remaining())) < 0;

@@ -75,7 +75,7 @@ public final class RecordDump {
         json.setPrettyPrinter(new MinimalPrettyPrinter(""));
     }
 
-    /** Batches that were skipped because they are damaged. */
+    /** Returns the number of damaged batches that were skipped. */
     public long damagedBatches() {
         return damagedBatches;
     }
@@ -95,7 +95,7 @@ public final class RecordDump {
         return openRecords;
     }
 
-    /** All segments of a partition's directory in the order of their offsets; a file is a segment. */
+    /** Prints one segment file, or all segments of a partition's directory in offset order. */
     public void print(Path path) throws IOException {
         String folder = folderOf(path);
         SegmentFiles files = new SegmentFiles(path);
@@ -109,7 +109,7 @@ public final class RecordDump {
         damagedBatches += files.damagedBatches();
     }
 
-    /** Names are first offsets with leading zeros. */
+    /** Returns the segments in offset order. Their names are zero-padded base offsets, so sorting by name is enough. */
     static List<Path> segments(Path directory) throws IOException {
         try (Stream<Path> files = Files.list(directory)) {
             return files.filter(file -> file.toString().endsWith(".log"))

@@ -22,12 +22,12 @@ public record StoredLog(LogId id, Path directory, Path folder) {
         }
     }
 
-    /** Whether the node stopped using this log because it was damaged or the metadata did not know it. */
+    /** Returns whether the node stopped using this log because it was damaged or the metadata did not know it. */
     public boolean isSetAside() {
         return !folder.endsWith(id.toString());
     }
 
-    /** The size of its segments. */
+    /** Returns the total size of the log's segments. */
     public long sizeBytes() throws IOException {
         long bytes = 0;
         for (Path segment : RecordDump.segments(folder)) {

@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
 public record StoredTopic(String id, TopicNamesFile.@Nullable Topic known, List<StoredLog> logs) {
     private static final FileStore FILES = new RealFiles();
 
-    /** Whether this is a storage directory or a Raft directory, rather than the folder of one log. */
+    /** Returns whether this is a storage directory or a Raft directory, rather than the folder of one log. */
     public static boolean isNodeDirectory(Path path) {
         return Files.isDirectory(path.resolve("logs")) || Files.exists(path.resolve("meta.properties"));
     }
@@ -81,12 +81,12 @@ public record StoredTopic(String id, TopicNamesFile.@Nullable Topic known, List<
         }
     }
 
-    /** The name, or the id if the name is unknown. */
+    /** Returns the name, or the id if the name is unknown. */
     public String label() {
         return known == null ? id : known.name();
     }
 
-    /** The logs that were in use, by partition. */
+    /** Returns the logs that were not set aside, by partition. */
     public SortedMap<Integer, List<StoredLog>> partitions() {
         return logs.stream()
                 .filter(log -> !log.isSetAside())

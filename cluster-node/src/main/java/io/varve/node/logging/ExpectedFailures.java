@@ -29,7 +29,7 @@ final class ExpectedFailures {
             RejectedExecutionException.class,
             MetadataRejection.class);
 
-    /** By name, because Ratis has its own copy of gRPC, and only the metadata module may depend on Ratis. */
+    /** These types are matched by name, because Ratis has its own copy of gRPC, and only the metadata module may depend on Ratis. */
     private static final Set<String> GRPC_TYPES = Set.of("StatusException", "StatusRuntimeException");
 
     private static final List<String> GRPC_CODES = List.of("UNAVAILABLE", "DEADLINE_EXCEEDED", "CANCELLED");

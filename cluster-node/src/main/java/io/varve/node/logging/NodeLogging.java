@@ -21,9 +21,9 @@ import org.slf4j.Marker;
 import org.slf4j.MarkerFactory;
 
 /**
- * Logs text or JSON to standard output. It is set up in code because reading an XML file costs a fifth of a second at start. A logback.xml
- * on the class path is preferred. Lines pass through a queue that drops when nobody takes them: a full disk or a
- * stopped terminal under standard output never stops a partition.
+ * Logs text or JSON to standard output. It is set up in code because reading an XML file costs a fifth of a second at start-up. A logback.xml on
+ * the class path takes precedence. Lines pass through a queue that drops them when it is full, so a blocked standard output never stalls a
+ * partition.
  */
 @ConfiguratorRank(ConfiguratorRank.CUSTOM_LOW_PRIORITY)
 public final class NodeLogging extends ContextAwareBase implements Configurator {
@@ -100,7 +100,7 @@ public final class NodeLogging extends ContextAwareBase implements Configurator 
         }
     }
 
-    /** Before Raft is closed: other voters go on asking, and to a server that is closing each question is an error. */
+    /** Silences the Raft server before it closes. It would log an error for each request that other voters still send. */
     public static void quietRaftRequests() {
         if (LoggerFactory.getILoggerFactory() instanceof LoggerContext context) {
             context.getLogger("org.apache.ratis.server.RaftServer$Division").setLevel(Level.OFF);
@@ -120,9 +120,9 @@ public final class NodeLogging extends ContextAwareBase implements Configurator 
 
     private static void quietRatis(LoggerContext context) {
         context.getLogger("org.apache.ratis").setLevel(Level.WARN);
-        // Says at every start, as a warning, which of its buffers it will use.
+        // This logger prints a harmless warning at every start.
         context.getLogger("org.apache.ratis.metrics").setLevel(Level.ERROR);
-        // While another voter is down: lines every few seconds, and traces when it is offered the leadership.
+        // While another voter is down, these loggers warn every few seconds, and print stack traces for a leadership transfer to it.
         context.getLogger("org.apache.ratis.grpc.server.GrpcLogAppender").setLevel(Level.ERROR);
         context.getLogger("org.apache.ratis.grpc.server.GrpcServerProtocolService")
                 .setLevel(Level.ERROR);

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 
 class AddressesTest {
 
-    /** Where the C library has no German it is English again, and this holds all the same. */
+    /** If the C library has no German messages, it falls back to English, and the test still passes. */
     @Test
     void shouldKnowAPortInUseWhateverLanguageTheSystemSpeaks() throws Exception {
         ProcessBuilder java = new ProcessBuilder(
@@ -35,7 +35,7 @@ class AddressesTest {
         }
     }
 
-    /** Says why it cannot listen where somebody listens. */
+    /** Prints the reason for which a port in use is refused. */
     static final class BindTwice {
 
         private BindTwice() {}

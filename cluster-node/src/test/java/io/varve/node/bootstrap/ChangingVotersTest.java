@@ -37,7 +37,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Votes in the metadata quorum come and go while the nodes run: four nodes in one process, three of which vote. */
+/** Adds and removes voters while the nodes run. Four nodes share one process, and three of them are the initial voters. */
 @Timeout(240)
 @Tag("release")
 class ChangingVotersTest {
@@ -86,7 +86,7 @@ class ChangingVotersTest {
         awaitHighestLevel();
     }
 
-    /** Votes change only in a cluster of which everybody has come. */
+    /** Waits for the feature level that voter changes need, which the cluster reaches once all its nodes have registered. */
     private void awaitHighestLevel() {
         await().atMost(LIMIT)
                 .untilAsserted(() -> assertThat(nodes.values())
@@ -113,7 +113,7 @@ class ChangingVotersTest {
         Objects.requireNonNull(nodes.remove(id)).close();
     }
 
-    /** Asks one node after the other, as somebody does who wants it done. */
+    /** Repeats the request on each node in turn until the change is complete. */
     private ChangeVotersResponse change(int remove, int add) {
         var request = ChangeVotersRequest.newBuilder().setRemove(remove).setAdd(add);
         var asked = List.copyOf(nodes.values());
@@ -161,7 +161,7 @@ class ChangingVotersTest {
 
     @Test
     void shouldVoteAndLeadAndStopVotingWhileItRuns() throws Exception {
-        // Wherever it is, and whoever is asked: the leader, too, gives its vote away.
+        // The leader can be replaced too, through any node.
         int leader = quorum().getLeader();
 
         assertThat(change(leader, 4).getVotersList()).contains(4).doesNotContain(leader);
@@ -192,7 +192,7 @@ class ChangingVotersTest {
         awaitVoters(1, 2, 3);
         stop(3);
         create("without-another-one");
-        // And with its new vote it comes back as any voter does.
+        // The replaced voter restarts like any other.
         stop(2);
         start(2);
         create("after-a-restart");
@@ -209,7 +209,7 @@ class ChangingVotersTest {
         awaitVoters(1, 2);
     }
 
-    /** Its log still says that it votes. */
+    /** The replaced node's own log still lists it as a voter. */
     @Test
     void shouldGoOnWithoutAVoteWhenItWasReplacedWhileItWasDown() throws Exception {
         stop(3);
@@ -223,7 +223,7 @@ class ChangingVotersTest {
         assertThat(NodeFormat.votes(config(4))).isTrue();
     }
 
-    /** The old voters start first, so they form their quorum again before they hear of the new one. */
+    /** The old voters start first, so they form their quorum again before they learn of the new one. */
     @Test
     void shouldRecoverFromAVoterThatWasBehindAndDisbandTheOldQuorum() throws Exception {
         stop(1);

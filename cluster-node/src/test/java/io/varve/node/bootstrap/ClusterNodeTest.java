@@ -137,11 +137,11 @@ class ClusterNodeTest {
         try (TestNode node = TestNode.start(dir)) {
             Awaitility.await()
                     .ignoreExceptions()
-                    .untilAsserted(() -> assertThat(read(node, "orders", 0)).contains("a")); // and "b" if it got there
+                    .untilAsserted(() -> assertThat(read(node, "orders", 0)).contains("a")); // "b" may be there too.
         }
     }
 
-    /** The real file system, but for flushes while it is broken. */
+    /** Returns the real file store, except that flushes fail while the flag is set. */
     private static FileStore failingFlushes(AtomicBoolean broken) {
         FileStore real = new RealFiles();
         return proxy(
@@ -182,7 +182,7 @@ class ClusterNodeTest {
         assertThat(Files.deleteIfExists(dir.resolve("clean-stop"))).isTrue();
         try (TestNode node = TestNode.start(dir)) {
             Awaitility.await()
-                    .ignoreExceptions() // until the controller has asked what the only replica has
+                    .ignoreExceptions() // until the controller has queried the only replica's log
                     .untilAsserted(
                             () -> assertThat(append(node, "fast", 0, "b")).isEqualTo(1));
             assertThat(read(node, "fast", 0)).containsExactly("a", "b");

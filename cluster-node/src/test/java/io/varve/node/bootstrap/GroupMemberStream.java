@@ -12,7 +12,7 @@ import io.varve.proto.v1.SessionRequest;
 import io.varve.proto.v1.SessionResponse;
 import java.util.UUID;
 
-/** A member that does at once what its group wants. */
+/** A group member that accepts each assignment at once. */
 final class GroupMemberStream implements StreamObserver<SessionResponse> {
     private final String group;
     private final String member = UUID.randomUUID().toString();
@@ -66,7 +66,7 @@ final class GroupMemberStream implements StreamObserver<SessionResponse> {
         node.onCompleted();
     }
 
-    /** The stream is gone, and nobody said that the member is. */
+    /** Breaks the stream without leaving the group. */
     void breakOff() {
         node.onError(new IllegalStateException("broken off"));
     }

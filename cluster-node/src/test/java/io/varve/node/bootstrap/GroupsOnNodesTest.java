@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Groups of consumers on three nodes in one process, asked in the way of clients without a library. */
+/** Consumer groups on three nodes in one process, called through the generated gRPC stubs. */
 @Timeout(120)
 @SuppressWarnings("NullAway.Init")
 @Tag("slow")
@@ -93,7 +93,7 @@ class GroupsOnNodesTest {
 
     @Test
     void shouldGoOnWithAnotherCoordinatorWhenTheNodeOfTheFirstStops() throws Exception {
-        // The first that anybody wants of groups is to join one.
+        // The cluster's first group request is a join.
         List<GroupMemberStream> tries = new ArrayList<>();
         await().atMost(LIMIT).until(() -> {
             if (tries.isEmpty() || !tries.get(0).end().isEmpty()) {

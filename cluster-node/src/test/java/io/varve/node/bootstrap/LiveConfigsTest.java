@@ -39,8 +39,8 @@ import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 
 /**
- * Every config that can be changed counts on every node, without a restart: three nodes, and topics of three partitions of
- * which each node leads one and holds all. What the minimum of in-sync replicas does is in {@link ThreeNodesTest}.
+ * A changed config takes effect on every node without a restart. Each topic has three partitions, and each of the three nodes leads one and
+ * replicates all. {@link ThreeNodesTest} covers {@code min.insync.replicas}.
  */
 @Timeout(180)
 @SuppressWarnings("NullAway.Init")
@@ -88,7 +88,7 @@ class LiveConfigsTest {
                     .untilAsserted(
                             () -> assertThat(append("bounded", partition, 3000)).isEqualTo("ok"));
         }
-        for (TestNode node : NODES) { // producers learn of it, too
+        for (TestNode node : NODES) { // The metadata for producers changes too.
             await().atMost(LIMIT)
                     .until(() -> node.metadata()
                                     .getMetadata(GetMetadataRequest.newBuilder()
@@ -119,7 +119,7 @@ class LiveConfigsTest {
 
     @Test
     void shouldStampRecordsWithAnotherClock() {
-        create("stamped", Map.of("retention.ms", "-1")); // 1970 is old
+        create("stamped", Map.of("retention.ms", "-1")); // Records from 1970 would expire.
         for (int p = 0; p < PARTITIONS; p++) {
             assertThat(timestampOfNext("stamped", p)).isEqualTo(1000);
         }
@@ -180,7 +180,7 @@ class LiveConfigsTest {
             append("indexed", p, 10);
         }
         alter("indexed", Map.of("index.interval.bytes", "64", "segment.bytes", "16384"));
-        // Of segments of 16 KiB none has more than 4 entries by the default of 4096.
+        // With the default interval of 4096 bytes, a segment of 16 KiB has at most 4 index entries.
         long sparse = 4 * 16;
         forEachPartition(p -> {
             append("indexed", p, 500);
@@ -375,7 +375,7 @@ class LiveConfigsTest {
         try {
             return Files.size(file);
         } catch (IOException e) {
-            return 0; // it is gone
+            return 0; // The file was deleted.
         }
     }
 

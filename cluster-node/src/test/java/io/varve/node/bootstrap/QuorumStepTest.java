@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Real voters, in one process, that have to find together. */
+/** Real voters in one process form a quorum. */
 @Timeout(120)
 @Tag("release")
 class QuorumStepTest {
@@ -51,7 +51,7 @@ class QuorumStepTest {
         nodes.clear();
     }
 
-    /** Does not wait: a voter's first start needs the others. */
+    /** Starts a voter in the background, because its first start waits for the others. */
     private CompletableFuture<Void> start(NodeConfig config) {
         VoterNode node = new VoterNode(config);
         nodes.add(node);
@@ -116,11 +116,11 @@ class QuorumStepTest {
         nodes.remove(1).close();
         VoterNode.wipe(configs.get(1));
 
-        // when it comes back as if nothing had been
+        // when it is formatted and started again
         VoterNode.format(configs.get(1), InitialVoterSpec.derived());
         get(start(configs.get(1)));
 
-        // then the others remember, and its vote is gone for good
+        // then the other voters remember its old disk, and it has no vote
         VoterNode back = nodes.get(2);
         assertThat(back.votes()).isFalse();
         await().atMost(LIMIT).until(() -> !back.health.warnings().isEmpty());
@@ -170,7 +170,7 @@ class QuorumStepTest {
         var first = start(configs.get(0));
         var second = start(configs.get(1));
 
-        // Whoever hears it first is gone, and the other may then have nobody left to hear it from.
+        // The first voter to detect the mismatch stops, so the other may never detect it.
         await().atMost(LIMIT).until(() -> first.isDone() || second.isDone());
         nodes.forEach(node -> node.stopWanted = true);
         var failures = List.of(failure(first), failure(second));
@@ -183,7 +183,7 @@ class QuorumStepTest {
                 .allSatisfy(refused -> assertThat(refused).hasMessageContaining("formatted for the voters"));
     }
 
-    /** As docs/operations/metadata-quorum.md says. */
+    /** Follows the procedure in docs/operations/metadata-quorum.md. */
     @Test
     void shouldStartFromCopiesWithoutAVoterThatIsGoneWhenTheyForgetWhatTheyNotedOfEachOther() throws Exception {
         formAll();

@@ -12,7 +12,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
 
-/** What several nodes told Prometheus at about the same time. <i>Immutable.</i> */
+/** The metrics of several nodes, scraped at about the same time. <i>Immutable.</i> */
 record Scrapes(List<String> lines) {
 
     private static final Pattern METRIC = Pattern.compile("varve_[a-z_]*[a-z]");
@@ -28,7 +28,7 @@ record Scrapes(List<String> lines) {
         return new Scrapes(all.toString().lines().toList());
     }
 
-    /** Over all rows of this name; with a brace, of those whose labels begin like this. */
+    /** Sums all series of a metric. If the argument contains a brace, it sums the series that begin with the argument. */
     double sum(String metric) {
         return lines.stream()
                 .filter(line -> line.startsWith(metric + (metric.contains("{") ? "" : " "))
@@ -37,7 +37,7 @@ record Scrapes(List<String> lines) {
                 .sum();
     }
 
-    /** Every metric that a document names, and whether it is here. */
+    /** Returns each metric that the documents name, with whether a node reports it. */
     Map<String, Boolean> namesIn(Path... documents) throws IOException {
         Map<String, Boolean> names = new TreeMap<>();
         for (Path document : documents) {

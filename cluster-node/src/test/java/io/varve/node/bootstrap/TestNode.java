@@ -73,12 +73,12 @@ final class TestNode implements AutoCloseable {
         return start(formatted(directory, settings));
     }
 
-    /** The same with its logs on this file system. */
+    /** Starts a node whose logs use this file store. */
     static TestNode start(Path directory, FileStore files) throws Exception {
         return new TestNode(ClusterNode.of(formatted(directory), files));
     }
 
-    /** The same with one more feature. */
+    /** Starts a node with an additional feature. */
     static TestNode startWith(Path directory, Function<FeatureContext, Feature> feature, String... settings)
             throws Exception {
         return new TestNode(ClusterNode.with(formatted(directory, settings), feature));
@@ -94,7 +94,7 @@ final class TestNode implements AutoCloseable {
         return config;
     }
 
-    /** Formats and starts voters, none of which starts without the others; the first that fails says why. */
+    /** Formats the voters and starts them concurrently, because each waits for the others. It throws the first failure. */
     static List<TestNode> startAll(List<NodeConfig> configs) throws Exception {
         for (NodeConfig config : configs) {
             VoterNode.format(config, InitialVoterSpec.derived());
@@ -102,7 +102,7 @@ final class TestNode implements AutoCloseable {
         return startFormatted(configs);
     }
 
-    /** Stops them all at once. In turn, each of the last ones would wait five seconds for a controller that is gone. */
+    /** Stops the nodes concurrently. Otherwise, each of the last ones would wait five seconds for a controller that is gone. */
     static void closeAll(Iterable<TestNode> nodes) throws Exception {
         ExecutorService threads = Executors.newCachedThreadPool();
         List<Future<?>> closing = new ArrayList<>();
@@ -118,7 +118,7 @@ final class TestNode implements AutoCloseable {
         }
     }
 
-    /** Starts them all at once. */
+    /** Starts the nodes concurrently. */
     static List<TestNode> startFormatted(List<NodeConfig> configs) throws Exception {
         ExecutorService threads = Executors.newFixedThreadPool(configs.size());
         try {

@@ -53,7 +53,7 @@ class ThreeNodesTest {
         int i = 0;
         for (TestNode node : nodes) {
             create(node, "topic" + i);
-            // Whoever was asked has it in its own image at once.
+            // The node that handled the request has the topic in its image at once.
             assertThat(node.clusterMetadata().getTopicsList())
                     .anyMatch(t -> t.getName().startsWith("topic"));
             i++;
@@ -75,7 +75,7 @@ class ThreeNodesTest {
 
         leaving.close();
 
-        // Nobody had to find out: leadership was handed over while the node still served.
+        // No failure detection was needed, because the node handed over its leaderships before it stopped.
         assertThat(other.clusterMetadata().getTopics(0).getPartitionsList())
                 .allSatisfy(p -> assertThat(p.getLeader()).isNotIn(0, controller));
         await().atMost(LIMIT).untilAsserted(() -> {
@@ -92,7 +92,7 @@ class ThreeNodesTest {
                         () -> assertThat(other.clusterMetadata().getNodesList()).noneMatch(NodeMetadata::getFenced));
     }
 
-    /** The leader goes on, and counts on what the voter has forgotten. */
+    /** The leader keeps running, and assumes that the voter still has the entries that it has lost. */
     @Test
     void shouldTellAVoterWhatWasDecidedWhenItsDiskIsOlderThanItsLastStart() throws Exception {
         int voter = nodes.get(0).clusterMetadata().getControllerId() % 3 + 1;
@@ -111,12 +111,12 @@ class ThreeNodesTest {
         assertThat(old.clusterMetadata().getTopicsList())
                 .anyMatch(t -> t.getName().equals("forgotten"));
         create(old, "after");
-        // With one of the others it is a majority again.
+        // The restored voter and one other form a majority.
         nodes.remove(0).close();
         create(old, "last");
     }
 
-    /** Together they could decide without the one that remembers. */
+    /** The two restored voters could form a majority without the only one that has all entries. */
     @Test
     void shouldKeepWhatOneVoterRemembersWhenTheOthersWereBothSetBack() throws Exception {
         for (int voter = 2; voter <= 3; voter++) {
@@ -137,7 +137,7 @@ class ThreeNodesTest {
         create(nodes.get(2), "after");
     }
 
-    /** Each copy is older than what the next one knows of it: they must not all wait for a majority without them. */
+    /** Each copy is older than what the next voter knows of it. The voters must not all wait for the others to form a majority. */
     @Test
     void shouldStartFromCopiesThatWereMadeOneAfterTheOther() throws Exception {
         create(nodes.get(0), "before");
@@ -171,7 +171,7 @@ class ThreeNodesTest {
         return directory.resolve("node" + voter);
     }
 
-    /** P25, P26: leader and controller go by the same minimum, at once. */
+    /** P25, P26: the leader and the controller both apply a changed min ISR at once. */
     @Test
     void shouldTakeAndRefuseByAMinimumThatChangesWhileTheyRun() throws Exception {
         create(nodes.get(0), "orders");
@@ -199,7 +199,7 @@ class ThreeNodesTest {
         }
     }
 
-    /** While one of three nodes is away, and a topic of three partitions wants all of them. */
+    /** Checks the metrics while one of three nodes is down, and a topic of three partitions has a min ISR of 3. */
     private void shouldGiveNumbersForAlarms() throws IOException {
         await().atMost(LIMIT).untilAsserted(() -> {
             Scrapes all = Scrapes.of(nodes);
@@ -213,8 +213,8 @@ class ThreeNodesTest {
         });
         var named = Scrapes.of(nodes)
                 .namesIn(Path.of("..", "deploy", "prometheus", "alarms.yaml"), Path.of("..", "docs", "operations.md"));
-        named.remove("varve_group_lag_seconds"); // there is no group here; MonitoringIT has some, and looks for it
-        named.keySet().removeIf(name -> name.startsWith("varve_queue_")); // the same for queues
+        named.remove("varve_group_lag_seconds"); // This test has no group; MonitoringIT checks the metric.
+        named.keySet().removeIf(name -> name.startsWith("varve_queue_")); // They exist only for a queue.
         named.keySet().removeIf(name -> name.startsWith("varve_mirror_")); // They exist only for a link.
         named.keySet().removeIf(name -> name.startsWith("varve_remote_")); // They exist only with remote.url.
         named.remove("varve_state_memory_holder_bytes"); // It exists only while a share is exhausted.

@@ -74,9 +74,9 @@ final class VoterNode implements AutoCloseable {
     }
 
     /**
-     * Configurations for so many voters, on free ports: all of them chosen here, because the others must know them.
+     * Returns the configurations of the voters. It chooses their ports in advance, because each voter must know those of the others.
      *
-     * @param settings more lines of YAML for each
+     * @param settings more lines of YAML for each voter
      */
     static List<NodeConfig> configs(Path directory, UUID clusterId, int count, String... settings)
             throws IOException, ConfigException {

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Voters that are on their way to encrypted connections, or have arrived, agree with each other. */
+/** Voters elect a leader at each stage of the migration to TLS. */
 @Tag("slow")
 class VotersTlsTest {
     private static final Duration LIMIT = Duration.ofSeconds(40);

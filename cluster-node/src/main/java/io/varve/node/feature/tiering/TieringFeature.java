@@ -44,7 +44,7 @@ public final class TieringFeature implements Feature {
     private static final int READ_BUDGET_PER_CACHE = 4;
     private static final int READ_AHEAD_BLOCKS = 8;
 
-    /** What a leader keeps of a tiered partition between its operations. */
+    /** The heap that a leader keeps for a tiered partition between its operations. */
     private static final long PARTITION_BYTES = 1200;
 
     private final FeatureContext node;
