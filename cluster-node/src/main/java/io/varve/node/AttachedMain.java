@@ -34,11 +34,11 @@ public final class AttachedMain {
     private AttachedMain() {}
 
     public static void main(String[] args) {
-        Thread parent = new Thread(AttachedMain::endWithInput, "parent");
+        Thread parent = new Thread(AttachedMain::haltAtEndOfInput, "parent");
         parent.setDaemon(true);
         parent.start();
         CompletableFuture<Void> logging = CompletableFuture.runAsync(LoggerFactory::getILoggerFactory);
-        var unused = logging.thenRunAsync(AttachedMain::loadAhead);
+        var unused = logging.thenRunAsync(AttachedMain::preloadClasses);
         try {
             LoadedConfig loaded = ConfigFileOption.load(Path.of(args[0]));
             logging.join();
@@ -50,7 +50,7 @@ public final class AttachedMain {
         }
     }
 
-    private static void loadAhead() {
+    private static void preloadClasses() {
         for (String name : SLOW_TO_LOAD) {
             try {
                 Class.forName(name);
@@ -62,7 +62,7 @@ public final class AttachedMain {
         ManagementFactory.getPlatformMBeanServer();
     }
 
-    private static void endWithInput() {
+    private static void haltAtEndOfInput() {
         try {
             System.in.transferTo(OutputStream.nullOutputStream());
         } catch (IOException e) {

@@ -35,7 +35,7 @@ class NodeMainTest {
     }
 
     @Test
-    void shouldTellEveryMistakeOfTheConfiguration() throws Exception {
+    void shouldReportEveryConfigurationError() throws Exception {
         Path file = Files.writeString(dir.resolve("node.yaml"), "node.id: 0\nio.thread: 4\n");
 
         assertThat(run("run", "--config", file.toString())).isEqualTo(2);
@@ -99,7 +99,7 @@ class NodeMainTest {
     }
 
     @Test
-    void shouldTellItsVersion() {
+    void shouldPrintItsVersion() {
         StringWriter out = new StringWriter();
         CommandLine node = NodeMain.commandLine().setOut(new PrintWriter(out, true));
 

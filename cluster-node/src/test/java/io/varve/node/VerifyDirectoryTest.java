@@ -58,10 +58,10 @@ class VerifyDirectoryTest {
         bytes[3] ^= 1;
         Files.write(catalogue, bytes);
         assertThat(verify(directory.toString(), "--json")).isEqualTo(1);
-        JsonNode said = new ObjectMapper().readTree(out.toString());
-        assertThat(said.get("problems").asInt()).isEqualTo(1);
-        assertThat(said.get("findings").get(0).get("file").asText()).isEqualTo("catalogue");
-        assertThat(said.get("findings").get(0).get("severity").asText()).isEqualTo("rebuilt");
+        JsonNode report = new ObjectMapper().readTree(out.toString());
+        assertThat(report.get("problems").asInt()).isEqualTo(1);
+        assertThat(report.get("findings").get(0).get("file").asText()).isEqualTo("catalogue");
+        assertThat(report.get("findings").get(0).get("severity").asText()).isEqualTo("rebuilt");
         assertThat(err.toString()).contains("DIRECTORY_DAMAGED", "1 files are damaged");
         assertThat(Files.readAllBytes(catalogue)).isEqualTo(bytes);
     }

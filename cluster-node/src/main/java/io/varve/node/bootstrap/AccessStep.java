@@ -20,7 +20,7 @@ import io.varve.metadata.command.CommandBody;
 import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.runtime.SteadyTimer;
 import io.varve.metadata.runtime.TaskWatch;
-import io.varve.node.bootstrap.PartitionsStep.ChangeBell;
+import io.varve.node.bootstrap.PartitionsStep.ChangeNotifier;
 import io.varve.node.bootstrap.StartFailure.Reason;
 import io.varve.node.config.CertificateKeys;
 import io.varve.node.config.ListenerConfig;
@@ -46,8 +46,8 @@ final class AccessStep implements NodeStep {
     private static final Logger LOG = LoggerFactory.getLogger(AccessStep.class);
     private static final String COMPONENT = "access";
     private static final String PROVIDER = "oidc";
-    private static final Duration DATES_LOOK = Duration.ofSeconds(1);
-    private static final long FOUNDING_PAUSE_MILLIS = 100;
+    private static final Duration CHECK_INTERVAL = Duration.ofSeconds(1);
+    private static final long SETUP_RETRY_MILLIS = 100;
 
     private final NodeConfig config;
     private final MetadataStep metadata;
@@ -58,7 +58,7 @@ final class AccessStep implements NodeStep {
     private final OwnerFile owner = OwnerFile.draw();
     private final LongAdder unchecked = new LongAdder();
     private final AtomicReference<SecurityImage> seen = new AtomicReference<>();
-    private final ChangeBell changes;
+    private final ChangeNotifier changes;
     private @Nullable AccessControl control;
     private @Nullable Passwords passwords;
     private @Nullable OidcProvider provider;
@@ -69,7 +69,7 @@ final class AccessStep implements NodeStep {
             MetadataStep metadata,
             ControllerStep controller,
             CertificateStep certificate,
-            ChangeBell changes,
+            ChangeNotifier changes,
             NodeHealth health,
             TaskWatch tasks) {
         this.config = config;
@@ -89,9 +89,9 @@ final class AccessStep implements NodeStep {
     @Override
     public void start() throws StartFailure {
         var source = metadata.source();
-        InitialSecurity founding;
+        InitialSecurity initial;
         try {
-            founding = new InitialSecurity(config, source.image());
+            initial = new InitialSecurity(config, source.image());
         } catch (IllegalArgumentException e) {
             throw new StartFailure(
                     Reason.INVALID_CONFIG,
@@ -100,8 +100,8 @@ final class AccessStep implements NodeStep {
                     e);
         }
         AuditLog audit = new AuditLog();
-        control =
-                new AccessControl(source::image, founding.isBornSecure() ? AccessMode.ENFORCE : AccessMode.OFF, audit);
+        control = new AccessControl(
+                source::image, initial.enforcesAclsFromStart() ? AccessMode.ENFORCE : AccessMode.OFF, audit);
         passwords = new Passwords(this::image, audit, System::nanoTime);
         provider = startProvider();
         authentication = new Authentication(
@@ -114,13 +114,16 @@ final class AccessStep implements NodeStep {
         changes.listen(this::imageChanged);
         imageChanged();
         if (provider != null || config.network().listeners().stream().anyMatch(ListenerConfig::tls)) {
-            timer.every("closing streams with expired certificates or tokens", DATES_LOOK, this::endWhatIsVoid);
+            timer.every(
+                    "closing streams with expired certificates or tokens",
+                    CHECK_INTERVAL,
+                    this::closeUnauthorizedCalls);
         }
-        if (founding.isBornSecure()) {
+        if (initial.enforcesAclsFromStart()) {
             health.report(
                     COMPONENT, "STARTING", "the new cluster enables ACL enforcement once all voters have registered");
         }
-        found(founding);
+        setUp(initial);
     }
 
     /** The node starts while the provider is down, because passwords and certificates still work. */
@@ -132,7 +135,7 @@ final class AccessStep implements NodeStep {
         try {
             OidcProvider started = new OidcProvider(settings);
             started.refreshIfDue();
-            timer.every("refreshing the OpenID provider's keys", DATES_LOOK, () -> checkProvider(started));
+            timer.every("refreshing the OpenID provider's keys", CHECK_INTERVAL, () -> checkProvider(started));
             return started;
         } catch (IOException e) {
             throw new StartFailure(
@@ -160,22 +163,22 @@ final class AccessStep implements NodeStep {
     private void imageChanged() {
         SecurityImage now = image();
         if (seen.getAndSet(now) != now) {
-            later(this::endWhatIsVoid, 0);
+            later(this::closeUnauthorizedCalls, 0);
         }
     }
 
-    private void endWhatIsVoid() {
+    private void closeUnauthorizedCalls() {
         certificate.forPeers().revocations().update(image().revoked());
         control().calls().endWhatIsVoid();
     }
 
-    private void found(InitialSecurity founding) {
-        Optional<CommandBody.OfSecurity> next = founding.next(image());
+    private void setUp(InitialSecurity initial) {
+        Optional<CommandBody.OfSecurity> next = initial.next(image());
         if (next.isEmpty()) {
             health.clear(COMPONENT);
             return;
         }
-        CompletableFuture<Void> asked = metadata.source().image().featureLevel() < FeatureRange.ACCESS
+        CompletableFuture<Void> submitted = metadata.source().image().featureLevel() < FeatureRange.ACCESS
                 ? CompletableFuture.completedFuture(null)
                 : controller
                         .controller()
@@ -184,8 +187,9 @@ final class AccessStep implements NodeStep {
                         .thenRun(() -> control()
                                 .audit()
                                 .changed(Caller.cluster(), next.get().toString()));
-        // The next attempt checks the image instead of this result, because another node may have made the change first.
-        var unused = asked.whenComplete((done, failure) -> later(() -> found(founding), FOUNDING_PAUSE_MILLIS));
+        // The next attempt checks the image instead of this result, because another node may have made the change
+        // first.
+        var unused = submitted.whenComplete((done, failure) -> later(() -> setUp(initial), SETUP_RETRY_MILLIS));
     }
 
     private void later(Runnable task, long millis) {

@@ -37,7 +37,7 @@ final class Addresses {
     }
 
     /** Returns the system's localized message for an address in use. Only the message distinguishes this from other bind failures. */
-    private static String inUse() {
+    private static String inUseMessage() {
         try (ServerSocket first = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
                 ServerSocket second = new ServerSocket()) {
             second.bind(first.getLocalSocketAddress());
@@ -51,7 +51,7 @@ final class Addresses {
 
     static StartFailure failure(String setting, HostPort address, IOException cause) {
         String message = String.valueOf(cause.getMessage());
-        if (message.contains(inUse())) {
+        if (message.contains(inUseMessage())) {
             return new StartFailure(
                     Reason.ADDRESS_IN_USE,
                     "%s: the address %s is in use by another process".formatted(setting, address),

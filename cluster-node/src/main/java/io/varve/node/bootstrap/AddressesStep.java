@@ -126,7 +126,7 @@ final class AddressesStep implements NodeStep {
         }
     }
 
-    private static void warnUnlessResolvable(String setting, HostPort advertised, String who) {
+    private static void warnUnlessResolvable(String setting, HostPort advertised, String audience) {
         try {
             InetAddress unused = InetAddress.getByName(advertised.host());
         } catch (UnknownHostException e) {
@@ -134,7 +134,7 @@ final class AddressesStep implements NodeStep {
                     "{}: the advertised host {} cannot be resolved on this machine; make sure that {} can resolve it",
                     setting,
                     advertised,
-                    who);
+                    audience);
         }
     }
 }

@@ -45,7 +45,7 @@ final class CertificateStep implements NodeStep {
 
     private static final Logger LOG = LoggerFactory.getLogger(CertificateStep.class);
     private static final String COMPONENT = "certificate";
-    private static final Duration LOOK = Duration.ofSeconds(10);
+    private static final Duration RELOAD_INTERVAL = Duration.ofSeconds(10);
     private static final Duration WARN_AHEAD_MAX = Duration.ofDays(30);
 
     /** Issuers usually renew when a third of the lifetime is left, so a warning in the last fifth means that renewal is overdue. */
@@ -77,33 +77,33 @@ final class CertificateStep implements NodeStep {
 
     @Override
     public void start() throws StartFailure {
-        Map<Path, Set<String>> shown = hostsForClients();
+        Map<Path, Set<String>> clientHosts = hostsForClients();
         try {
             forPeers = PeerTls.open(
                     security.peerTls(),
                     security.tlsDirectory(),
                     config.identity().id(),
                     hostsForPeers());
-            for (var one : shown.entrySet()) {
+            for (var one : clientHosts.entrySet()) {
                 forClients.put(one.getKey(), ServerCertificate.read(one.getKey(), one.getValue()));
             }
         } catch (TlsFileException e) {
             throw new StartFailure(
                     Reason.CERTIFICATE_UNUSABLE,
                     String.valueOf(e.getMessage()),
-                    e.getCause() instanceof NoSuchFileException ? howToMakeOne(shown) : e.hint(),
+                    e.getCause() instanceof NoSuchFileException ? creationHint(clientHosts) : e.hint(),
                     e);
         }
-        Stream.concat(Stream.of(security.tlsDirectory()), shown.keySet().stream())
+        Stream.concat(Stream.of(security.tlsDirectory()), clientHosts.keySet().stream())
                 .distinct()
-                .forEach(directory -> warnIfOpen(directory.resolve(ServerCertificate.KEY_FILE)));
-        look();
-        timer.every("reloading certificates", LOOK, this::look);
+                .forEach(directory -> warnIfWorldReadable(directory.resolve(ServerCertificate.KEY_FILE)));
+        reload();
+        timer.every("reloading certificates", RELOAD_INTERVAL, this::reload);
     }
 
-    private String howToMakeOne(Map<Path, Set<String>> shown) {
+    private String creationHint(Map<Path, Set<String>> clientHosts) {
         Set<String> hosts = hostsForPeers();
-        shown.values().forEach(hosts::addAll);
+        clientHosts.values().forEach(hosts::addAll);
         return ("run varve cert ca once for the cluster, then varve cert node %d --names %s, and copy the"
                         + " node's files to %s")
                 .formatted(config.identity().id(), String.join(",", hosts), security.tlsDirectory());
@@ -140,7 +140,7 @@ final class CertificateStep implements NodeStep {
         return Objects.requireNonNullElse(listener.tlsDirectory(), security.tlsDirectory());
     }
 
-    private static void warnIfOpen(Path key) {
+    private static void warnIfWorldReadable(Path key) {
         try {
             if (Files.exists(key) && Files.getPosixFilePermissions(key).contains(PosixFilePermission.OTHERS_READ)) {
                 LOG.warn(
@@ -152,9 +152,10 @@ final class CertificateStep implements NodeStep {
         }
     }
 
-    private void look() {
+    private void reload() {
         try {
-            // The peer certificate is reloaded first, so that a certificate that other nodes would reject is not presented to clients either.
+            // The peer certificate is reloaded first, so that a certificate that other nodes would reject is not
+            // presented to clients either.
             boolean changed = forPeers().reload();
             for (ServerCertificate certificate : forClients.values()) {
                 changed |= certificate.reload();
@@ -167,10 +168,10 @@ final class CertificateStep implements NodeStep {
             report(true, e.getMessage() + "; the previous certificate files stay in use (" + e.hint() + ")");
             return;
         }
-        lookAtDates();
+        checkValidity();
     }
 
-    private void lookAtDates() {
+    private void checkValidity() {
         List<X509Certificate> all = chains().flatMap(List::stream).toList();
         Instant now = Instant.now();
         Optional<Instant> expiry = nearExpiry(all, now);
@@ -206,12 +207,12 @@ final class CertificateStep implements NodeStep {
         return end.minus(share.compareTo(WARN_AHEAD_MAX) < 0 ? share : WARN_AHEAD_MAX);
     }
 
-    private void report(boolean isError, String sentence) {
-        if (!sentence.equals(problem)) {
-            LOG.atLevel(isError ? Level.ERROR : Level.WARN).log("{}", sentence);
+    private void report(boolean isError, String message) {
+        if (!message.equals(problem)) {
+            LOG.atLevel(isError ? Level.ERROR : Level.WARN).log("{}", message);
         }
-        problem = sentence;
-        health.warn(COMPONENT, isError ? "CERTIFICATE_PROBLEM" : "CERTIFICATE_EXPIRING", sentence);
+        problem = message;
+        health.warn(COMPONENT, isError ? "CERTIFICATE_PROBLEM" : "CERTIFICATE_EXPIRING", message);
     }
 
     /** Returns the certificate chains that this node presents, beginning with the one for other nodes. */
@@ -223,17 +224,18 @@ final class CertificateStep implements NodeStep {
     }
 
     NodeCertificate describe() {
-        var told = NodeCertificate.newBuilder()
+        var description = NodeCertificate.newBuilder()
                 .setNodeId(config.identity().id())
                 .setPeerTls(security.peerTls().name().toLowerCase(Locale.ROOT))
                 .addAllTrusted(ofClients.trusted())
                 .setProblem(problem.isEmpty() ? forPeers().refusal(true) : problem);
         chains().findFirst()
-                .ifPresent(chain -> told.setSerial(Revocations.serial(chain.get(0)))
+                .ifPresent(chain -> description
+                        .setSerial(Revocations.serial(chain.get(0)))
                         .setHosts(CertificateNames.of(chain.get(0)).hosts())
                         .setNotAfterMs(chain.get(0).getNotAfter().toInstant().toEpochMilli())
                         .setIssuer(CertificateNames.issuer(chain)));
-        return told.build();
+        return description.build();
     }
 
     /** Returns the listener's certificate, or null if it does not use TLS. */
@@ -244,8 +246,8 @@ final class CertificateStep implements NodeStep {
 
     /** Returns the file with which a local client can verify the certificate of a TLS listener. */
     Path trustFor(ListenerConfig listener) {
-        Path authorities = directory(listener).resolve(PeerTls.AUTHORITIES_FILE);
-        return Files.exists(authorities) ? authorities : authorities.resolveSibling(ServerCertificate.CERTIFICATE_FILE);
+        Path caFile = directory(listener).resolve(PeerTls.AUTHORITIES_FILE);
+        return Files.exists(caFile) ? caFile : caFile.resolveSibling(ServerCertificate.CERTIFICATE_FILE);
     }
 
     /** Returns the certificate of the HTTP port, or null if it does not use TLS. */

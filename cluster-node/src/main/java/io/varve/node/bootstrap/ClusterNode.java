@@ -5,7 +5,7 @@ import io.varve.metadata.image.BrokerImage;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.SlowReplicas;
 import io.varve.metadata.ratis.RaftStartException;
-import io.varve.node.bootstrap.PartitionsStep.ChangeBell;
+import io.varve.node.bootstrap.PartitionsStep.ChangeNotifier;
 import io.varve.node.bootstrap.StartFailure.Reason;
 import io.varve.node.config.HostPort;
 import io.varve.node.config.LoadedConfig;
@@ -49,7 +49,7 @@ public final class ClusterNode implements AutoCloseable {
     private final NodeHealth health = new NodeHealth();
     private final TaskHealth tasks = new TaskHealth(health);
     private final NodeMetrics metrics;
-    private final ChangeBell changes = new ChangeBell();
+    private final ChangeNotifier changes = new ChangeNotifier();
     private final DiskWatch disk;
     private final HttpStep http;
     private final RegistrationStep registration;
@@ -77,7 +77,7 @@ public final class ClusterNode implements AutoCloseable {
 
         var peers = new PeerListenerStep(config, addresses, threads, certificate);
         var quorum =
-                new QuorumStep(config, addresses, threads, data, peers, health, () -> stopWanted, this::quorumDied);
+                new QuorumStep(config, addresses, threads, data, peers, health, () -> stopWanted, this::voterFailed);
         var metadata = new MetadataStep(config.identity().id(), peers, quorum, tasks, this::metadataDiverged);
         var controller = new ControllerStep(config, threads, peers, metadata);
         this.registration = new RegistrationStep(
@@ -90,12 +90,13 @@ public final class ClusterNode implements AutoCloseable {
                 () -> stopWanted,
                 this::fail);
         registration.onOffline(disk::failed);
-        registration.askDisk(disk::isNearlyFull);
+        registration.reportDiskState(disk::isNearlyFull);
         var access = new AccessStep(config, metadata, controller, certificate, changes, health, tasks);
         this.base = new CoreSteps(config, threads, data, peers, metadata, controller, registration, access);
         var push = new PushStep(base);
         var features = new Features(new NodeContext(base, disk, metrics, health), furtherFeatures);
-        this.partitions = new PartitionsStep(base, push, features, changes, () -> stopWanted, this::metadataLost);
+        this.partitions =
+                new PartitionsStep(base, push, features, changes, () -> stopWanted, this::metadataApplyFailed);
         var upkeep = new UpkeepStep(base, partitions, disk, health, metrics);
         var scrub = new ScrubStep(base, metrics);
         var logLevel = new LiveLogLevel(config);
@@ -267,13 +268,13 @@ public final class ClusterNode implements AutoCloseable {
         metrics.bindProcess();
     }
 
-    private void quorumDied(Throwable cause) {
-        if (cause instanceof StartFailure told) {
-            fail(told);
+    private void voterFailed(Throwable cause) {
+        if (cause instanceof StartFailure known) {
+            fail(known);
             return;
         }
-        if (cause instanceof RaftStartException told) {
-            fail(RaftFailures.toStartFailure(config.storage().raftDirectory(), told));
+        if (cause instanceof RaftStartException known) {
+            fail(RaftFailures.toStartFailure(config.storage().raftDirectory(), known));
             return;
         }
         LOG.error("this node's metadata quorum voter failed, so the node is shutting down", cause);
@@ -298,7 +299,7 @@ public final class ClusterNode implements AutoCloseable {
                 config.identity().id(), storedBytes, Runtime.getRuntime().maxMemory()));
     }
 
-    private void metadataLost(Throwable cause) {
+    private void metadataApplyFailed(Throwable cause) {
         fail(new StartFailure(
                 Reason.UNKNOWN_SERVER_ERROR,
                 "this node could not apply a metadata change: " + cause,

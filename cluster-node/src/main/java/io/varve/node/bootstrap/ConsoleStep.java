@@ -39,18 +39,18 @@ final class ConsoleStep implements NodeStep {
 
     @Override
     public void start() {
-        ServerCertificate shown = access.certificate().forHttp();
+        ServerCertificate certificate = access.certificate().forHttp();
         // The console uses the name of the first gRPC listener, so responses contain that listener's addresses.
         String name = config.network().listeners().stream()
                 .filter(listener -> listener.protocol() == ListenerConfig.Protocol.GRPC)
                 .findFirst()
                 .orElseThrow()
                 .name();
-        var policy = new ListenerPolicy(name, shown != null, config.consoleMustLogIn());
+        var policy = new ListenerPolicy(name, certificate != null, config.consoleMustLogIn());
         var actions = new ConsoleActions(
                 config.security().consoleActions(), access.control().audit());
         console = new ConsoleHandler(
-                new SameSite(shown == null ? null : shown::covers, config.isConsoleRemote()),
+                new SameSite(certificate == null ? null : certificate::covers, config.isConsoleRemote()),
                 new ConsoleCalls(
                         name,
                         services.set(),

@@ -35,10 +35,10 @@ import org.jspecify.annotations.Nullable;
 final class ControllerStep implements NodeStep, QuorumStep.Listener {
 
     /** The timeout of one command on one voter. */
-    private static final Duration ATTEMPT = Duration.ofSeconds(3);
+    private static final Duration ATTEMPT_TIMEOUT = Duration.ofSeconds(3);
 
     /** How long a command is retried while there is no active controller. */
-    private static final Duration PATIENCE = Duration.ofSeconds(10);
+    private static final Duration COMMAND_TIMEOUT = Duration.ofSeconds(10);
 
     private static final int DIAL_THREADS = 8;
 
@@ -55,7 +55,7 @@ final class ControllerStep implements NodeStep, QuorumStep.Listener {
     private @Nullable ControllerGrpcService service; // guarded by this
     private boolean stopped; // guarded by this
     private @Nullable HealingSupport healing; // guarded by this
-    private volatile @Nullable ControllerLoop here; // volatile: written under the lock, read by every thread
+    private volatile @Nullable ControllerLoop localLoop; // volatile: written under the lock, read by every thread
     private @Nullable Voters voters;
     private @Nullable ControllerClient client;
     private @Nullable Controller controller;
@@ -75,21 +75,21 @@ final class ControllerStep implements NodeStep, QuorumStep.Listener {
     @Override
     public void start() {
         dials = ThreadPools.fixed("dial", DIAL_THREADS);
-        Voters asked = new Voters(
+        Voters newVoters = new Voters(
                 config.identity().id(),
                 this::order,
                 peers.channels(),
-                () -> here,
-                ATTEMPT,
+                () -> localLoop,
+                ATTEMPT_TIMEOUT,
                 config.cluster().membership().heartbeatInterval().multipliedBy(2));
-        voters = asked;
+        voters = newVoters;
         metadata.quorum().listen(this);
-        metadata.known().listen(asked::changed);
+        metadata.known().listen(newVoters::changed);
         MetadataSource source = metadata.source();
-        ControllerClient asking =
-                ControllerClient.start(threads.watch().loops(), asked, source, PATIENCE, threads.tasks());
-        client = asking;
-        controller = new Controller(asking::execute, source::image, Uuids::random);
+        ControllerClient newClient =
+                ControllerClient.start(threads.watch().loops(), newVoters, source, COMMAND_TIMEOUT, threads.tasks());
+        client = newClient;
+        controller = new Controller(newClient::execute, source::image, Uuids::random);
     }
 
     @Override
@@ -117,7 +117,7 @@ final class ControllerStep implements NodeStep, QuorumStep.Listener {
             loop.supportHealing(healing);
         }
         ControllerGrpcService serving = new ControllerGrpcService(loop);
-        here = loop;
+        localLoop = loop;
         service = serving;
         peers.listener().add(serving);
         voters().changed();
@@ -129,8 +129,8 @@ final class ControllerStep implements NodeStep, QuorumStep.Listener {
             peers.listener().remove(service);
             service = null;
         }
-        ControllerLoop former = here;
-        here = null;
+        ControllerLoop former = localLoop;
+        localLoop = null;
         if (former != null) {
             former.close();
         }
@@ -150,7 +150,7 @@ final class ControllerStep implements NodeStep, QuorumStep.Listener {
             }
         });
         healing = support;
-        ControllerLoop own = here;
+        ControllerLoop own = localLoop;
         if (own != null) {
             own.supportHealing(support);
         }
@@ -159,7 +159,7 @@ final class ControllerStep implements NodeStep, QuorumStep.Listener {
     /** Returns the voters in the order in which to try them, beginning with this node if it is one. */
     private List<Integer> order() {
         int self = config.identity().id();
-        Stream<Integer> own = here != null ? Stream.of(self) : Stream.empty();
+        Stream<Integer> own = localLoop != null ? Stream.of(self) : Stream.empty();
         List<Integer> order = Stream.concat(
                         own, metadata.known().toAsk().stream().filter(voter -> voter != self))
                 .toList();
@@ -172,13 +172,13 @@ final class ControllerStep implements NodeStep, QuorumStep.Listener {
 
     /** Returns whether this node runs the active controller. */
     boolean isActive() {
-        ControllerLoop own = here;
+        ControllerLoop own = localLoop;
         return own != null && own.isActive();
     }
 
     /** Returns this node's controller, whether it is active or not, or empty on an observer. */
     Optional<ControllerLoop> own() {
-        return Optional.ofNullable(here);
+        return Optional.ofNullable(localLoop);
     }
 
     ControllerClient client() {
@@ -200,7 +200,7 @@ final class ControllerStep implements NodeStep, QuorumStep.Listener {
         ControllerLoop last;
         synchronized (this) {
             stopped = true;
-            last = here;
+            last = localLoop;
         }
         if (last != null) {
             last.close();

@@ -65,8 +65,8 @@ final class DataDirectoryStep implements NodeStep {
             StoredStateCheck.require(
                     config.identity().id(), replicas * (PartitionCosts.REPLICA_BYTES + PartitionCosts.PARTITION_BYTES));
             epochs = new BrokerEpochs(files, path, identity.directoryId());
-            // P29: remove the clean-stop marker before any log is opened for writing. This is safe without the lock, because a process that holds
-            // the lock has already removed the marker.
+            // P29: remove the clean-stop marker before any log is opened for writing. This is safe without the lock,
+            // because a process that holds the lock has already removed the marker.
             stoppedCleanly = epochs.takeCleanStop();
             directory = DataDirectory.open(
                     files,

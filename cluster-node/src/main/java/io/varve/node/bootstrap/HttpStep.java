@@ -42,10 +42,10 @@ final class HttpStep implements NodeStep {
 
     @Override
     public void start() throws StartFailure {
-        ServerCertificate shown = certificate.forHttp();
+        ServerCertificate serverCertificate = certificate.forHttp();
         HttpSecurity security;
         try {
-            security = shown == null ? null : new HttpSecurity(shown, tokenFile);
+            security = serverCertificate == null ? null : new HttpSecurity(serverCertificate, tokenFile);
         } catch (IllegalArgumentException e) {
             throw new StartFailure(
                     StartFailure.Reason.INVALID_CONFIG,

@@ -25,7 +25,7 @@ public final class InitialSecurity {
 
     private static final Logger LOG = LoggerFactory.getLogger(InitialSecurity.class);
 
-    private final boolean isBornSecure;
+    private final boolean enforcesAclsFromStart;
     private final @Nullable SetUser administrator;
 
     /**
@@ -33,8 +33,9 @@ public final class InitialSecurity {
      * @throws IllegalArgumentException if admin.file is needed but unusable
      */
     public InitialSecurity(NodeConfig config, MetadataImage image) {
-        // A listener without authentication, or an existing topic, suggests that there are clients without ACLs, which must keep working.
-        this.isBornSecure = config.security().isOn()
+        // A listener without authentication, or an existing topic, suggests that there are clients without ACLs, which
+        // must keep working.
+        this.enforcesAclsFromStart = config.security().isOn()
                 && config.network().listeners().stream().allMatch(ListenerConfig::mustLogIn)
                 && !image.security().isDecided()
                 && image.topics().byId().isEmpty();
@@ -59,13 +60,13 @@ public final class InitialSecurity {
         return user;
     }
 
-    public boolean isBornSecure() {
-        return isBornSecure;
+    public boolean enforcesAclsFromStart() {
+        return enforcesAclsFromStart;
     }
 
     /** Returns the next command to submit, or empty if the setup is complete. Other nodes may submit the same commands. */
     public Optional<CommandBody.OfSecurity> next(SecurityImage now) {
-        if (isBornSecure && !now.isDecided()) {
+        if (enforcesAclsFromStart && !now.isDecided()) {
             return Optional.of(new SetAccessMode(AccessMode.ENFORCE, Secrets.draw(), true));
         }
         return now.users().isEmpty() ? Optional.ofNullable(administrator) : Optional.empty();

@@ -122,7 +122,7 @@ final class ListenersStep implements NodeStep {
             }
         }
         started();
-        tellTheOwner();
+        writeOwnerFile();
         warnOfOpenPorts();
     }
 
@@ -181,14 +181,14 @@ final class ListenersStep implements NodeStep {
     }
 
     /** Writes the file with which {@code --owner} connects from this machine, regardless of ACLs. */
-    private void tellTheOwner() {
+    private void writeOwnerFile() {
         for (ListenerConfig listener : listeners.keySet()) {
             if (listener.protocol() == ListenerConfig.Protocol.GRPC) {
                 HostPort at = bound(listener.name());
-                HostPort here = at.isWildcard() ? new HostPort("127.0.0.1", at.port()) : at;
-                Path authorities = listener.tls() ? certificate.trustFor(listener) : null;
+                HostPort local = at.isWildcard() ? new HostPort("127.0.0.1", at.port()) : at;
+                Path caFile = listener.tls() ? certificate.trustFor(listener) : null;
                 try {
-                    access.owner().write(config.storage().directory(), here.toString(), authorities);
+                    access.owner().write(config.storage().directory(), local.toString(), caFile);
                 } catch (IOException e) {
                     LOG.warn(
                             "could not write the owner file, so --owner does not work with this node: {}",

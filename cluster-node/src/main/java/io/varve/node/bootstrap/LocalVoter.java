@@ -43,7 +43,7 @@ final class LocalVoter {
     private static final String COMPONENT = QuorumStep.COMPONENT;
     private static final Duration LEADER_CHECK = Duration.ofSeconds(1);
     private static final Duration RENEWAL = Duration.ofMinutes(1);
-    private static final long COMPLAIN_NANOS = TimeUnit.SECONDS.toNanos(5);
+    private static final long LOG_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(5);
 
     private final NodeConfig config;
     private final AddressesStep addresses;
@@ -53,11 +53,11 @@ final class LocalVoter {
     private final NodeHealth health;
     private final KnownVoters known;
     private final BooleanSupplier stopWanted;
-    private long complainedNanos = System.nanoTime();
+    private long lastLogNanos = System.nanoTime();
     private @Nullable VoterStartResponder notes;
     private @Nullable RatisQuorum quorum;
-    private @Nullable Runnable leaderWatchEnd;
-    private @Nullable Runnable renewalEnd;
+    private @Nullable Runnable cancelLeaderWatch;
+    private @Nullable Runnable cancelRenewal;
 
     /** @param stopWanted polled while this voter waits for the others */
     LocalVoter(
@@ -90,20 +90,20 @@ final class LocalVoter {
                 config.storage().raftDirectory(),
                 Identities.raftIdentity(data.directory().identity()),
                 tuning.freeSpaceMinBytes());
-        VoterStart asking;
+        VoterStart handshake;
         try {
             requireVote(directory);
-            asking = askOthers(directory);
+            handshake = awaitConfirmation(directory);
         } catch (StartFailure | InterruptedException | IOException | RuntimeException e) {
             directory.close();
             throw e;
         }
         RatisQuorum started = RatisQuorum.start(settings(directory.format(), tuning), directory);
         quorum = started;
-        renewalEnd = keepTelling(asking, started);
+        cancelRenewal = scheduleLivenessNotes(handshake, started);
         LeaderWatch watch =
                 new LeaderWatch(() -> started.leader().nodeId(), known::voters, health, COMPONENT, System::nanoTime);
-        leaderWatchEnd = threads.timer().every("monitoring the quorum leader", LEADER_CHECK, watch::run);
+        cancelLeaderWatch = threads.timer().every("monitoring the quorum leader", LEADER_CHECK, watch::run);
         return started;
     }
 
@@ -119,24 +119,25 @@ final class LocalVoter {
         }
     }
 
-    private VoterStart askOthers(RaftDirectory directory) throws StartFailure, InterruptedException, IOException {
-        VoterStartResponder answering = new VoterStartResponder(directory, threads.voterNotes());
-        notes = answering;
-        peers.listener().add(answering);
-        VoterStart asking = new VoterStart(directory, () -> voters(directory), peers.channels());
+    private VoterStart awaitConfirmation(RaftDirectory directory)
+            throws StartFailure, InterruptedException, IOException {
+        VoterStartResponder responder = new VoterStartResponder(directory, threads.voterNotes());
+        notes = responder;
+        peers.listener().add(responder);
+        VoterStart handshake = new VoterStart(directory, () -> voters(directory), peers.channels());
         VoterStart.Outcome outcome = directory.isRebuilding()
                 ? VoterStart.Outcome.SET_BACK
-                : asking.await(stopWanted, missing -> waitingFor(missing, directory));
+                : handshake.await(stopWanted, missing -> waitingFor(missing, directory));
         while (outcome == VoterStart.Outcome.SET_BACK) {
-            answering.setBack(true);
-            answering.setBack(!recover(directory, asking));
-            outcome = asking.await(stopWanted, missing -> waitingFor(missing, directory));
+            responder.setBack(true);
+            responder.setBack(!recover(directory, handshake));
+            outcome = handshake.await(stopWanted, missing -> waitingFor(missing, directory));
         }
         if (outcome == VoterStart.Outcome.STOPPED) {
             throw stoppedWaiting();
         }
         health.clear(COMPONENT);
-        return asking;
+        return handshake;
     }
 
     /** Returns the voters in this voter's log, or the initial voters while the log names none. */
@@ -154,7 +155,7 @@ final class LocalVoter {
      * Recovers a directory that was restored from an older copy. The partition logs beside it may lack acknowledged records too. Returns true if
      * the metadata was rebuilt from the other voters, and false if they cannot form a majority without this voter's log.
      */
-    private boolean recover(RaftDirectory directory, VoterStart asking)
+    private boolean recover(RaftDirectory directory, VoterStart handshake)
             throws StartFailure, InterruptedException, IOException {
         List<VoterAddress> others = others(directory);
         String message = ("this voter has lost committed metadata, probably because its raft directory %s was restored"
@@ -163,12 +164,12 @@ final class LocalVoter {
                 .formatted(config.storage().raftDirectory(), names(others));
         LOG.warn("{}", message);
         health.report(COMPONENT, "VOTER_SET_BACK", message);
-        var recovery = new VoterRecovery(config.identity().id(), others, peers.channels(), asking);
+        var recovery = new VoterRecovery(config.identity().id(), others, peers.channels(), handshake);
         data.epochs().store(0);
         Optional<Decided> decided = recovery.await(stopWanted);
-        long life = Math.max(directory.life(), directory.laterLife());
+        long incarnation = Math.max(directory.life(), directory.laterLife());
         if (decided.isPresent()) {
-            directory.rebuild(decided.get().image(), decided.get().voters(), life);
+            directory.rebuild(decided.get().image(), decided.get().voters(), incarnation);
             requireVote(directory);
             LOG.info(
                     "this voter rebuilt its metadata log from the other voters at entry {}",
@@ -181,7 +182,7 @@ final class LocalVoter {
         LOG.warn("so many voters were restored from older copies that the others cannot form a majority; this"
                 + " voter rejoins with the log that it has, and metadata changes since the oldest copy may be"
                 + " lost");
-        directory.keep(life);
+        directory.keep(incarnation);
         return false;
     }
 
@@ -190,28 +191,28 @@ final class LocalVoter {
                 Reason.QUORUM_UNAVAILABLE, "the node was stopped while it waited for the other voters", "");
     }
 
-    private Runnable keepTelling(VoterStart telling, RatisQuorum voter) {
-        VoterStartResponder answering = notes;
-        Semaphore turn = new Semaphore(1); // A disk that hangs blocks only one of the pool's threads.
+    private Runnable scheduleLivenessNotes(VoterStart handshake, RatisQuorum voter) {
+        VoterStartResponder responder = notes;
+        Semaphore inFlight = new Semaphore(1); // A disk that hangs blocks only one of the pool's threads.
         return threads.timer().every("sending this voter's liveness note", RENEWAL, () -> {
-            if (turn.tryAcquire()) {
+            if (inFlight.tryAcquire()) {
                 threads.voterNotes().execute(() -> {
                     try {
-                        if (answering != null) {
-                            answering.setBack(false); // Other restored voters have seen the flag by now.
+                        if (responder != null) {
+                            responder.setBack(false); // Other restored voters have seen the flag by now.
                         }
-                        renew(telling, voter);
+                        renew(handshake, voter);
                     } finally {
-                        turn.release();
+                        inFlight.release();
                     }
                 });
             }
         });
     }
 
-    private static void renew(VoterStart asking, RatisQuorum voter) {
+    private static void renew(VoterStart handshake, RatisQuorum voter) {
         try {
-            if (asking.renew()) {
+            if (handshake.renew()) {
                 voter.endAsSetBack();
             }
         } catch (InterruptedException e) {
@@ -236,8 +237,8 @@ final class LocalVoter {
         String message = "too few other voters have confirmed that this voter may start; waiting for " + names(missing);
         health.report(COMPONENT, "WAITING_FOR_VOTERS", message);
         long now = System.nanoTime();
-        if (now - complainedNanos > COMPLAIN_NANOS) {
-            complainedNanos = now;
+        if (now - lastLogNanos > LOG_INTERVAL_NANOS) {
+            lastLogNanos = now;
             LOG.info("{}", message);
         }
     }
@@ -269,14 +270,14 @@ final class LocalVoter {
     }
 
     void stop() {
-        if (renewalEnd != null) {
-            renewalEnd.run();
+        if (cancelRenewal != null) {
+            cancelRenewal.run();
         }
         if (notes != null) {
             notes.close();
         }
-        if (leaderWatchEnd != null) {
-            leaderWatchEnd.run();
+        if (cancelLeaderWatch != null) {
+            cancelLeaderWatch.run();
         }
         if (quorum != null) {
             NodeLogging.quietRaftRequests();

@@ -14,7 +14,7 @@ final class MemoryCheck {
 
     private static final Logger LOG = LoggerFactory.getLogger(MemoryCheck.class);
     /** The JVM's overhead under load: classes, compiled code, thread stacks and the garbage collector. */
-    private static final long REST_BYTES = 192L << 20;
+    private static final long JVM_OVERHEAD_BYTES = 192L << 20;
 
     private MemoryCheck() {}
 
@@ -22,23 +22,23 @@ final class MemoryCheck {
         if (ManagementFactory.getOperatingSystemMXBean() instanceof OperatingSystemMXBean system) {
             long heap = MemoryPlan.CURRENT.heapBytes();
             long direct = MemoryPlan.CURRENT.directBytes();
-            complaint(heap, direct, system.getTotalMemorySize()).ifPresent(LOG::warn);
-            complaint(memory, MemoryPlan.CURRENT).ifPresent(LOG::warn);
+            warning(heap, direct, system.getTotalMemorySize()).ifPresent(LOG::warn);
+            warning(memory, MemoryPlan.CURRENT).ifPresent(LOG::warn);
         }
     }
 
     /** @param total the memory of the container or the machine, in bytes */
-    static Optional<String> complaint(long heap, long direct, long total) {
-        return heap + direct + REST_BYTES <= total
+    static Optional<String> warning(long heap, long direct, long total) {
+        return heap + direct + JVM_OVERHEAD_BYTES <= total
                 ? Optional.empty()
                 : Optional.of(
                         ("%d MiB of heap (-Xmx), %d MiB of direct memory (-XX:MaxDirectMemorySize) and %d MiB of JVM"
                                         + " overhead exceed the %d MiB of this machine or container, so the kernel may kill the"
                                         + " node under load; add memory, or lower these options")
-                                .formatted(heap >> 20, direct >> 20, REST_BYTES >> 20, total >> 20));
+                                .formatted(heap >> 20, direct >> 20, JVM_OVERHEAD_BYTES >> 20, total >> 20));
     }
 
-    static Optional<String> complaint(MemoryConfig memory, MemoryPlan plan) {
+    static Optional<String> warning(MemoryConfig memory, MemoryPlan plan) {
         long budgets = memory.chunkBudgetBytes() + memory.readBudgetBytes() + memory.tailCacheBytes();
         // A batch can wait for its segment after the tail cache has evicted it. The read cache adds nothing, because it
         // borrows from the read budget.

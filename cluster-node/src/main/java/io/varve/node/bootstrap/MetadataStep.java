@@ -90,7 +90,7 @@ final class MetadataStep implements NodeStep, QuorumStep.Listener {
         stream = null;
         source.follow(own, () -> {
             if (former != null) {
-                quorum.inTurn(former::close); // Closing blocks.
+                quorum.runOnVoterThread(former::close); // Closing blocks.
             }
         });
     }

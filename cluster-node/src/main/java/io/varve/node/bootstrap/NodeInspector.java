@@ -76,7 +76,7 @@ final class NodeInspector implements LocalNodeState {
         this.memory = memory;
         this.budgets = budgets;
         this.base = node.base;
-        this.raftState = new BlockingRead<>(NodeInspector::runAlone, RAFT_TIMEOUT);
+        this.raftState = new BlockingRead<>(NodeInspector::runOnNewThread, RAFT_TIMEOUT);
         this.config = base.config();
         this.nodeId = config.identity().id();
         this.partitions = partitions;
@@ -87,7 +87,7 @@ final class NodeInspector implements LocalNodeState {
     }
 
     /** A queue in front of the call threads must not look like a Raft server that hangs. */
-    private static void runAlone(Runnable read) {
+    private static void runOnNewThread(Runnable read) {
         Thread thread = new Thread(read, "raft-state");
         thread.setDaemon(true);
         thread.start();
@@ -243,20 +243,20 @@ final class NodeInspector implements LocalNodeState {
 
     @Override
     public NodeDisk disk() {
-        DiskWatch.Look look = disk.now();
+        DiskWatch.Look usage = disk.now();
         return NodeDisk.newBuilder()
                 .setDirectory(config.storage().directory().toString())
                 .setStatus(
-                        switch (look.state()) {
+                        switch (usage.state()) {
                             case OK -> NodeDiskStatus.NODE_DISK_STATUS_OK;
                             case SOFT -> NodeDiskStatus.NODE_DISK_STATUS_NEARLY_FULL;
                             case FULL -> NodeDiskStatus.NODE_DISK_STATUS_FULL;
                             case OFFLINE -> NodeDiskStatus.NODE_DISK_STATUS_OFFLINE;
                         })
-                .setFreeBytes(look.freeBytes())
+                .setFreeBytes(usage.freeBytes())
                 .setSoftWatermarkBytes(disk.watermarks().softFreeBytes())
                 .setHardWatermarkBytes(disk.watermarks().hardFreeBytes())
-                .setMessage(look.message())
+                .setMessage(usage.message())
                 .build();
     }
 

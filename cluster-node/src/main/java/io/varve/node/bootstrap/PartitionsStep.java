@@ -43,19 +43,19 @@ import org.slf4j.LoggerFactory;
 final class PartitionsStep implements NodeStep {
 
     private static final Logger LOG = LoggerFactory.getLogger(PartitionsStep.class);
-    private static final long LOOK_MILLIS = 100;
-    private static final long COMPLAIN_LOOKS = 50;
+    private static final long POLL_MILLIS = 100;
+    private static final long POLLS_PER_WARNING = 50;
 
     private final CoreSteps base;
     private final PushStep push;
     private final Features features;
-    private final ChangeBell changes;
+    private final ChangeNotifier changes;
     private final BooleanSupplier stopWanted;
     private final Consumer<Throwable> onFatal;
     private volatile @Nullable NodePartitions partitions; // written at the start, read by loops
 
     /** Notifies its listeners after the replicas have applied a metadata change. */
-    static final class ChangeBell {
+    static final class ChangeNotifier {
 
         // volatile: written by the starting thread, read by the thread that applies metadata
         private volatile Runnable listener = () -> {};
@@ -68,7 +68,7 @@ final class PartitionsStep implements NodeStep {
             };
         }
 
-        void ring() {
+        void notifyListeners() {
             listener.run();
         }
     }
@@ -81,7 +81,7 @@ final class PartitionsStep implements NodeStep {
             CoreSteps base,
             PushStep push,
             Features features,
-            ChangeBell changes,
+            ChangeNotifier changes,
             BooleanSupplier stopWanted,
             Consumer<Throwable> onFatal) {
         this.base = base;
@@ -108,12 +108,12 @@ final class PartitionsStep implements NodeStep {
                 base.threads().loops(),
                 base.threads().coldReads(),
                 BufferPool.DEFAULT,
-                new News(resignations, coordinators),
+                new EventRouter(resignations, coordinators),
                 new Facts(),
                 push.push(),
                 ReplicaProbe.NONE,
                 base.threads().backlogReads());
-        NodePartitions made = new NodePartitions(
+        NodePartitions replicas = new NodePartitions(
                 base.threads().watch().loops(),
                 base.nodeId(),
                 base.data().directory(),
@@ -124,27 +124,29 @@ final class PartitionsStep implements NodeStep {
                     push.imageApplied(image);
                     features.imageChanged();
                     session.imageApplied(image);
-                    changes.ring();
+                    changes.notifyListeners();
                 },
                 onFatal);
-        partitions = made;
-        features.node.use(made.table());
-        push.carry(made);
+        partitions = replicas;
+        features.node.use(replicas.table());
+        push.routeTo(replicas);
         base.registration().onIsolated(isolated -> {
             base.threads().loops().isolated(isolated);
             features.onIsolated(isolated);
         });
         var reports = new ReplicaReports(
                 base.data().directory(),
-                made.table(),
+                replicas.table(),
                 () -> base.registration().broker().brokerEpoch());
         base.serve(new ReplicaGrpcService(reports::report));
-        // Logs that the image does not know are set aside, so wait for an image that contains this registration and all earlier changes.
-        awaited(base.controller().client().reached(base.registration().broker().brokerEpoch()), "send it the metadata");
+        // Logs that the image does not know are set aside, so wait for an image that contains this registration and all
+        // earlier changes.
+        awaitQuorum(
+                base.controller().client().reached(base.registration().broker().brokerEpoch()), "send it the metadata");
         chargePartitions(session);
         logIsrRemovals();
-        made.follow(base.metadata().source());
-        awaited(session.unfenced(), "unfence it");
+        replicas.follow(base.metadata().source());
+        awaitQuorum(session.unfenced(), "unfence it");
     }
 
     private void logIsrRemovals() {
@@ -176,18 +178,18 @@ final class PartitionsStep implements NodeStep {
 
     @Override
     public void stop() throws Exception {
-        NodePartitions made = partitions;
-        if (made != null) {
-            made.close();
+        NodePartitions replicas = partitions;
+        if (replicas != null) {
+            replicas.close();
         }
     }
 
     /** Waits without a timeout, because the quorum may need this node's vote to make progress. */
-    private void awaited(CompletableFuture<Void> step, String what) throws Exception {
+    private void awaitQuorum(CompletableFuture<Void> step, String what) throws Exception {
         int nodeId = base.nodeId();
-        for (long looks = 1; ; looks++) {
+        for (long polls = 1; ; polls++) {
             try {
-                step.get(LOOK_MILLIS, TimeUnit.MILLISECONDS);
+                step.get(POLL_MILLIS, TimeUnit.MILLISECONDS);
                 return;
             } catch (TimeoutException e) {
                 if (stopWanted.getAsBoolean()) {
@@ -196,7 +198,7 @@ final class PartitionsStep implements NodeStep {
                             "node %d was stopped before the quorum could %s".formatted(nodeId, what),
                             "");
                 }
-                if (looks % COMPLAIN_LOOKS == 0) {
+                if (polls % POLLS_PER_WARNING == 0) {
                     LOG.warn("node {}: waiting for the quorum to {}", nodeId, what);
                 }
             }
@@ -204,7 +206,7 @@ final class PartitionsStep implements NodeStep {
     }
 
     /** Routes failures and resignations to their handler, and leadership changes to the coordinators. */
-    private record News(PartitionEvents failures, List<InternalTopic> coordinators) implements PartitionEvents {
+    private record EventRouter(PartitionEvents failures, List<InternalTopic> coordinators) implements PartitionEvents {
         @Override
         public void onResigned(Partition partition, Resignation resignation) {
             failures.onResigned(partition, resignation);
@@ -238,8 +240,8 @@ final class PartitionsStep implements NodeStep {
 
         @Override
         public long metadataIndex() {
-            NodePartitions made = partitions;
-            return made == null ? -1 : made.follower().appliedIndex();
+            NodePartitions replicas = partitions;
+            return replicas == null ? -1 : replicas.follower().appliedIndex();
         }
 
         @Override

@@ -52,14 +52,14 @@ final class PushStep implements NodeStep {
                 settings,
                 base.peers().tls());
         timedPeers = new TimedPeers(transport);
-        ReplicaPush made = new ReplicaPush(
+        ReplicaPush instance = new ReplicaPush(
                 self,
                 new PushDependencies(base.threads().loops(), this::find, new Metadata()),
                 settings,
                 new InSyncRequests(nodeId, base.controller().controller()::alterPartition),
                 timedPeers);
-        push = made;
-        made.registered(base.registration().broker().brokerEpoch());
+        push = instance;
+        instance.registered(base.registration().broker().brokerEpoch());
         base.serve(transport.service());
     }
 
@@ -72,8 +72,8 @@ final class PushStep implements NodeStep {
     }
 
     /** Routes replication messages to these replicas from now on. */
-    void carry(NodePartitions made) {
-        partitions = made;
+    void routeTo(NodePartitions instance) {
+        partitions = instance;
     }
 
     /** Reports an image that the replicas have applied. It also updates the broker epoch, which a retried registration may have changed. */
@@ -83,10 +83,10 @@ final class PushStep implements NodeStep {
     }
 
     private @Nullable Partition find(LogId id) {
-        NodePartitions made = partitions;
-        return made == null
+        NodePartitions instance = partitions;
+        return instance == null
                 ? null
-                : made.table()
+                : instance.table()
                         .find(id.topicId(), id.partition())
                         .map(HostedPartition::partition)
                         .orElse(null);
@@ -96,8 +96,8 @@ final class PushStep implements NodeStep {
 
         @Override
         public long appliedIndex() {
-            NodePartitions made = partitions;
-            return made == null ? -1 : made.follower().appliedIndex();
+            NodePartitions instance = partitions;
+            return instance == null ? -1 : instance.follower().appliedIndex();
         }
 
         @Override

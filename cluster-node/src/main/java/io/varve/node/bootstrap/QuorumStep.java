@@ -63,12 +63,11 @@ final class QuorumStep implements NodeStep {
     private final List<Listener> listeners = new ArrayList<>(); // guarded by this
     private @Nullable KnownVoters known;
     private @Nullable VoterChanges changes;
-    private @Nullable ExecutorService turns; // serializes all changes of this node's vote
-    private @Nullable ExecutorService changing; // runs changes of the voter set while this node leads
-    private @Nullable Runnable pollEnd;
+    private @Nullable ExecutorService voterThread; // serializes all changes of this node's vote
+    private @Nullable ExecutorService changeThread; // runs changes of the voter set while this node leads
+    private @Nullable Runnable cancelPoll;
     private volatile boolean stopping; // volatile: set by the stopping thread, read by the voter thread
-    private volatile boolean
-            heardWhoVotes; // volatile: whether a poll was answered since the vote was lost
+    private volatile boolean hasPolledVoters; // volatile: whether a poll was answered since the vote was lost
     private volatile @Nullable LocalVoter own; // volatile: written by the voter thread, read by any
     private volatile @Nullable MetadataQuorum quorum; // volatile: written by the voter thread, read by any
 
@@ -114,8 +113,8 @@ final class QuorumStep implements NodeStep {
     public void start() throws StartFailure, InterruptedException {
         KnownVoters voters = new KnownVoters(addresses.quorum());
         known = voters;
-        turns = ThreadPools.fixed("voter", 1);
-        changing = ThreadPools.fixed("voter-change", 1);
+        voterThread = ThreadPools.fixed("voter", 1);
+        changeThread = ThreadPools.fixed("voter-change", 1);
         voters.listen(() -> peers.channels()
                 .votersChanged(voters.voters().stream()
                         .filter(voter -> voter.peer().port() != 0)
@@ -125,11 +124,12 @@ final class QuorumStep implements NodeStep {
             voters.learn(VoterFile.read(path()));
             String clusterId = Uuids.toText(identity().clusterId());
             VoterChanges leading =
-                    new VoterChanges(identity().nodeId(), clusterId, () -> quorum, peers.channels(), changing);
+                    new VoterChanges(identity().nodeId(), clusterId, () -> quorum, peers.channels(), changeThread);
             changes = leading;
-            peers.listener().add(new VoteGrpcService(clusterId, voters, () -> quorum, this::grant, turns(), leading));
+            peers.listener()
+                    .add(new VoteGrpcService(clusterId, voters, () -> quorum, this::grant, voterThread(), leading));
             VoterPoll poll = new VoterPoll(identity().nodeId(), clusterId, voters, peers.channels());
-            pollEnd = threads.timer().every("polling the voter set", POLL, () -> look(poll));
+            cancelPoll = threads.timer().every("polling the voter set", POLL, () -> pollVoters(poll));
             if (votes(format)) {
                 startVoter();
             } else {
@@ -147,7 +147,7 @@ final class QuorumStep implements NodeStep {
     /** Starts the voter and waits for it, unless it is joining: the quorum may not have added it yet. */
     private void startVoter() throws StartFailure, InterruptedException, IOException {
         boolean waits = !joins();
-        Future<?> begun = turns().submit(() -> {
+        Future<?> begun = voterThread().submit(() -> {
             begin();
             return null;
         });
@@ -157,10 +157,10 @@ final class QuorumStep implements NodeStep {
         try {
             begun.get();
         } catch (ExecutionException e) {
-            if (e.getCause() instanceof StartFailure told) {
-                throw told;
-            } else if (e.getCause() instanceof RaftStartException told) {
-                throw told;
+            if (e.getCause() instanceof StartFailure reported) {
+                throw reported;
+            } else if (e.getCause() instanceof RaftStartException reported) {
+                throw reported;
             } else if (e.getCause() instanceof IOException failed) {
                 throw failed;
             }
@@ -208,11 +208,11 @@ final class QuorumStep implements NodeStep {
             RatisQuorum started = starting.start();
             started.addListener(new Watch(started));
             if (!joins || started.voters().contains(started.name())) {
-                seat(started);
+                activate(started);
             }
         } catch (RaftStartException e) {
             starting.stop();
-            heardWhoVotes = false;
+            hasPolledVoters = false;
             own = null;
             if (e.kind() != Kind.NO_VOTE && !isEmptyDisk(e)) {
                 throw e;
@@ -230,7 +230,7 @@ final class QuorumStep implements NodeStep {
         return e.kind() == Kind.DISK_LOST && !RaftDirectory.hasStarted(path());
     }
 
-    private synchronized void seat(MetadataQuorum voter) {
+    private synchronized void activate(MetadataQuorum voter) {
         if (quorum == voter) {
             return;
         }
@@ -239,7 +239,7 @@ final class QuorumStep implements NodeStep {
         listeners.forEach(listener -> listener.gained(voter));
     }
 
-    private synchronized void unseat() {
+    private synchronized void deactivate() {
         if (quorum != null) {
             quorum = null;
             listeners.forEach(Listener::lost);
@@ -288,7 +288,7 @@ final class QuorumStep implements NodeStep {
         if (mustStop() || leaving == null || !leaving.quorum().equals(Optional.of(voter))) {
             return;
         }
-        unseat();
+        deactivate();
         leaving.stop();
         own = null;
         try {
@@ -312,21 +312,21 @@ final class QuorumStep implements NodeStep {
 
         @Override
         public void onVoters(VoterSet voters) {
-            inTurn(() -> {
+            runOnVoterThread(() -> {
                 known().learn(voters);
                 LocalVoter present = own;
                 if (voters.contains(voter.name())
                         && present != null
                         && present.quorum().equals(Optional.of(voter))) {
-                    seat(voter);
+                    activate(voter);
                 }
             });
         }
 
         @Override
         public void onFatal(Throwable cause) {
-            if (cause instanceof RaftStartException told && told.kind() == Kind.NO_VOTE) {
-                inTurn(() -> leave(voter));
+            if (cause instanceof RaftStartException reported && reported.kind() == Kind.NO_VOTE) {
+                runOnVoterThread(() -> leave(voter));
             } else {
                 onFatal.accept(cause);
             }
@@ -334,19 +334,19 @@ final class QuorumStep implements NodeStep {
     }
 
     /** Polls other nodes for the voter set. An observer learns the set this way, and a voter detects a forced recovery. */
-    private void look(VoterPoll poll) {
+    private void pollVoters(VoterPoll poll) {
         if (quorum != null) {
             poll.ask(this::leaveIfRecovered);
             return;
         }
         poll.ask(voters -> {
             if (known().learn(voters)) {
-                inTurn(() -> keep(voters));
+                runOnVoterThread(() -> persist(voters));
             }
-            heardWhoVotes = true;
+            hasPolledVoters = true;
         });
         int self = config.identity().id();
-        if (heardWhoVotes && own == null && known().decided().on(self).isPresent()) {
+        if (hasPolledVoters && own == null && known().decided().on(self).isPresent()) {
             health.warn(
                     VOTE,
                     "DISK_LOST",
@@ -359,9 +359,9 @@ final class QuorumStep implements NodeStep {
     }
 
     /** P50: voters that missed a forced recovery can form their old quorum again, until they reach a node of the new one. */
-    private void leaveIfRecovered(VoterSet told) {
-        inTurn(() -> {
-            VoterSet newest = told.index() > known().decided().index() ? told : known().decided();
+    private void leaveIfRecovered(VoterSet reported) {
+        runOnVoterThread(() -> {
+            VoterSet newest = reported.index() > known().decided().index() ? reported : known().decided();
             Optional.ofNullable(own)
                     .flatMap(LocalVoter::quorum)
                     .filter(voter -> Generations.of(newest.index())
@@ -369,12 +369,12 @@ final class QuorumStep implements NodeStep {
                     .ifPresent(voter -> {
                         known().learn(newest);
                         leave(voter);
-                        keep(newest);
+                        persist(newest);
                     });
         });
     }
 
-    private void keep(VoterSet voters) {
+    private void persist(VoterSet voters) {
         try {
             if (own == null && known().decided().equals(voters)) {
                 VoterFile.write(path(), voters);
@@ -385,9 +385,9 @@ final class QuorumStep implements NodeStep {
     }
 
     /** Queues a task on the voter thread, or drops it if the node is stopping. */
-    void inTurn(Runnable change) {
+    void runOnVoterThread(Runnable change) {
         try {
-            turns().execute(change);
+            voterThread().execute(change);
         } catch (RejectedExecutionException e) {
             LOG.debug("ignoring a voter change because the node is shutting down");
         }
@@ -413,8 +413,8 @@ final class QuorumStep implements NodeStep {
         return Identities.raftIdentity(data.directory().identity());
     }
 
-    private ExecutorService turns() {
-        return Objects.requireNonNull(turns);
+    private ExecutorService voterThread() {
+        return Objects.requireNonNull(voterThread);
     }
 
     KnownVoters known() {
@@ -434,14 +434,14 @@ final class QuorumStep implements NodeStep {
     @Override
     public void stop() throws InterruptedException {
         stopping = true;
-        if (pollEnd != null) {
-            pollEnd.run();
+        if (cancelPoll != null) {
+            cancelPoll.run();
         }
-        if (changing != null) {
-            changing.shutdownNow(); // Its task may be waiting for other nodes.
+        if (changeThread != null) {
+            changeThread.shutdownNow(); // Its task may be waiting for other nodes.
         }
-        if (turns != null) {
-            ThreadPools.stop("voter", turns);
+        if (voterThread != null) {
+            ThreadPools.stop("voter", voterThread);
         }
         LocalVoter last = own;
         if (last != null) {

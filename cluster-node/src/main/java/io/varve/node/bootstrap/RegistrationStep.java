@@ -34,8 +34,8 @@ import org.slf4j.LoggerFactory;
 final class RegistrationStep implements NodeStep {
 
     private static final Logger LOG = LoggerFactory.getLogger(RegistrationStep.class);
-    private static final long LOOK_MILLIS = 100;
-    private static final long COMPLAIN_LOOKS = 50;
+    private static final long POLL_MILLIS = 100;
+    private static final long POLLS_PER_WARNING = 50;
     private static final long LEAVE_SECONDS = 5;
 
     private final NodeConfig config;
@@ -45,7 +45,7 @@ final class RegistrationStep implements NodeStep {
     private final ControllerStep controller;
     private final TaskWatch tasks;
     private final BooleanSupplier stopWanted;
-    private final Consumer<StartFailure> onEnd;
+    private final Consumer<StartFailure> onFatal;
     private volatile Consumer<Boolean> onIsolated = isolated -> {}; // volatile: set at the start, read by the session
     private volatile Consumer<LogException> onOffline = cause -> {}; // volatile: set at the start, read by I/O threads
     private volatile BooleanSupplier diskNearlyFull = () -> false; // volatile: set at the start, read by the session
@@ -54,7 +54,7 @@ final class RegistrationStep implements NodeStep {
 
     /**
      * @param stopWanted polled while there is no active controller
-     * @param onEnd called if the node must shut down after it has registered
+     * @param onFatal called if the node must shut down after it has registered
      */
     RegistrationStep(
             NodeConfig config,
@@ -64,7 +64,7 @@ final class RegistrationStep implements NodeStep {
             ControllerStep controller,
             TaskWatch tasks,
             BooleanSupplier stopWanted,
-            Consumer<StartFailure> onEnd) {
+            Consumer<StartFailure> onFatal) {
         this.config = config;
         this.reachable = reachable;
         this.data = data;
@@ -72,7 +72,7 @@ final class RegistrationStep implements NodeStep {
         this.controller = controller;
         this.tasks = tasks;
         this.stopWanted = stopWanted;
-        this.onEnd = onEnd;
+        this.onFatal = onFatal;
     }
 
     @Override
@@ -123,9 +123,9 @@ final class RegistrationStep implements NodeStep {
     }
 
     private void awaitRegistered(BrokerSession started) throws InterruptedException, StartFailure {
-        for (long looks = 1; ; looks++) {
+        for (long polls = 1; ; polls++) {
             try {
-                started.registered().get(LOOK_MILLIS, TimeUnit.MILLISECONDS);
+                started.registered().get(POLL_MILLIS, TimeUnit.MILLISECONDS);
                 return;
             } catch (TimeoutException e) {
                 if (stopWanted.getAsBoolean()) {
@@ -134,7 +134,7 @@ final class RegistrationStep implements NodeStep {
                             "the node was stopped before it could register with a controller",
                             "");
                 }
-                if (looks % COMPLAIN_LOOKS == 0) {
+                if (polls % POLLS_PER_WARNING == 0) {
                     LOG.warn("there is no active controller yet; waiting for one to register with");
                 }
             } catch (ExecutionException e) {
@@ -157,7 +157,7 @@ final class RegistrationStep implements NodeStep {
     }
 
     /** Sets the source of the disk state that heartbeats report. */
-    void askDisk(BooleanSupplier isNearlyFull) {
+    void reportDiskState(BooleanSupplier isNearlyFull) {
         diskNearlyFull = isNearlyFull;
     }
 
@@ -172,7 +172,7 @@ final class RegistrationStep implements NodeStep {
     /** Moves this node's leaderships to other nodes, with a timeout. It does nothing if no other node is eligible or this one was never unfenced. */
     void leave() throws InterruptedException {
         BrokerSession leaving = session;
-        if (leaving == null || !running || !leaving.unfenced().isDone() || !othersLive()) {
+        if (leaving == null || !running || !leaving.unfenced().isDone() || !hasEligiblePeer()) {
             return;
         }
         long begin = System.nanoTime();
@@ -190,7 +190,7 @@ final class RegistrationStep implements NodeStep {
         }
     }
 
-    private boolean othersLive() {
+    private boolean hasEligiblePeer() {
         return metadata.source().image().brokers().values().stream()
                 .anyMatch(b -> b.id() != config.identity().id() && b.eligible());
     }
@@ -204,7 +204,7 @@ final class RegistrationStep implements NodeStep {
 
     private void ended(MetadataError why) {
         if (running) {
-            onEnd.accept(failure(why));
+            onFatal.accept(failure(why));
         }
     }
 

@@ -15,7 +15,7 @@ import io.varve.broker.mqtt.device.Devices;
 import io.varve.broker.transaction.WriteAdmissions;
 import io.varve.grpc.PublicServices;
 import io.varve.metadata.image.MetadataImage;
-import io.varve.node.bootstrap.PartitionsStep.ChangeBell;
+import io.varve.node.bootstrap.PartitionsStep.ChangeNotifier;
 import io.varve.node.config.NodeConfig;
 import io.varve.node.config.NodeSetting;
 import io.varve.node.feature.Feature;
@@ -41,7 +41,7 @@ final class ServicesStep implements NodeStep {
     private final NodeConfig config;
     private final PartitionsStep partitions;
     private final Features features;
-    private final ChangeBell changes;
+    private final ChangeNotifier changes;
     private final DiskWatch disk;
     private final List<NodeSetting> settings;
     private final MemoryWatch memory;
@@ -55,7 +55,7 @@ final class ServicesStep implements NodeStep {
     ServicesStep(
             PartitionsStep partitions,
             Features features,
-            ChangeBell changes,
+            ChangeNotifier changes,
             DiskWatch disk,
             List<NodeSetting> settings) {
         this.node = features.node;

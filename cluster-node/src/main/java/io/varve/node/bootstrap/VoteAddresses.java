@@ -34,8 +34,8 @@ final class VoteAddresses {
     /** Rejects an unreachable {@code raft.bind}, which would otherwise appear as a voter that never catches up. */
     static void requireReachable(NodeConfig config, AddressesStep addresses) throws StartFailure {
         HostPort bind = addresses.raft();
-        HostPort told = raft(config, addresses);
-        if (bind.port() == 0 || (isLoopback(bind) && !isLoopback(told))) {
+        HostPort advertised = raft(config, addresses);
+        if (bind.port() == 0 || (isLoopback(bind) && !isLoopback(advertised))) {
             throw new StartFailure(
                     Reason.INVALID_CONFIG,
                     ("node %d cannot become a voter of the metadata quorum: its raft.bind is %s, which the other"

@@ -30,7 +30,7 @@ public final class ConfigFileOption {
 
     public static LoadedConfig load(Path file) throws StartFailure {
         try {
-            return new ConfigReader(System.getenv(), new TopicDefaultsOfMachine(), Features.SETTINGS).readFile(file);
+            return new ConfigReader(System.getenv(), new CatalogTopicDefaults(), Features.SETTINGS).readFile(file);
         } catch (ConfigException e) {
             throw new StartFailure(
                     Reason.INVALID_CONFIG,
@@ -41,7 +41,7 @@ public final class ConfigFileOption {
     }
 
     /** Validates topic defaults against {@link TopicConfigCatalog}. */
-    private static final class TopicDefaultsOfMachine implements ConfigReader.TopicDefaults {
+    private static final class CatalogTopicDefaults implements ConfigReader.TopicDefaults {
 
         @Override
         public Set<String> names() {

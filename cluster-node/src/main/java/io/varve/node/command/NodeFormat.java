@@ -33,11 +33,11 @@ public final class NodeFormat {
      *
      * @param clusterId the cluster to join; empty for a new cluster with this node as its only voter
      * @param formation the initial voters
-     * @throws StartFailure USAGE if the voters do not match the configuration; ALREADY_FORMATTED, unless {@code again} is set;
+     * @throws StartFailure USAGE if the voters do not match the configuration; ALREADY_FORMATTED, unless {@code ignoreFormatted} is set;
      *     INCONSISTENT_CLUSTER_ID or INCONSISTENT_NODE_ID if the directories belong to another cluster or node
      */
     public static DirectoryIdentity format(
-            NodeConfig config, Optional<UUID> clusterId, InitialVoterSpec formation, boolean again)
+            NodeConfig config, Optional<UUID> clusterId, InitialVoterSpec formation, boolean ignoreFormatted)
             throws StartFailure {
         Path directory = config.storage().directory();
         try {
@@ -46,7 +46,7 @@ public final class NodeFormat {
                 DirectoryIdentity identity = existing.get();
                 requireSame(directory, identity, config, clusterId);
                 formatRaft(config, identity, formation);
-                if (!again) {
+                if (!ignoreFormatted) {
                     throw new StartFailure(
                             Reason.ALREADY_FORMATTED,
                             "the directory %s is already formatted for node %d of cluster %s"

@@ -86,7 +86,7 @@ final class ListenerSettings {
                     + " has no listener that uses gRPC, which the varve command needs; add one with protocol: grpc");
         }
         for (ListenerConfig l : listeners) {
-            String spoken = (l.protocol() == Protocol.GRPC ? "" : l.protocol().word() + ", ")
+            String options = (l.protocol() == Protocol.GRPC ? "" : l.protocol().word() + ", ")
                     + (l.tls() ? "TLS, " : "")
                     + (l.mustLogIn() ? "with login, " : "")
                     + (l.admission().takesPlainPasswords() ? "passwords without TLS, " : "");
@@ -95,7 +95,7 @@ final class ListenerSettings {
             String details = (l.protocol().isAdvertised() ? ", advertised " + l.advertised() : "")
                     + (limit == null ? "" : ", connections.per.address " + limit)
                     + (proxies.isEmpty() ? "" : ", trusted.proxies " + String.join(" ", proxies));
-            values.show(KEY + "." + l.name(), spoken + "bind " + l.bind() + details, KEY);
+            values.show(KEY + "." + l.name(), options + "bind " + l.bind() + details, KEY);
         }
         return listeners;
     }
@@ -275,18 +275,18 @@ final class ListenerSettings {
             values.problem(setting, "has trusted.proxies, which gRPC listeners do not support; remove it");
         }
         HostPort bound = address(bind, DEFAULT_BIND);
-        HostPort told = advertised == null ? bound : address(advertised, bound);
-        if (told.isWildcard() && named.protocol().isAdvertised()) {
+        HostPort clientAddress = advertised == null ? bound : address(advertised, bound);
+        if (clientAddress.isWildcard() && named.protocol().isAdvertised()) {
             values.problem(
                     advertised == null ? bind : advertised,
                     "(%s) is not an address that clients can connect to; set advertised to one that they can reach"
-                            .formatted(told));
+                            .formatted(clientAddress));
         }
         listeners.add(new ListenerConfig(
                 name,
                 named.protocol(),
                 bound,
-                told,
+                clientAddress,
                 named.optional(),
                 named.tls(),
                 named.admission(),

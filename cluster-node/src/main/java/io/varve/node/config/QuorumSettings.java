@@ -109,11 +109,11 @@ final class QuorumSettings {
         }
     }
 
-    private void checkAgainstBind(String setting, HostPort bind, HostPort told) {
-        boolean onlyHere = isLoopback(bind) && !isLoopback(told);
-        if (bind.port() != told.port() || onlyHere) {
+    private void checkAgainstBind(String setting, HostPort bind, HostPort listed) {
+        boolean isUnreachable = isLoopback(bind) && !isLoopback(listed);
+        if (bind.port() != listed.port() || isUnreachable) {
             values.problem("%s says that this node (%d) is at %s, but %s is %s"
-                    .formatted(VOTERS, nodeId, told, setting, bind));
+                    .formatted(VOTERS, nodeId, listed, setting, bind));
         }
     }
 

@@ -24,7 +24,7 @@ public record DumpedBatch(Map<String, Object> fields, boolean damaged) {
         Map<String, Object> fields = new LinkedHashMap<>();
         fields.put("position", batch.position());
         fields.put("sizeBytes", batch.sizeBytes());
-        if (hasBelievableLength(batch)) {
+        if (hasPlausibleLength(batch)) {
             BatchCodec codec = BatchHeader.codec(header, 0);
             fields.put("baseOffset", batch.baseOffset());
             fields.put("lastOffset", batch.lastOffset());
@@ -59,7 +59,7 @@ public record DumpedBatch(Map<String, Object> fields, boolean damaged) {
         }
     }
 
-    private static boolean hasBelievableLength(SegmentDump.Batch batch) {
+    private static boolean hasPlausibleLength(SegmentDump.Batch batch) {
         long size = (long) batch.header().getInt(BatchHeader.LENGTH_AT) + BatchHeader.PREFIX_BYTES;
         return size >= BatchHeader.SIZE_BYTES && size == batch.sizeBytes();
     }

@@ -122,7 +122,8 @@ public final class NodeLogging extends ContextAwareBase implements Configurator 
         context.getLogger("org.apache.ratis").setLevel(Level.WARN);
         // This logger prints a harmless warning at every start.
         context.getLogger("org.apache.ratis.metrics").setLevel(Level.ERROR);
-        // While another voter is down, these loggers warn every few seconds, and print stack traces for a leadership transfer to it.
+        // While another voter is down, these loggers warn every few seconds, and print stack traces for a leadership
+        // transfer to it.
         context.getLogger("org.apache.ratis.grpc.server.GrpcLogAppender").setLevel(Level.ERROR);
         context.getLogger("org.apache.ratis.grpc.server.GrpcServerProtocolService")
                 .setLevel(Level.ERROR);

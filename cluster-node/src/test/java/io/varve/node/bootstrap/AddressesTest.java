@@ -13,7 +13,7 @@ class AddressesTest {
 
     /** If the C library has no German messages, it falls back to English, and the test still passes. */
     @Test
-    void shouldKnowAPortInUseWhateverLanguageTheSystemSpeaks() throws Exception {
+    void shouldRecognizeAPortInUseInAnyLocale() throws Exception {
         ProcessBuilder java = new ProcessBuilder(
                         ProcessHandle.current().info().command().orElse("java"),
                         "-XX:TieredStopAtLevel=1",
@@ -28,8 +28,8 @@ class AddressesTest {
         Process process = java.start();
         try {
             process.getOutputStream().close();
-            String said = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-            assertThat(said.lines()).containsExactly("ADDRESS_IN_USE");
+            String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+            assertThat(output.lines()).containsExactly("ADDRESS_IN_USE");
         } finally {
             process.destroyForcibly();
         }

@@ -116,11 +116,11 @@ class ChangingVotersTest {
     /** Repeats the request on each node in turn until the change is complete. */
     private ChangeVotersResponse change(int remove, int add) {
         var request = ChangeVotersRequest.newBuilder().setRemove(remove).setAdd(add);
-        var asked = List.copyOf(nodes.values());
-        for (int turn = 0; ; turn++) {
+        var targets = List.copyOf(nodes.values());
+        for (int attempt = 0; ; attempt++) {
             try {
                 ChangeVotersResponse answer =
-                        asked.get(turn % asked.size()).quorum().changeVoters(request.build());
+                        targets.get(attempt % targets.size()).quorum().changeVoters(request.build());
                 if (answer.getDone()) {
                     return answer;
                 }
@@ -200,7 +200,7 @@ class ChangingVotersTest {
     }
 
     @Test
-    void shouldRefuseWithASentenceWhatMustNotBe() throws Exception {
+    void shouldRefuseAnInvalidChangeWithItsReason() throws Exception {
         stop(3);
         assertThatThrownBy(() -> change(2, 0)).hasMessageContaining("node 3 cannot be reached");
         assertThatThrownBy(() -> change(4, 0)).hasMessageContaining("node 4 is not a voter");

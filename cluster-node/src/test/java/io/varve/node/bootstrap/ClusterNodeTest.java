@@ -122,10 +122,10 @@ class ClusterNodeTest {
                     .untilAsserted(() -> assertThat(node.cluster()
                                     .listNodes(ListNodesRequest.getDefaultInstance())
                                     .getNodes(0))
-                            .satisfies(told ->
-                                    assertThat(told.getStatus()).isEqualTo(NodeStatus.NODE_STATUS_DIRECTORY_OFFLINE))
-                            .satisfies(told ->
-                                    assertThat(told.getDisk().getMessage()).contains("node 1", dir.toString())));
+                            .satisfies(listed ->
+                                    assertThat(listed.getStatus()).isEqualTo(NodeStatus.NODE_STATUS_DIRECTORY_OFFLINE))
+                            .satisfies(listed ->
+                                    assertThat(listed.getDisk().getMessage()).contains("node 1", dir.toString())));
             assertThat(http(node, "/health/live")).contains("false");
             assertThat(http(node, "/health/ready")).contains("KAFKA_STORAGE_ERROR");
             assertThat(node.cluster()
@@ -190,7 +190,7 @@ class ClusterNodeTest {
     }
 
     @Test
-    void shouldTellWhereItIsAndWhatItHas() throws Exception {
+    void shouldReportItsAddressTopicsHealthAndMetrics() throws Exception {
         try (TestNode node = TestNode.start(dir)) {
             create(node, "b", 2);
             create(node, "a", 1);

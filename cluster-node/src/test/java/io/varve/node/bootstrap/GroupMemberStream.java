@@ -19,7 +19,7 @@ final class GroupMemberStream implements StreamObserver<SessionResponse> {
     private final StreamObserver<SessionRequest> node;
     private GroupPartitions owned = GroupPartitions.getDefaultInstance(); // guarded by this
     private int epoch; // guarded by this
-    private long heard; // guarded by this
+    private long lastResponseNumber; // guarded by this
     private String end = ""; // guarded by this
 
     GroupMemberStream(TestNode at, String group, String... topics) {
@@ -37,7 +37,7 @@ final class GroupMemberStream implements StreamObserver<SessionResponse> {
                 .setGroup(group)
                 .setMemberId(member)
                 .setMemberEpoch(epoch)
-                .setHeard(heard)
+                .setHeard(lastResponseNumber)
                 .setOwned(owned);
     }
 
@@ -46,16 +46,16 @@ final class GroupMemberStream implements StreamObserver<SessionResponse> {
         HeartbeatResponse heartbeat = response.getHeartbeat();
         synchronized (this) {
             epoch = heartbeat.getMemberEpoch();
-            heard = heartbeat.getNumber();
+            lastResponseNumber = heartbeat.getNumber();
             if (!heartbeat.hasAssignment()) {
                 return;
             }
             owned = heartbeat.getAssignment();
-            beat(); // A test that sees the assignment may leave at once, and the stream is not thread-safe.
+            sendHeartbeat(); // A test that sees the assignment may leave at once, and the stream is not thread-safe.
         }
     }
 
-    void beat() {
+    void sendHeartbeat() {
         node.onNext(SessionRequest.newBuilder().setHeartbeat(heartbeat()).build());
     }
 

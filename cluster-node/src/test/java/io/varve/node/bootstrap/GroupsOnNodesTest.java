@@ -50,7 +50,7 @@ class GroupsOnNodesTest {
     }
 
     @Test
-    void shouldShareKeepAndCountWhatAGroupReadsThroughAnyNode() throws Exception {
+    void shouldAssignPartitionsAndReportOffsetsAndLagThroughAnyNode() throws Exception {
         for (int i = 0; i < 10; i++) {
             append("orders", 0, "record " + i);
         }
@@ -58,7 +58,7 @@ class GroupsOnNodesTest {
                 .untilAsserted(() -> assertThat(commit("billing", 4)).isEqualTo("ok"));
         for (TestNode node : nodes) {
             await().atMost(LIMIT)
-                    .untilAsserted(() -> assertThat(positions(node, "billing"))
+                    .untilAsserted(() -> assertThat(committedOffsets(node, "billing"))
                             .extracting(CommittedOffset::getOffset)
                             .containsExactly(4L));
         }
@@ -86,7 +86,7 @@ class GroupsOnNodesTest {
         first.leave();
         await().atMost(LIMIT).until(() -> describe(nodes.get(0), "billing").getState() == GroupState.GROUP_STATE_EMPTY);
         reset(false);
-        assertThat(positions(nodes.get(2), "billing").get(0).getOffset()).isEqualTo(7);
+        assertThat(committedOffsets(nodes.get(2), "billing").get(0).getOffset()).isEqualTo(7);
 
         TransactionsAcrossNodes.check(nodes, "billing");
     }
@@ -115,7 +115,7 @@ class GroupsOnNodesTest {
     }
 
     @Test
-    void shouldTellWhoElseLooksAfterAGroupAndWhoMayNotWriteIt() {
+    void shouldNameTheCoordinatorAndRefuseWritesToTheOffsetsTopic() {
         await().atMost(LIMIT)
                 .untilAsserted(() -> assertThat(commit("billing", 0)).isEqualTo("ok"));
         TestNode coordinator = coordinator("billing");
@@ -168,7 +168,7 @@ class GroupsOnNodesTest {
         });
     }
 
-    private static List<CommittedOffset> positions(TestNode node, String group) {
+    private static List<CommittedOffset> committedOffsets(TestNode node, String group) {
         return node.groups()
                 .fetchOffsets(FetchOffsetsRequest.newBuilder().setGroup(group).build())
                 .getOffsetsList();

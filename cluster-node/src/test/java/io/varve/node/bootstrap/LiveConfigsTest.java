@@ -118,7 +118,7 @@ class LiveConfigsTest {
     }
 
     @Test
-    void shouldStampRecordsWithAnotherClock() {
+    void shouldApplyANewTimestampType() {
         create("stamped", Map.of("retention.ms", "-1")); // Records from 1970 would expire.
         for (int p = 0; p < PARTITIONS; p++) {
             assertThat(timestampOfNext("stamped", p)).isEqualTo(1000);
@@ -151,7 +151,7 @@ class LiveConfigsTest {
     }
 
     @Test
-    void shouldBeginSegmentsAtAnotherSize() {
+    void shouldRollSegmentsAtANewSize() {
         String id = create("sized");
         alter("sized", Map.of("segment.bytes", "1024"));
         forEachPartition(p -> {
@@ -161,7 +161,7 @@ class LiveConfigsTest {
     }
 
     @Test
-    void shouldBeginSegmentsAtAnotherAge() {
+    void shouldRollSegmentsAtANewAge() {
         String id = create("aged");
         for (int p = 0; p < PARTITIONS; p++) {
             append("aged", p, 10);
@@ -189,7 +189,7 @@ class LiveConfigsTest {
     }
 
     @Test
-    void shouldKeepNoMoreThanAnotherSize() {
+    void shouldApplyANewRetentionSize() {
         String id = create("small", Map.of("segment.bytes", "1024"));
         for (int p = 0; p < PARTITIONS; p++) {
             for (int i = 0; i < 20; i++) {
@@ -203,7 +203,7 @@ class LiveConfigsTest {
     }
 
     @Test
-    void shouldKeepNothingForLongerThanAnotherTime() {
+    void shouldApplyANewRetentionTime() {
         String id = create("brief", Map.of("segment.bytes", "1024"));
         for (int p = 0; p < PARTITIONS; p++) {
             for (int i = 0; i < 20; i++) {
@@ -310,7 +310,7 @@ class LiveConfigsTest {
     }
 
     @Test
-    void shouldOnlyLookWhenToldTo() {
+    void shouldChangeNothingWithValidateOnly() {
         create("looked");
         var result = NODES.get(0)
                 .configs()

@@ -12,18 +12,18 @@ class MemoryCheckTest {
     void shouldWarnOfBudgetsThatLeaveNoRoomForReplicationAndWriteBehind() {
         var plan = new MemoryPlan(256 * MIB, 256 * MIB);
         MemoryConfig defaults = new MemoryConfig(40 * MIB, 40 * MIB, 48 * MIB, 8 << 20, 8 << 20, 32 * MIB, 176 * MIB);
-        assertThat(MemoryCheck.complaint(defaults, plan)).isEmpty();
+        assertThat(MemoryCheck.warning(defaults, plan)).isEmpty();
         MemoryConfig raised = new MemoryConfig(64 * MIB, 64 * MIB, 64 * MIB, 8 << 20, 8 << 20, 32 * MIB, 176 * MIB);
-        assertThat(MemoryCheck.complaint(raised, plan).orElseThrow()).contains("192 MiB", "96 MiB more", "256 MiB");
+        assertThat(MemoryCheck.warning(raised, plan).orElseThrow()).contains("192 MiB", "96 MiB more", "256 MiB");
     }
 
     private static final long MIB = 1 << 20;
 
     @Test
-    void shouldComplainOnlyOfWhatDoesNotFit() {
-        assertThat(MemoryCheck.complaint(256 * MIB, 256 * MIB, 768 * MIB)).isEmpty();
-        assertThat(MemoryCheck.complaint(512 * MIB, 256 * MIB, 768 * MIB))
+    void shouldWarnOnlyIfTheLimitsExceedTheMachinesMemory() {
+        assertThat(MemoryCheck.warning(256 * MIB, 256 * MIB, 768 * MIB)).isEmpty();
+        assertThat(MemoryCheck.warning(512 * MIB, 256 * MIB, 768 * MIB))
                 .hasValueSatisfying(
-                        said -> assertThat(said).contains("512 MiB of heap", "the 768 MiB of this machine"));
+                        message -> assertThat(message).contains("512 MiB of heap", "the 768 MiB of this machine"));
     }
 }

@@ -55,7 +55,7 @@ class QuorumStepTest {
     private CompletableFuture<Void> start(NodeConfig config) {
         VoterNode node = new VoterNode(config);
         nodes.add(node);
-        return node.startAside();
+        return node.startAsync();
     }
 
     private static void get(CompletableFuture<Void> start) throws Exception {
@@ -145,7 +145,7 @@ class QuorumStepTest {
     }
 
     @Test
-    void shouldSayWhomTheFirstStartWaitsForAndStopWhenTold() throws Exception {
+    void shouldNameTheMissingVotersAtTheFirstStartAndStopOnRequest() throws Exception {
         VoterNode.format(configs.get(0), InitialVoterSpec.derived());
         var started = start(configs.get(0));
 
@@ -185,7 +185,7 @@ class QuorumStepTest {
 
     /** Follows the procedure in docs/operations/metadata-quorum.md. */
     @Test
-    void shouldStartFromCopiesWithoutAVoterThatIsGoneWhenTheyForgetWhatTheyNotedOfEachOther() throws Exception {
+    void shouldStartFromCopiesWithoutALostVoterOnceTheirLivenessFilesAreDeleted() throws Exception {
         formAll();
         for (int i = 0; i < configs.size(); i++) {
             nodes.remove(0).close();

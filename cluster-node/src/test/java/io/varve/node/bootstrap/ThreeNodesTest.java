@@ -94,7 +94,7 @@ class ThreeNodesTest {
 
     /** The leader keeps running, and assumes that the voter still has the entries that it has lost. */
     @Test
-    void shouldTellAVoterWhatWasDecidedWhenItsDiskIsOlderThanItsLastStart() throws Exception {
+    void shouldRebuildAVoterThatWasRestoredFromAnOlderCopy() throws Exception {
         int voter = nodes.get(0).clusterMetadata().getControllerId() % 3 + 1;
         Path disk = directory.resolve("node" + voter);
         nodes.remove(voter - 1).close();
@@ -118,7 +118,7 @@ class ThreeNodesTest {
 
     /** The two restored voters could form a majority without the only one that has all entries. */
     @Test
-    void shouldKeepWhatOneVoterRemembersWhenTheOthersWereBothSetBack() throws Exception {
+    void shouldKeepOneVotersMetadataWhenBothOthersWereRestoredFromOlderCopies() throws Exception {
         for (int voter = 2; voter <= 3; voter++) {
             nodes.remove(1).close();
             VoterNode.copy(disk(voter), directory.resolve("image" + voter));
@@ -173,7 +173,7 @@ class ThreeNodesTest {
 
     /** P25, P26: the leader and the controller both apply a changed min ISR at once. */
     @Test
-    void shouldTakeAndRefuseByAMinimumThatChangesWhileTheyRun() throws Exception {
+    void shouldApplyAChangedMinIsrWithoutARestart() throws Exception {
         create(nodes.get(0), "orders");
         alter(nodes.get(1), "orders", "min.insync.replicas", "3");
         nodes.remove(2).close();
@@ -189,7 +189,7 @@ class ThreeNodesTest {
                     .untilAsserted(
                             () -> assertThat(append(left, "orders", partition)).isEqualTo("NOT_ENOUGH_REPLICAS"));
         }
-        shouldGiveNumbersForAlarms();
+        assertAlertMetrics();
         alter(left, "orders", "min.insync.replicas", "2");
         for (int p = 0; p < 3; p++) {
             int partition = p;
@@ -200,7 +200,7 @@ class ThreeNodesTest {
     }
 
     /** Checks the metrics while one of three nodes is down, and a topic of three partitions has a min ISR of 3. */
-    private void shouldGiveNumbersForAlarms() throws IOException {
+    private void assertAlertMetrics() throws IOException {
         await().atMost(LIMIT).untilAsserted(() -> {
             Scrapes all = Scrapes.of(nodes);
             assertThat(all.sum("varve_controller_active")).isEqualTo(1);

@@ -44,7 +44,7 @@ final class VoterNode implements AutoCloseable {
     }
 
     /** Starts on a thread of its own, because a voter waits for the others. */
-    CompletableFuture<Void> startAside() {
+    CompletableFuture<Void> startAsync() {
         CompletableFuture<Void> started = new CompletableFuture<>();
         Thread thread = new Thread(() -> {
             try {

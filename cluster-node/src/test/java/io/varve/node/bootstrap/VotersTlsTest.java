@@ -70,16 +70,16 @@ class VotersTlsTest {
                 config.features());
     }
 
-    private static void certify(NodeConfig config, X509Bundle authority) throws Exception {
-        X509Bundle made = new CertificateBuilder()
+    private static void certify(NodeConfig config, X509Bundle ca) throws Exception {
+        X509Bundle issued = new CertificateBuilder()
                 .subject("CN=node")
                 .addSanIpAddress("127.0.0.1")
                 .addSanUriName("varve:node:" + config.identity().id())
-                .buildIssuedBy(authority);
-        Path place = Files.createDirectories(config.security().tlsDirectory());
-        Files.writeString(place.resolve("tls.crt"), made.getCertificatePathPEM());
-        Files.writeString(place.resolve("tls.key"), made.getPrivateKeyPEM());
-        Files.writeString(place.resolve("ca.crt"), authority.getCertificatePEM());
+                .buildIssuedBy(ca);
+        Path tlsDirectory = Files.createDirectories(config.security().tlsDirectory());
+        Files.writeString(tlsDirectory.resolve("tls.crt"), issued.getCertificatePathPEM());
+        Files.writeString(tlsDirectory.resolve("tls.key"), issued.getPrivateKeyPEM());
+        Files.writeString(tlsDirectory.resolve("ca.crt"), ca.getCertificatePEM());
     }
 
     @ParameterizedTest
@@ -104,7 +104,7 @@ class VotersTlsTest {
     }
 
     private void startAndAgree(List<Mode> modes) throws Exception {
-        X509Bundle authority = new CertificateBuilder()
+        X509Bundle ca = new CertificateBuilder()
                 .subject("CN=Varve CA")
                 .setIsCertificateAuthority(true)
                 .buildSelfSigned();
@@ -112,12 +112,12 @@ class VotersTlsTest {
         for (int i = 0; i < modes.size(); i++) {
             NodeConfig config = with(configs.get(i), modes.get(i));
             VoterNode.format(config, InitialVoterSpec.derived());
-            certify(config, authority);
+            certify(config, ca);
             nodes.add(new VoterNode(config));
         }
 
         List<CompletableFuture<Void>> starts =
-                nodes.stream().map(VoterNode::startAside).toList();
+                nodes.stream().map(VoterNode::startAsync).toList();
 
         for (CompletableFuture<Void> start : starts) {
             start.get(LIMIT.toSeconds(), TimeUnit.SECONDS);

@@ -54,7 +54,7 @@ public class ConfigReaderTest {
     }
 
     @Test
-    void shouldKeepAnOpenConsoleOnLoopbackUnlessItIsToldOtherwise() throws ConfigException {
+    void shouldKeepAnOpenConsoleOnLoopbackByDefault() throws ConfigException {
         String published = MINIMAL + "http.bind: 0.0.0.0:7180\n";
         NodeConfig closed = read(published);
         NodeConfig opened = read(published + "console.clients: any\n");
@@ -102,7 +102,7 @@ public class ConfigReaderTest {
     }
 
     @Test
-    void shouldReadWhatAListenerSpeaks() throws ConfigException {
+    void shouldReadAListenersProtocol() throws ConfigException {
         NodeConfig yaml = read(MINIMAL + """
                 listeners:
                   - {name: public, bind: "0.0.0.0:7171", advertised: "a:7171"}
@@ -131,7 +131,7 @@ public class ConfigReaderTest {
     }
 
     @Test
-    void shouldNotTellClientsToConnectToEverywhere() {
+    void shouldRefuseToAdvertiseAWildcardAddress() {
         assertThat(problems(MINIMAL + "listeners: [{bind: \"0.0.0.0:7171\"}]\n"))
                 .singleElement()
                 .asString()
@@ -187,7 +187,7 @@ public class ConfigReaderTest {
     }
 
     @Test
-    void shouldBeTheOnlyVoterUnlessToldOthers() throws ConfigException {
+    void shouldBeTheOnlyVoterByDefault() throws ConfigException {
         NodeConfig config = read(MINIMAL);
 
         assertThat(config.quorum().voters())
@@ -196,7 +196,7 @@ public class ConfigReaderTest {
     }
 
     @Test
-    void shouldReadVotersAndBeReachedWhereTheySay() throws ConfigException {
+    void shouldReadVotersAndAdvertiseItsOwnEntry() throws ConfigException {
         String yaml = MINIMAL + """
                 peer.bind: 0.0.0.0:7172
                 raft.bind: 0.0.0.0:7173
@@ -229,7 +229,7 @@ public class ConfigReaderTest {
     }
 
     @Test
-    void shouldRefuseVotersThatCannotFindTogether() {
+    void shouldRefuseVotersThatCannotFormAQuorum() {
         assertThat(problems(MINIMAL + "quorum.voters: [\"1@127.0.0.1:7173:7172\", \"2@127.0.0.1:7273:7272\"]\n"))
                 .containsExactly(
                         "quorum.voters must name 1, 3 or 5 nodes, but names 2; leave any further nodes out of the"
@@ -261,7 +261,7 @@ public class ConfigReaderTest {
     }
 
     @Test
-    void shouldTellAllProblemsAtOnce() {
+    void shouldReportAllProblemsAtOnce() {
         assertThat(problems("""
                         node.idd: 1
                         io.threads: many
@@ -320,7 +320,7 @@ public class ConfigReaderTest {
     }
 
     @Test
-    void shouldSaveTheOperatorsPlaceOfASettingForTheStartUpLog() throws ConfigException {
+    void shouldKeepASettingsOriginForTheStartUpLog() throws ConfigException {
         var loaded = new ConfigReader(Map.of(), new FakeTopicDefaults(), Features.SETTINGS).read("node.yaml", MINIMAL);
 
         assertThat(loaded.effective())
@@ -330,7 +330,7 @@ public class ConfigReaderTest {
     }
 
     @Test
-    void shouldSayOfEverySettingWhereItStandsAndWhatItWouldBeOtherwise() throws ConfigException {
+    void shouldReportTheOriginAndDefaultOfEverySetting() throws ConfigException {
         var environment = Map.of("VARVE_NODE_IO_THREADS", "4");
         var loaded = new ConfigReader(environment, new FakeTopicDefaults(), Features.SETTINGS)
                 .read("node.yaml", MINIMAL + "topic.default.retention.ms: 1000\n");

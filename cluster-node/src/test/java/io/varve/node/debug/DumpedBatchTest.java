@@ -59,7 +59,7 @@ class DumpedBatchTest {
     }
 
     @Test
-    void shouldShowOnlyThePlaceOfATornBatch() throws IOException, LogException {
+    void shouldShowOnlyThePositionOfATornBatch() throws IOException, LogException {
         byte[] bytes = batch();
 
         DumpedBatch torn = dump(Arrays.copyOf(bytes, bytes.length - 1)).get(0);

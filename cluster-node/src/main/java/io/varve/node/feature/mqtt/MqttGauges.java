@@ -21,7 +21,7 @@ public final class MqttGauges implements MultiCollector {
 
     private final Supplier<CompletableFuture<List<MqttStatus>>> status;
     private final MqttSettings settings;
-    private CompletableFuture<?> asked = CompletableFuture.completedFuture(null); // guarded by this
+    private CompletableFuture<?> pending = CompletableFuture.completedFuture(null); // guarded by this
     private volatile List<MqttStatus> latest = List.of(); // volatile: written on the cores' loop
 
     public MqttGauges(Supplier<CompletableFuture<List<MqttStatus>>> status, MqttSettings settings) {
@@ -31,7 +31,8 @@ public final class MqttGauges implements MultiCollector {
 
     @Override
     public MetricSnapshots collect() {
-        ask().handle((done, failure) -> true)
+        refresh()
+                .handle((done, failure) -> true)
                 .completeOnTimeout(false, WAIT_MILLIS, TimeUnit.MILLISECONDS)
                 .join();
         List<MqttStatus> shards = latest;
@@ -69,11 +70,11 @@ public final class MqttGauges implements MultiCollector {
     }
 
     /** At most one request waits for the loop, however often the node is scraped. */
-    private synchronized CompletableFuture<?> ask() {
-        if (asked.isDone()) {
-            asked = status.get().thenAccept(shards -> latest = shards);
+    private synchronized CompletableFuture<?> refresh() {
+        if (pending.isDone()) {
+            pending = status.get().thenAccept(shards -> latest = shards);
         }
-        return asked;
+        return pending;
     }
 
     private static double sum(List<MqttStatus> shards, ToLongFunction<MqttStatus> value) {
