@@ -48,7 +48,7 @@ public record ConsoleActions(boolean isEnabled, AuditLog audit) {
                         .orElse(failure == null ? "OK" : "UNKNOWN"));
     }
 
-    /** A call for several items succeeds, and has the errors in its results. */
+    /** Returns the first error in a response. A call for several items succeeds even if some of them fail. */
     private static Optional<Error> firstError(@Nullable Object value) {
         if (value instanceof Error error) {
             return Optional.of(error);

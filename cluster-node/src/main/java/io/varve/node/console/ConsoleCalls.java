@@ -48,11 +48,11 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes a call of the public API of a request over HTTP. It passes the interceptor of all calls with the browser's own address
- * and login, so rules, quotas and the audit log see no difference. <i>Thread-safe.</i>
+ * Translates an HTTP request into a call of the public API. The call passes the usual interceptor with the browser's address and credentials, so
+ * ACLs, quotas and the audit log apply as for any other client. <i>Thread-safe.</i>
  */
 public final class ConsoleCalls implements AutoCloseable {
-    /** Methods end by it with what they have; who is still silent two seconds later is given up. */
+    /** At the deadline, methods return what they have. A call that has not responded after the grace period is cancelled. */
     private static final long DEADLINE_SECONDS = 6;
 
     /** Creating a topic waits for the leaders of all its partitions. */
@@ -110,7 +110,7 @@ public final class ConsoleCalls implements AutoCloseable {
         return String.valueOf(method.getMethodDescriptor().getBareMethodName());
     }
 
-    /** Waits for the answer; throws the status that the call has ended with. */
+    /** Makes the call and waits for its response. If the call fails, this throws its status. */
     Message call(String name, String json, HttpCall from, @Nullable String authorization) {
         if (name.equals("Login")) {
             return login(from);
@@ -147,13 +147,13 @@ public final class ConsoleCalls implements AutoCloseable {
         return kept.build();
     }
 
-    /** A token for a password, so that the page need not keep that. */
+    /** Exchanges a password for a token, so that the page need not keep the password. */
     private LoginResponse login(HttpCall from) {
         InetAddress address = from.remote().getAddress();
         var way = new Authentication.HttpConnection(
                 new Origin(listener, address), address.isLoopbackAddress(), from.tls(), true);
         String shown = from.header("Authorization");
-        // A token that bought the next one would never end.
+        // If a token could be exchanged for another, a login would never expire.
         if (shown == null || !shown.toLowerCase(Locale.ROOT).startsWith("basic ")) {
             throw invalid("a login requires a user name and password in an Authorization: Basic header");
         }
@@ -241,7 +241,7 @@ public final class ConsoleCalls implements AutoCloseable {
         deadlines.shutdownNow();
     }
 
-    /** What a transport is to a method with one request and one answer. */
+    /** Stands in for the gRPC transport of a unary call. */
     private static final class SingleCall<Q, A> extends ServerCall<Q, A> {
         private final MethodDescriptor<Q, A> method;
         private final Attributes attributes;

@@ -11,7 +11,7 @@ import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** What a browser loads, from the class path and as it was written. */
+/** The console's static files, which are served unchanged from the class path. */
 final class ConsoleFiles {
     private static final String PREACT = "/META-INF/resources/webjars/preact/10.28.0/dist/preact.module.js";
     private static final Pattern NAME = Pattern.compile("/console/([a-z]+[.](js|css|svg))");

@@ -27,7 +27,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadPoolExecutor;
 import org.jspecify.annotations.Nullable;
 
-/** Answers the console's requests, on threads of its own: health never waits for a browser. <i>Thread-safe.</i> */
+/** Handles the console's requests on its own threads, so that health checks never wait for a browser. <i>Thread-safe.</i> */
 public final class ConsoleHandler implements HttpHandler, AutoCloseable {
     private static final String CALLS = "/console/api/";
     private static final String TEXT = "text/plain";
@@ -39,7 +39,7 @@ public final class ConsoleHandler implements HttpHandler, AutoCloseable {
     /** An action has room for a record of 1 MiB in Base64. */
     private static final int ACTION_BYTES = 2 << 20;
 
-    /** Nothing but our own files runs, and the browser refuses whatever would turn a string into markup. */
+    /** The browser runs only the console's own scripts, and refuses every API that would turn a string into markup. */
     private static final String POLICY =
             "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self';"
                     + " base-uri 'none'; form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'";
@@ -87,7 +87,7 @@ public final class ConsoleHandler implements HttpHandler, AutoCloseable {
         }
     }
 
-    /** No thread waits for the provider. */
+    /** Handles a call when single sign-on is enabled, without blocking a thread on the provider. */
     private CompletableFuture<HttpReply> withSignOn(ConsoleSignOn known, HttpCall request, byte[] body) {
         String method = request.path().substring(CALLS.length());
         ConsoleVisitor visitor = known.visitor(request);

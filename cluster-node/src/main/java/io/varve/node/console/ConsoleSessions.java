@@ -13,7 +13,7 @@ final class ConsoleSessions {
     static final int MAX_OF_A_USER = 10;
 
     private final Map<String, ConsoleSession> sessions =
-            new LinkedHashMap<>(16, 0.75f, true); // the longest unused first
+            new LinkedHashMap<>(16, 0.75f, true); // least recently used first
 
     synchronized void add(String id, ConsoleSession session) {
         sessions.put(id, session);

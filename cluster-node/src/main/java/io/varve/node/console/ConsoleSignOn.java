@@ -27,9 +27,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Logs people in to the console with OpenID Connect's authorization code flow and PKCE. <i>Thread-safe.</i>
  *
- * <p>A pending login takes no memory, so strangers cannot displace it: its state, nonce and code verifier are HMACs of the browser's cookie,
- * which contains the deadline. A session's secret has two halves. Scripts cannot read the one in the cookie, and the servers on other
- * ports of the host, to which a browser also sends that cookie, do not get the one in the Authorization header.
+ * <p>A pending login takes no memory, so unauthenticated clients cannot displace it: its state, nonce and code verifier are HMACs of the browser's
+ * cookie, which contains the deadline. A session's secret has two halves. Scripts cannot read the one in the cookie, and the servers on other ports
+ * of the host, to which a browser also sends that cookie, do not get the one in the Authorization header.
  */
 public final class ConsoleSignOn {
     static final Duration LOGIN_TIME = Duration.ofMinutes(10);
@@ -71,7 +71,7 @@ public final class ConsoleSignOn {
     /**
      * Returns the provider's {@code url}, and the {@code state} with which the browser will come back.
      *
-     * @param mustAsk whether the provider should ask who it is, even if it knows
+     * @param mustAsk whether the provider should prompt for credentials even if the user has a session there
      */
     CompletableFuture<Step> start(ConsoleVisitor visitor, boolean mustAsk) {
         requirePrivate(visitor);

@@ -8,7 +8,7 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What single sign-on needs of a browser's request. <i>Immutable.</i>
+ * The parts of a browser's request that single sign-on uses. <i>Immutable.</i>
  *
  * @param host the Host header, which {@link SameSite} has accepted
  * @param cookies the Cookie header; empty without one
@@ -31,7 +31,7 @@ record ConsoleVisitor(
                 request.header("Authorization"));
     }
 
-    /** Whether the connection may carry a password. */
+    /** Returns whether the connection may carry a password. */
     boolean isPrivate() {
         return isTls || origin.address().isLoopbackAddress();
     }
@@ -40,14 +40,14 @@ record ConsoleVisitor(
         return (isTls ? "https://" : "http://") + host + "/";
     }
 
-    /** The page's half of a session's secret; empty if the request does not use a session. */
+    /** Returns the page's half of a session's secret; empty if the request does not use a session. */
     String sessionKey() {
         return authorization != null && authorization.startsWith(SCHEME)
                 ? authorization.substring(SCHEME.length())
                 : "";
     }
 
-    /** The value of the console's cookie; empty without it. */
+    /** Returns the value of the console's cookie; empty without it. */
     String cookie() {
         String prefix = cookieName() + "=";
         for (String cookie : cookies.split(";", -1)) {

@@ -8,16 +8,16 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps other machines from a console without security, and other sites from any: a page from elsewhere can make a browser
- * send requests here, also under a name of its own that points to this address. <i>Thread-safe.</i>
+ * Rejects requests from other sites, and from other machines unless they are allowed. Another site's page can make a browser send requests here,
+ * even under its own host name (DNS rebinding). <i>Thread-safe.</i>
  *
- * @param certified whether the node's certificate is for a host; null without {@code security: on}
- * @param isRemote whether requests may come from other addresses than loopback; Host and Origin are checked either way
+ * @param certified tests whether the node's certificate covers a host name; null without {@code security: on}
+ * @param isRemote whether requests may come from addresses other than loopback; Host and Origin are checked either way
  */
 public record SameSite(@Nullable Predicate<String> certified, boolean isRemote) {
     private static final Pattern LOOPBACK = Pattern.compile("localhost|127([.]\\d{1,3}){3}|::1");
 
-    /** Why a request with these headers is not answered; empty if it is. Any port will do: tunnels have their own. */
+    /** Returns why the request is refused, or an empty text. The Host header may name any port, because a tunnel has its own. */
     String refusal(InetAddress from, @Nullable String host, @Nullable String origin) {
         if (!isRemote && !from.isLoopbackAddress()) {
             return "this console accepts requests only from the node's loopback; use a tunnel, or see"

@@ -29,7 +29,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletionException;
 
-/** The messages of {@code controller_service.proto} from and to what they say. */
+/** Encodes and decodes the messages of {@code controller_service.proto}. */
 final class ControlMessages {
 
     private ControlMessages() {}
@@ -43,7 +43,7 @@ final class ControlMessages {
                 .build();
     }
 
-    /** @param hint the node that this one takes for the active controller; 0 for nobody */
+    /** @param hint the node that this one believes to be the active controller; 0 if it knows none */
     static Refused refused(Throwable failure, int hint) {
         MetadataRejection rejection = rejection(failure);
         return Refused.newBuilder()
@@ -57,7 +57,7 @@ final class ControlMessages {
                 .build();
     }
 
-    /** What a failed call of a controller says. */
+    /** Converts the failure of a controller call to a rejection. */
     static MetadataRejection rejection(Throwable failure) {
         Throwable cause =
                 failure instanceof CompletionException && failure.getCause() != null ? failure.getCause() : failure;

@@ -26,10 +26,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Carries commands to the active controller, wherever it is: to the one that the newest image or a hint names, else to
- * one voter after the other. Asks again only while it is certain that nothing was applied, or when the command carries
- * the name of its request, so that the machine applies it once. It stops waiting for a voter that the image shows to be
- * replaced or stalled. <i>Thread-safe.</i> Futures complete on its loop.
+ * Sends commands to the active controller: to the voter that the latest image or a hint names, or else to each voter in turn. It retries a command
+ * only if it was certainly not applied or is safe to repeat, for example because it has a request id. It stops waiting for a voter that the image
+ * shows to be replaced or stalled. <i>Thread-safe.</i> Futures complete on its loop.
  */
 public final class ControllerClient implements AutoCloseable {
 
@@ -60,7 +59,7 @@ public final class ControllerClient implements AutoCloseable {
         this.loop = loops.open("controller-client", () -> {}, failure -> watch.broke("controller-client", failure));
     }
 
-    /** @param patience how long a command is carried about before its caller hears that there is no controller */
+    /** @param timeout how long a command is retried before it fails with QUORUM_UNAVAILABLE */
     public static ControllerClient start(
             Loop.Factory loops, VoterPort voters, MetadataSource metadata, Duration patience, TaskWatch watch) {
         ControllerClient client = new ControllerClient(loops, voters, metadata, patience, watch);
@@ -79,8 +78,8 @@ public final class ControllerClient implements AutoCloseable {
     }
 
     /**
-     * Completes when the command was applied and this node's image has it; a refusal by the machine is an answer. Fails
-     * with a {@link MetadataRejection} when it was not taken as a whole, or when nobody knows.
+     * Completes when the command is applied, and this node's image contains it or the timeout has passed. A refusal by the state machine is a normal
+     * reply. Fails with a {@link MetadataRejection} if the controller rejected the whole command, or if the outcome is unknown.
      */
     public CompletableFuture<ApplyReply> execute(MetadataCommand command) {
         CompletableFuture<ApplyReply> answer = new CompletableFuture<>();
@@ -123,7 +122,7 @@ public final class ControllerClient implements AutoCloseable {
         return metadata.image().broker(voter).filter(BrokerImage::isStalled).isPresent();
     }
 
-    /** Asks nobody again. */
+    /** Stops all retries. */
     @Override
     public void close() {
         closed = true;
@@ -139,7 +138,7 @@ public final class ControllerClient implements AutoCloseable {
         return target;
     }
 
-    /** This one is not it: the hint if there is one, else the next in turn, unless another request has moved on already. */
+    /** Switches to the hinted voter, or else to the next one, unless another request has already switched. */
     private void moveOn(int from, int hint) {
         List<Integer> all = voters.voters();
         if (target == from) {
@@ -160,7 +159,7 @@ public final class ControllerClient implements AutoCloseable {
         }
     }
 
-    /** One command on its way. <i>Confined to the loop.</i> */
+    /** One command in flight. <i>Confined to the loop.</i> */
     private final class Request {
 
         private final MetadataCommand command;
@@ -205,7 +204,7 @@ public final class ControllerClient implements AutoCloseable {
             await(reply.index(), reached);
             var unused = reached.thenRun(() -> answer.complete(reply));
             if (!reached.isDone()) {
-                // It is done, whether this node's image gets there soon or not.
+                // The command is applied, so it succeeds at the deadline even if this node's image is still behind.
                 loop.schedule(Math.max(0, deadlineNanos - loop.nowNanos()), () -> answer.complete(reply));
             }
         }
@@ -229,7 +228,7 @@ public final class ControllerClient implements AutoCloseable {
                 answer.completeExceptionally(gaveUp(why));
             } else {
                 tries++;
-                // The first hint is followed at once; going round in circles is not hurried.
+                // The first retry is immediate, and later ones back off.
                 loop.schedule(tries == 1 ? 0 : Math.min(MAX_PAUSE_NANOS, PAUSE_NANOS * tries), this::send);
             }
         }

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** This voter's controller for other nodes. Nothing blocks: its callbacks run on event loops. <i>Thread-safe.</i> */
+/** Serves this voter's controller to other nodes. Its callbacks run on event loops and must not block. <i>Thread-safe.</i> */
 public final class ControllerGrpcService extends ControllerServiceImplBase {
 
     private static final Logger LOG = LoggerFactory.getLogger(ControllerGrpcService.class);
@@ -64,7 +64,7 @@ public final class ControllerGrpcService extends ControllerServiceImplBase {
 
     private static void answer(StreamObserver<ExecuteResponse> answers, ExecuteResponse response) {
         if (answers instanceof ServerCallStreamObserver<ExecuteResponse> call && call.isCancelled()) {
-            return; // nobody waits any more
+            return;
         }
         answers.onNext(response);
         answers.onCompleted();
@@ -90,7 +90,7 @@ public final class ControllerGrpcService extends ControllerServiceImplBase {
         @Override
         public void onNext(HeartbeatRequest request) {
             if (controller.isClosed()) {
-                end(); // a stream outlives the vote, and whoever votes here again has another service
+                end(); // The stream has outlived the voter. If this node becomes a voter again, it has a new service.
                 return;
             }
             var heartbeat = ControlMessages.heartbeat(request);
@@ -140,7 +140,7 @@ public final class ControllerGrpcService extends ControllerServiceImplBase {
         @Override
         public void onCompleted() {
             brokeOff();
-            answers.onCompleted(); // nothing is sent any more
+            answers.onCompleted(); // No other thread sends after the stream has ended.
         }
 
         private void brokeOff() {

@@ -18,7 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** The loop around a voter's {@link MetadataFeed}, and the streams of those who follow it. <i>Thread-safe.</i> */
+/** Runs a voter's {@link MetadataFeed} on a loop, and holds the streams of the non-voters that follow it. <i>Thread-safe.</i> */
 public final class FeedLoop implements AutoCloseable {
 
     private static final Duration TICK = Duration.ofMillis(100);
@@ -60,7 +60,7 @@ public final class FeedLoop implements AutoCloseable {
         feed.tick(loop.nowNanos());
     }
 
-    /** Returns what to call the stream by. */
+    /** Registers a stream, and returns the id that identifies it in later calls. */
     public long opened(Inbound stream) {
         long number = numbers.incrementAndGet();
         loop.post(() -> streams.put(number, stream));
@@ -75,12 +75,12 @@ public final class FeedLoop implements AutoCloseable {
         });
     }
 
-    /** The stream takes more. */
+    /** Signals that the stream accepts more messages. */
     public void ready(long stream) {
         loop.post(() -> feed.onReady(stream, loop.nowNanos()));
     }
 
-    /** The node has ended the stream, or it broke. */
+    /** Signals that the stream has failed, or that the other node has closed it. */
     public void closed(long stream) {
         loop.post(() -> {
             feed.onClosed(stream);
@@ -95,13 +95,13 @@ public final class FeedLoop implements AutoCloseable {
         }
     }
 
-    /** The node votes no more: whoever follows it looks for another voter. */
+    /** Closes the feed and its streams when this node stops being a voter, so that its followers switch to another voter. */
     public void retire() {
         loop.post(() -> List.copyOf(streams.keySet()).forEach(this::end));
         close();
     }
 
-    /** Serves no further; streams end with the listener. */
+    /** Stops the loop. The streams stay open until the listener closes. */
     @Override
     public void close() {
         loop.close();

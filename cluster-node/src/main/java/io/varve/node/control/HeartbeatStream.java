@@ -35,7 +35,7 @@ final class HeartbeatStream {
     private @Nullable Line replaced; // guarded by this
     private long numbers; // guarded by this
 
-    /** Is told, on an event loop, when the current stream fails or the voter ends it. */
+    /** Is called, on an event loop, when the current stream fails or the voter ends it. */
     @FunctionalInterface
     interface Listener {
         /** @param answered whether the voter had answered on the stream; if not, there may never have been a connection */

@@ -38,7 +38,7 @@ public record MetadataDialler(PeerChannels channels) implements MetadataStream.D
 
         private final Consumer<StreamMessage.ToFollower> onMessage;
         private final Runnable onEnd;
-        private @Nullable ClientCallStreamObserver<FollowRequest> requests; // null if nobody knows the voter's address
+        private @Nullable ClientCallStreamObserver<FollowRequest> requests; // null if the voter's address is unknown
 
         Call(Consumer<StreamMessage.ToFollower> onMessage, Runnable onEnd) {
             this.onMessage = onMessage;

@@ -9,7 +9,7 @@ import io.varve.proto.internal.v1.FollowResponse;
 import io.varve.proto.internal.v1.MetadataStreamServiceGrpc.MetadataStreamServiceImplBase;
 import io.varve.transport.CertifiedNode;
 
-/** This voter's metadata for nodes that do not vote. <i>Thread-safe.</i> */
+/** Serves this voter's metadata to non-voters. <i>Thread-safe.</i> */
 public final class MetadataFeedService extends MetadataStreamServiceImplBase {
 
     private final FeedLoop feed;

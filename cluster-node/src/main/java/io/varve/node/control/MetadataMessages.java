@@ -18,7 +18,7 @@ import io.varve.proto.internal.v1.FollowResponse;
 import io.varve.proto.internal.v1.ImageEnd;
 import io.varve.proto.internal.v1.ImagePart;
 
-/** The messages of {@code metadata_stream_service.proto} from and to what they say. */
+/** Encodes and decodes the messages of {@code metadata_stream_service.proto}. */
 final class MetadataMessages {
 
     private MetadataMessages() {}
@@ -67,7 +67,7 @@ final class MetadataMessages {
         return response.build();
     }
 
-    /** @throws IllegalArgumentException if it says nothing that this version understands */
+    /** @throws IllegalArgumentException if this release does not understand the message */
     static ToFollower message(FollowResponse r) {
         long subscription = r.getSubscription();
         return switch (r.getMessageCase()) {

@@ -22,7 +22,7 @@ import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The metadata of a node that does not vote: the loop around {@link FeedFollower}. <i>Thread-safe.</i> */
+/** The metadata source of a non-voter. It runs a {@link FeedFollower} on a loop. <i>Thread-safe.</i> */
 public final class MetadataStream implements MetadataSource, AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(MetadataStream.class);
@@ -34,7 +34,7 @@ public final class MetadataStream implements MetadataSource, AutoCloseable {
     private final FeedFollower follower; // confined to the loop
     private final Map<Long, Outbound> streams = new HashMap<>(); // confined to the loop
     private final List<MetadataListener> listeners = new CopyOnWriteArrayList<>(); // added to on the loop
-    private volatile MetadataImage image = MetadataImage.EMPTY; // volatile: written by the loop, read by everybody
+    private volatile MetadataImage image = MetadataImage.EMPTY; // volatile: written by the loop, read by any thread
     private final Loop loop;
 
     /** Opens streams to voters. */
@@ -73,7 +73,7 @@ public final class MetadataStream implements MetadataSource, AutoCloseable {
         this.loop = loops.open("metadata-stream", () -> {}, failure -> watch.broke("metadata-stream", failure));
     }
 
-    /** @param onDiverged hears that what this node has is not the cluster's: it must stop */
+    /** @param onDiverged is called when this node's metadata has diverged from the cluster's; the node must then stop */
     public static MetadataStream start(
             Loop.Factory loops,
             int nodeId,
@@ -97,7 +97,7 @@ public final class MetadataStream implements MetadataSource, AutoCloseable {
         return image;
     }
 
-    /** The listener hears nothing before there is an image: nothing follows from one that is not there. */
+    /** Adds a listener. It is not called before the first image arrives, so that it never acts on the empty one. */
     @Override
     public void listen(MetadataListener listener) {
         loop.post(() -> {
@@ -108,7 +108,7 @@ public final class MetadataStream implements MetadataSource, AutoCloseable {
         });
     }
 
-    /** Other voters to follow, in the order in which to try them. */
+    /** Replaces the voters to follow, which are tried in this order. */
     public void voters(List<Integer> order) {
         loop.post(() -> follower.voters(order, loop.nowNanos()));
     }
@@ -118,7 +118,6 @@ public final class MetadataStream implements MetadataSource, AutoCloseable {
         loop.post(() -> follower.wanted(index, loop.nowNanos()));
     }
 
-    /** Follows no further. */
     @Override
     public void close() {
         loop.post(() -> {

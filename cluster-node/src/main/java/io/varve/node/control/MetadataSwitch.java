@@ -10,20 +10,20 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One metadata source after the other, as a node gets a vote in the quorum or loses it. The next one takes over when it is as far
- * as the one before, so that the index never falls. <i>Thread-safe.</i>
+ * Switches between metadata sources when a node becomes or stops being a voter. The new source takes over once it has caught up with the previous
+ * one, so that the index never decreases. <i>Thread-safe.</i>
  */
 public final class MetadataSwitch implements MetadataSource {
 
     private final List<MetadataListener> listeners = new ArrayList<>(); // guarded by this
-    private volatile MetadataImage image = MetadataImage.EMPTY; // volatile: written under the lock, read by everybody
+    private volatile MetadataImage image = MetadataImage.EMPTY; // volatile: written under the lock, read by any thread
     private volatile @Nullable Relay newest; // volatile: the same
     private @Nullable Relay taken; // guarded by this
 
     /**
-     * From when it is as far as what there was.
+     * Switches to the source once it has caught up with the current image.
      *
-     * @param onTaken runs once then, on the source's thread: it must not block
+     * @param onTaken runs once at the switch, on the source's thread; it must not block
      */
     public void follow(MetadataSource source, Runnable onTaken) {
         Relay relay = new Relay(source, onTaken);
@@ -53,7 +53,7 @@ public final class MetadataSwitch implements MetadataSource {
         }
     }
 
-    /** What one source says. */
+    /** Passes one source's updates to the listeners while that source is the current one. */
     private final class Relay implements MetadataListener {
 
         private final MetadataSource source;

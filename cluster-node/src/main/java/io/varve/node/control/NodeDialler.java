@@ -31,8 +31,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * Reaches out to nodes' peer ports. Dials are plain TCP, on threads of their own because resolving a name may take long:
- * what is asked is whether the process is there, not whether it is well. <i>Thread-safe.</i>
+ * Probes the peer ports of other nodes. A dial is a plain TCP connection, which shows whether the process exists, not whether it is healthy. Dials
+ * run on separate threads, because a name lookup may be slow. <i>Thread-safe.</i>
  */
 public final class NodeDialler implements NodeProbe {
 
@@ -97,7 +97,7 @@ public final class NodeDialler implements NodeProbe {
         }
     }
 
-    /** Whether anything listens at this address. It takes a name lookup and at most a second. */
+    /** Checks whether a process listens at this address. It blocks for a name lookup and up to about a second. */
     public static DialResult connect(HostPort address) {
         return connect(address.resolve(), CONNECT_MILLIS);
     }
@@ -109,14 +109,14 @@ public final class NodeDialler implements NodeProbe {
         try (Socket socket = new Socket()) {
             socket.connect(resolved, timeoutMillis);
             return wasCut(socket) ? DialResult.RESET : DialResult.ANSWERED;
-        } catch (ConnectException e) { // also for a system's own timeout, which comes much later than ours
+        } catch (ConnectException e) { // The kernel's timeout also throws this, but ours is much shorter.
             return DialResult.REFUSED;
         } catch (IOException e) {
             return DialResult.SILENT;
         }
     }
 
-    /** Something in between may accept for a process that is gone, and cuts the connection when it finds out. */
+    /** Returns whether the connection was closed at once, as by a proxy that has accepted it for a dead process. */
     private static boolean wasCut(Socket socket) {
         try {
             socket.setSoTimeout(CUT_MILLIS);

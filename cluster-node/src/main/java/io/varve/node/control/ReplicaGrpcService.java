@@ -11,7 +11,7 @@ import io.varve.proto.internal.v1.DescribeReplicaResponse;
 import io.varve.proto.internal.v1.ReplicaContent;
 import io.varve.proto.internal.v1.ReplicaServiceGrpc.ReplicaServiceImplBase;
 
-/** What this node has of partitions that nobody leads. <i>Thread-safe.</i> */
+/** Reports the logs of this node's replicas, which the controller needs for partitions without a leader. <i>Thread-safe.</i> */
 public final class ReplicaGrpcService extends ReplicaServiceImplBase {
 
     private final Replicas replicas;

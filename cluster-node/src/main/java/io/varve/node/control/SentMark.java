@@ -4,10 +4,10 @@ package io.varve.node.control;
 import io.grpc.ClientStreamTracer;
 import io.grpc.Metadata;
 
-/** Whether anything of a call reached a connection: if not, the other end certainly has not got it. <i>Thread-safe.</i> */
+/** Records whether a call's message reached a connection. If it did not, the server has certainly not received it. <i>Thread-safe.</i> */
 final class SentMark extends ClientStreamTracer.Factory {
 
-    private volatile boolean sent; // volatile: written by an event loop, read by whoever hears of the failure
+    private volatile boolean sent; // volatile: written by an event loop, read by the failure handler
 
     boolean sent() {
         return sent;

@@ -25,10 +25,10 @@ public sealed interface VoterAnswer<T> {
     record Unreachable<T>(boolean sent, String why) implements VoterAnswer<T> {}
 
     /**
-     * What a voter's controller says.
+     * Converts the result of a call to a voter's controller.
      *
-     * @param reply null if it failed
-     * @param hint the node that the voter takes for the active controller; 0 for nobody
+     * @param reply null if the call failed
+     * @param hint the node that the voter believes to be the active controller; 0 if it knows none
      */
     static <T> VoterAnswer<T> of(@Nullable T reply, @Nullable Throwable failure, int hint) {
         if (reply != null) {

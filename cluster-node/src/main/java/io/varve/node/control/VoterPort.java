@@ -19,7 +19,7 @@ public interface VoterPort {
     /** Returns the voters' node ids in the order in which to try them. This node comes first if it is a voter. */
     List<Integer> voters();
 
-    /** Whether this node is the active controller. May be out of date the moment it is read. */
+    /** Returns whether this node is the active controller. May be out of date the moment it is read. */
     boolean isActiveHere();
 
     /** Sends the command once, without retries. This node's metadata image may still be behind the index in the reply. */

@@ -17,15 +17,15 @@ import java.util.concurrent.Executor;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Answers voters that start, from what the Raft directory knows of them. <i>Thread-safe.</i> */
+/** Checks the disk and incarnation of another voter against this voter's Raft directory (see {@code VoterStart}). <i>Thread-safe.</i> */
 public final class VoterStartResponder extends VoterServiceGrpc.VoterServiceImplBase implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(VoterStartResponder.class);
 
     private final RaftDirectory directory;
     private final Executor executor;
-    private volatile boolean setBack; // volatile: set by whoever starts the node, read by the executor
-    private volatile boolean closed; // volatile: set by whoever stops the node, read by the executor
+    private volatile boolean setBack; // volatile: set during start-up, read by the executor
+    private volatile boolean closed; // volatile: set during shutdown, read by the executor
 
     /** @param executor may write files */
     public VoterStartResponder(RaftDirectory directory, Executor executor) {
@@ -118,12 +118,12 @@ public final class VoterStartResponder extends VoterServiceGrpc.VoterServiceImpl
                 .build();
     }
 
-    /** Whether the others are told that this voter has forgotten something itself. */
+    /** Sets whether responses report that this voter was itself restored from an older copy. */
     public void setBack(boolean is) {
         setBack = is;
     }
 
-    /** From now on nothing is written. */
+    /** Rejects all later requests, so that they write nothing to the directory. */
     @Override
     public void close() {
         closed = true;

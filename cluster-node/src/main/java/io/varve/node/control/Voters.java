@@ -31,7 +31,7 @@ import java.util.function.IntConsumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** The voters behind their peer ports, and this node's own without a detour. <i>Thread-safe.</i> */
+/** Calls other voters through their peer ports, and this node's own controller directly. <i>Thread-safe.</i> */
 public final class Voters implements VoterPort, AutoCloseable {
 
     private final int self;
@@ -56,7 +56,7 @@ public final class Voters implements VoterPort, AutoCloseable {
     }
 
     /**
-     * The same where both change: then {@link #changed} is to be called.
+     * Supports voters and a local controller that change. The caller must call {@link #changed} when the voters do.
      *
      * @param silence how long a voter may leave heartbeats unanswered before they move to a new connection
      */
@@ -80,7 +80,7 @@ public final class Voters implements VoterPort, AutoCloseable {
         return voters.get();
     }
 
-    /** Others are to be asked from now on, or in another order. */
+    /** Notifies the listener that the voters or their order have changed. */
     public void changed() {
         onChanged.accept(voters.get());
     }
@@ -124,7 +124,7 @@ public final class Voters implements VoterPort, AutoCloseable {
         return once.answer;
     }
 
-    /** Takes the one answer, or the one failure. */
+    /** Converts the response or the failure of a unary call to a {@link VoterAnswer}. */
     private static final class Once implements StreamObserver<ExecuteResponse> {
 
         private final SentMark mark;
@@ -180,7 +180,7 @@ public final class Voters implements VoterPort, AutoCloseable {
                 new VoterAnswer.Unreachable<>(false, "the address of node " + voter + " is unknown"));
     }
 
-    /** Ends the streams of heartbeats. */
+    /** Closes the heartbeat streams. */
     @Override
     public void close() {
         lines.values().forEach(HeartbeatStream::close);

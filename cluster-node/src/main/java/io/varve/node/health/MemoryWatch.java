@@ -116,7 +116,7 @@ public final class MemoryWatch {
         directHolders.add(clause);
     }
 
-    /** Whether the share has recently refused growth, or stays above its limit. */
+    /** Returns whether the share has recently refused growth, or stays above its limit. */
     public boolean isExhausted(StateShare share) {
         long used = memory.usedBytes(share);
         long limit = memory.limitBytes(share);

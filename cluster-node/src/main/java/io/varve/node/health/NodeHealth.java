@@ -16,8 +16,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Why the node is not ready, or not healthy, by component. Ready means that nothing is wrong: the public listeners take
- * requests. Alive means that a restart would not help. <i>Thread-safe.</i>
+ * The node's problems and warnings, by component. The node is ready, and its public listeners accept requests, while it has no problem. It is alive
+ * unless it has a problem that only a restart can fix. <i>Thread-safe.</i>
  */
 public final class NodeHealth {
 
@@ -42,19 +42,19 @@ public final class NodeHealth {
     private volatile ProgressView progress = ProgressView.HEALTHY; // volatile: set by the progress monitor
 
     /**
-     * One thing that is wrong.
+     * A problem or a warning of one component.
      *
      * @param reason a constant, for programs: STARTING, DISK_FULL, ...
      * @param message a sentence, for people
      */
     public record Problem(String component, String reason, String message) {}
 
-    /** Replaces what was known about the component. */
+    /** Reports a problem that makes the node unready. It replaces the component's previous problem. */
     public void report(String component, String reason, String message) {
         problems.put(component, new Problem(component, reason, message));
     }
 
-    /** Something is wrong that does not keep the node from its work. Replaces what was known about the component. */
+    /** Reports a warning, which does not affect readiness. It replaces the component's previous warning. */
     public void warn(String component, String reason, String message) {
         if (reason.equals(NO_QUORUM) && !hasWarning(NO_QUORUM)) {
             leaderLostNanos = OptionalLong.of(System.nanoTime());
@@ -62,13 +62,12 @@ public final class NodeHealth {
         warnings.put(component, new Problem(component, reason, message));
     }
 
-    /** The component is well. */
+    /** Removes the component's problem and its warning. */
     public void clear(String component) {
         problems.remove(component);
         warnings.remove(component);
     }
 
-    /** What is wrong and does not keep the node from its work. */
     public List<Problem> warnings() {
         return List.copyOf(warnings.values());
     }
@@ -86,12 +85,12 @@ public final class NodeHealth {
         controllerLostNanos = OptionalLong.empty();
     }
 
-    /** How long no controller has accepted a heartbeat; empty while the node has its lease. */
+    /** Returns how long no controller has accepted a heartbeat; empty while the node has its lease. */
     public Optional<Duration> controllerSilence() {
         return since(controllerLostNanos);
     }
 
-    /** How long this node's voter has been warning that it knows no leader; empty if it does not. */
+    /** Returns how long this node's voter has been warning that it knows no leader; empty if it does not. */
     public Optional<Duration> leaderSilence() {
         return hasWarning(NO_QUORUM) ? since(leaderLostNanos) : Optional.empty();
     }
@@ -131,12 +130,12 @@ public final class NodeHealth {
         linkFailures = failures;
     }
 
-    /** The replication links that are down. */
+    /** Returns the replication links that are down. */
     public List<LinkFailure> linkFailures() {
         return linkFailures.get();
     }
 
-    /** Only a restart can help. Never cleared. */
+    /** Reports a problem that only a restart can fix. It is never cleared. */
     public void reportFatal(String component, String reason, String message) {
         fatal.putIfAbsent(component, new Problem(component, reason, message));
     }
@@ -185,7 +184,7 @@ public final class NodeHealth {
         return List.of();
     }
 
-    /** Everything that keeps the node from its work, what is fatal first. */
+    /** Returns the problems that make the node unready, the fatal ones first. */
     public List<Problem> problems() {
         return java.util.stream.Stream.concat(fatal.values().stream(), problems.values().stream())
                 .toList();

@@ -37,7 +37,7 @@ public final class HttpEndpoint implements AutoCloseable {
     private final ExecutorService readyThreads = BoundedPool.of("http-ready", THREADS, QUEUED_REQUESTS);
     private final ExecutorService metricsThreads = BoundedPool.of("http-metrics", THREADS, QUEUED_REQUESTS);
     private final ObjectMapper json = new ObjectMapper();
-    private final @Nullable HttpSecurity security; // null: open
+    private final @Nullable HttpSecurity security; // null without security
     private final NodeHealth health;
     private final Supplier<String> metrics;
     private final Map<String, HttpHandler> paths = Map.of(
@@ -58,7 +58,7 @@ public final class HttpEndpoint implements AutoCloseable {
         this.server = HttpServer.start(bind, security == null ? null : security.certificate(), new Router());
     }
 
-    /** Binds and answers from now on; throws an IOException if the address is taken. */
+    /** Starts the server. Throws an IOException if the address cannot be bound. */
     public static HttpEndpoint start(
             InetSocketAddress bind, @Nullable HttpSecurity security, NodeHealth health, Supplier<String> metrics)
             throws IOException {

@@ -10,9 +10,9 @@ import java.security.MessageDigest;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the HTTP port has with {@code security: on}. <i>Thread-safe.</i>
+ * The TLS certificate and the bearer token of the HTTP port with {@code security: on}. <i>Thread-safe.</i>
  *
- * @param tokenFile read for each request, so that it can be replaced; null if nobody gets metrics
+ * @param tokenFile is read for each request, so that it can be replaced; if it is null, no client may read the metrics
  */
 public record HttpSecurity(
         ServerCertificate certificate, @Nullable Path tokenFile) {
@@ -38,7 +38,7 @@ public record HttpSecurity(
                     && MessageDigest.isEqual(
                             authorization.substring(BEARER.length()).strip().getBytes(UTF_8), token);
         } catch (IllegalArgumentException e) {
-            return false; // it is being replaced
+            return false; // The file is unreadable, perhaps while it is being replaced.
         }
     }
 }

@@ -30,7 +30,7 @@ public final class CallMetrics implements CallObserver {
         private final AtomicInteger open = new AtomicInteger();
         private final Counter received;
         private final Counter sent;
-        // volatile: made by whoever counts first; registering twice gives the same counter
+        // volatile: created on first use by any thread; registering twice returns the same counter
         private volatile @Nullable Counter receivedBytes;
         private volatile @Nullable Counter sentBytes;
 
@@ -97,7 +97,7 @@ public final class CallMetrics implements CallObserver {
     }
 
     private MethodCounters of(String method) {
-        // Only methods that exist come here, so the map does not grow with what strangers ask for.
+        // Only existing methods are counted, so clients cannot make the map grow without limit.
         return methods.computeIfAbsent(method, MethodCounters::new);
     }
 

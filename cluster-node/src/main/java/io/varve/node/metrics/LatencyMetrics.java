@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 /** How long appends, reads and flushes take, as histograms. <i>Thread-safe.</i> */
 public final class LatencyMetrics implements DataTimes {
 
-    /** From what memory does to what a failing disk does; few, because every one is a row. */
+    /** The buckets range from a memory access to a failing disk. They are few, because each one is a time series. */
     private static final Duration[] BOUNDS = LongStream.of(
                     500,
                     1_000,
@@ -109,7 +109,7 @@ public final class LatencyMetrics implements DataTimes {
         return counted(flushes);
     }
 
-    /** Without the timer's own count, which is of another moment: the difference would look like very slow ones. */
+    /** Returns the buckets without the timer's total, which is read at another moment: the difference would look like very slow samples. */
     static Latencies counted(Timer timer) {
         var now = timer.takeSnapshot();
         Latencies.Builder told = Latencies.newBuilder();

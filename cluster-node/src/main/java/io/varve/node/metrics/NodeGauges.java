@@ -19,7 +19,7 @@ import java.util.function.DoubleSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.ToDoubleFunction;
 
-/** Numbers of the node as a whole. */
+/** Registers the gauges and counters that describe the whole node. */
 public final class NodeGauges {
 
     private final MeterRegistry registry;
@@ -28,7 +28,7 @@ public final class NodeGauges {
         this.registry = registry;
     }
 
-    /** @param directory on the disk */
+    /** @param directory any directory on the watched disk */
     public void bindDisk(DiskWatch disk, Path directory) {
         File onDisk = directory.toFile();
         gauge("varve.disk.total.bytes", "Total size of the storage directory's disk.", onDisk::getTotalSpace);
@@ -103,7 +103,7 @@ public final class NodeGauges {
     }
 
     public void bindAccess(LongSupplier refusedConnections, LongSupplier uncheckedCalls) {
-        // Meters keep what they count weakly, and how they count it for good.
+        // A meter holds its source weakly but its function strongly, so the functions capture the suppliers.
         count(
                 "varve.connections.refused",
                 "Connections that were closed because their address exceeded connections.per.address.",
@@ -126,7 +126,7 @@ public final class NodeGauges {
         gauge("varve.chunks.open.bytes", "Bytes of the record batches held in memory.", Chunk::openBytes);
     }
 
-    /** @param source is kept alive by somebody else: the registry of counters does not, and would stand still without a word */
+    /** @param source must be referenced elsewhere: the registry holds it weakly, and the counter silently stops once it is collected */
     private <T> void count(String name, String meaning, T source, ToDoubleFunction<T> number) {
         FunctionCounter.builder(name, source, number).description(meaning).register(registry);
     }

@@ -60,7 +60,7 @@ public final class NodeMetrics implements AutoCloseable {
                 .register(registry);
     }
 
-    /** Beside the library's own, which are in nanoseconds or end like a part of a histogram. */
+    /** Adds conventional names for Micrometer's metrics that are in nanoseconds or have a histogram's suffix. */
     private void bindUnderCustomaryNames() {
         if (ManagementFactory.getOperatingSystemMXBean() instanceof com.sun.management.OperatingSystemMXBean system) {
             FunctionCounter.builder("process.cpu.seconds", system, s -> s.getProcessCpuTime() / 1e9)
@@ -76,7 +76,7 @@ public final class NodeMetrics implements AutoCloseable {
         return registry;
     }
 
-    /** Adds metrics that are made whenever somebody reads them. */
+    /** Registers metrics that are computed at each scrape. */
     public void collect(MultiCollector rows) {
         registry.getPrometheusRegistry().register(rows);
     }
@@ -93,7 +93,7 @@ public final class NodeMetrics implements AutoCloseable {
         return mqtt;
     }
 
-    /** The few numbers that the console plots. */
+    /** Returns the few numbers that the console plots. */
     public NodeTraffic traffic() {
         NodeTraffic.Builder traffic = NodeTraffic.newBuilder();
         mqtt.traffic().ifPresent(traffic::setMqtt);
@@ -111,12 +111,12 @@ public final class NodeMetrics implements AutoCloseable {
                 .sum();
     }
 
-    /** Everything as Prometheus text. */
+    /** Returns all metrics in Prometheus' text format. */
     public String scrape() {
         return registry.scrape();
     }
 
-    /** A scrape without the names that have better ones now. */
+    /** Removes the deprecated metrics from a scrape. */
     public static String withoutDeprecated(String scrape) {
         StringBuilder kept = new StringBuilder();
         boolean isDeprecated = false;

@@ -66,7 +66,7 @@ public record PartitionMetrics(PartitionTable table, ScrapedPartitions scraped) 
                     "Age of the oldest open transaction in the partition; 0 if there is none. Only the leader's value is current.",
                     Row::oldestTransactionSeconds));
 
-    /** Adds what is counted over all replicas. */
+    /** Registers the gauges that count replicas. */
     public void bindCounts(MeterRegistry registry) {
         count(registry, "varve.partitions.hosted", "Replicas hosted on this node.", s -> true);
         count(registry, "varve.partitions.leading", "Partitions led by this node.", s -> s.state() == Role.LEADING);
@@ -84,7 +84,7 @@ public record PartitionMetrics(PartitionTable table, ScrapedPartitions scraped) 
                 COLUMNS.stream().map(column -> gauge(column, rows)).toList());
     }
 
-    /** Each of one moment. */
+    /** Reads each replica's status once, so that its columns are consistent. */
     private Map<Labels, Row> rows() {
         Map<Labels, Row> rows = new HashMap<>();
         for (HostedPartition hosted : scraped.all()) {

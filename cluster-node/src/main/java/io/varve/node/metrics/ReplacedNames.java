@@ -6,10 +6,10 @@ import io.micrometer.core.instrument.Tags;
 import io.micrometer.core.instrument.config.MeterFilter;
 import java.util.Map;
 
-/** Names that were released and have better ones now: they stay, and their help says what to read. Stateless. */
+/** Marks released metrics that have been renamed. They are still exported, and their help text names the replacement. Stateless. */
 final class ReplacedNames implements MeterFilter {
 
-    /** How the help of such a name begins. */
+    /** The prefix of a deprecated metric's help text. */
     static final String DEPRECATED = "deprecated, use ";
 
     private static final Map<String, String> INSTEAD = Map.of(

@@ -29,8 +29,8 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
- * Whether partitions have the replicas they should have. A partition is told by the node that leads it, and one that nobody leads by the active controller,
- * so that the sum over all nodes is right. Rows of single partitions exist only while they are scraped. <i>Thread-safe.</i>
+ * Exports the replication state of partitions. A partition is reported by its leader, or by the active controller if it has none, so that the sum
+ * over all nodes is correct. The series of single partitions exist only during a scrape. <i>Thread-safe.</i>
  *
  * @param controls whether this node is the active controller
  */
@@ -45,7 +45,7 @@ public record ReplicationMetrics(
     /** A loop that is busy for longer is left out of this scrape. */
     private static final long TIMEOUT_MILLIS = 2000;
 
-    /** Adds what is counted over all partitions. */
+    /** Registers the metrics that are not per partition. */
     public void bindCounts(MeterRegistry registry) {
         gauge(
                 registry,
@@ -144,7 +144,7 @@ public record ReplicationMetrics(
         return MetricSnapshots.of(replicas.gauge(), inSync.gauge(), minimum.gauge(), lag.gauge(), lagSeconds.gauge());
     }
 
-    /** Of one that is away: behind what it last confirmed. */
+    /** Returns the follower's lag in records. For a disconnected follower, it counts from the last confirmed offset. */
     private static long lag(FollowerView follower, PartitionView leader) {
         var at = leader.status().positions();
         return Math.max(
@@ -168,7 +168,7 @@ public record ReplicationMetrics(
         }
     }
 
-    /** Every loop is asked for what it leads, all at once. */
+    /** Collects the views of the partitions that this node leads, from all loops in parallel. */
     private List<Seen> seen() {
         List<CompletableFuture<Seen>> asked = new ArrayList<>();
         for (HostedPartition hosted : scraped.all()) {
@@ -182,7 +182,7 @@ public record ReplicationMetrics(
                     .get(TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-        } catch (ExecutionException | TimeoutException e) { // the others are told all the same
+        } catch (ExecutionException | TimeoutException e) { // The partitions that have responded are still reported.
         }
         return asked.stream()
                 .filter(view -> view.isDone() && !view.isCompletedExceptionally())

@@ -28,7 +28,7 @@ public final class ScrapedPartitions {
         this.memory = memory;
     }
 
-    /** Returns all replicas, or as many as the heap that stored state leaves can report. */
+    /** Returns all replicas, or as many as a scrape can fit into the heap that stored state leaves free. */
     Collection<HostedPartition> all() {
         long freeBytes = Runtime.getRuntime().maxMemory() - memory.usedBytes() - OTHER_HEAP_BYTES;
         long limit = Math.max(REPLICAS_MIN, freeBytes / REPLICA_BYTES);

@@ -15,8 +15,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sees to this node's damaged replicas until they are copied anew (P34): tells the controller, and has them started afresh
- * once it does not count on them and somebody else leads. <i>Thread-safe.</i>
+ * Tracks this node's damaged replicas (P34). It reports them to the controller, and has each one reset for a new copy once the controller no longer
+ * relies on it and another node is the leader. <i>Thread-safe.</i>
  */
 public final class DamagedReplicas {
 
@@ -28,15 +28,15 @@ public final class DamagedReplicas {
     private volatile Runnable onNews = () -> {}; // volatile: set once, before there are replicas
 
     /**
-     * @param self this node as it is registered now
-     * @param controller where reports go; completes when they are in the metadata
+     * @param self this node's current registration
+     * @param controller submits a report, and completes when it is in the metadata
      */
     public DamagedReplicas(Supplier<BrokerRef> self, Function<CommandBody, CompletableFuture<Void>> controller) {
         this.self = self;
         this.controller = controller;
     }
 
-    /** The replica takes and gives nothing more. */
+    /** Records a replica that has stopped because it is damaged. */
     public void found(LogId log, String why) {
         synchronized (this) {
             reports.found(id(log), why);
@@ -44,7 +44,7 @@ public final class DamagedReplicas {
         onNews.run();
     }
 
-    /** Rings when a look is due, on any thread. */
+    /** Sets the listener that is called, on any thread, when the damaged replicas must be checked again. */
     void onNews(Runnable bell) {
         onNews = bell;
     }
@@ -53,7 +53,7 @@ public final class DamagedReplicas {
         return reports.isEmpty();
     }
 
-    /** To be called with every new image, and every now and then: which replicas must be started afresh now. */
+    /** Sends a report if one is due, and returns the replicas to reset now. It must be called with every new image, and periodically. */
     List<ReplicaId> look(MetadataImage image, long nowNanos) {
         BrokerRef me = self.get();
         CommandBody report;

@@ -20,11 +20,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Brings this node's replicas up to the metadata, on a loop of its own. What the quorum reports is only noted; the loop then
- * takes everything noted at once. What one replica waits for holds up no other. <i>Thread-safe.</i>
+ * Applies metadata changes to this node's replicas, on its own loop. Updates are queued, and the loop applies all queued ones together. A replica
+ * that has to wait delays no other. <i>Thread-safe.</i>
  *
- * <p>{@link #appliedIndex()} is the index that all partition loops and their I/O have applied, which is what heartbeats
- * report. Invariant: it never falls, and is at most the index of the newest image noted.
+ * <p>{@link #appliedIndex()} is the index that all partition loops and their I/O have applied, which is what heartbeats report. Invariant: it never
+ * decreases, and is at most the index of the latest image received.
  */
 public final class MetadataFollower implements MetadataListener, AutoCloseable {
 
@@ -39,24 +39,24 @@ public final class MetadataFollower implements MetadataListener, AutoCloseable {
     private final Loop loop;
 
     // ---- confined to the loop
-    private final List<MetadataUpdate> noted = new ArrayList<>(); // not looked at yet, oldest first
+    private final List<MetadataUpdate> noted = new ArrayList<>(); // oldest first
     private final Deque<MetadataUpdate> work = new ArrayDeque<>();
     private MetadataImage last = MetadataImage.EMPTY;
     private boolean lookWanted;
-    private boolean busy; // the partition loops take something up
+    private boolean busy; // The partition loops are applying an update.
     private long busySinceNanos;
-    private boolean watched; // somebody looks whether that is long
-    private boolean retries; // a look is on its way
+    private boolean watched; // A check for a slow update is scheduled.
+    private boolean retries; // A retry is scheduled.
     private boolean over;
 
     // ---- any thread
     private final NavigableMap<Long, List<CompletableFuture<Void>>> waiting = new TreeMap<>(); // guarded by this
-    private long readyIndex = -1; // of which whoever leads takes requests; guarded by this
-    private volatile long appliedIndex = -1; // volatile: written by the loop, read by everybody
+    private long readyIndex = -1; // The leaders as of this index accept requests. Guarded by this.
+    private volatile long appliedIndex = -1; // volatile: written by the loop, read by any thread
 
     /**
-     * @param onChange hears every image that was taken up; must not block
-     * @param onFatal hears when the metadata is followed no further: this node would lead on and know nothing
+     * @param onChange receives every image that was applied; it must not block
+     * @param onFatal is called when metadata can no longer be applied; the node must stop, or it would keep leading with stale metadata
      */
     MetadataFollower(
             Loop.Factory loops,
@@ -79,24 +79,24 @@ public final class MetadataFollower implements MetadataListener, AutoCloseable {
         note(MetadataUpdate.reset(image));
     }
 
-    /** The metadata moved. */
+    /** Queues an update. */
     public void note(MetadataUpdate update) {
         loop.post(() -> noted.add(update));
     }
 
-    /** Something else than the metadata asks for a look at the replicas. */
+    /** Requests a check of the replicas although the metadata has not changed. */
     void look() {
         loop.post(() -> lookWanted = true);
     }
 
-    /** The index of the metadata log up to which this node's replicas are as it says. */
+    /** Returns the index of the metadata log that all of this node's replicas have applied. */
     public long appliedIndex() {
         return appliedIndex;
     }
 
     /**
-     * Completes when {@link #appliedIndex()} has reached the index and the replicas that lead by it take requests. Those
-     * that need longer than a moment are not waited for.
+     * Completes when {@link #appliedIndex()} has reached the index and the replicas that it makes leaders accept requests. It waits for those
+     * leaders for at most two seconds.
      */
     public CompletableFuture<Void> whenApplied(long index) {
         synchronized (this) {
@@ -117,7 +117,7 @@ public final class MetadataFollower implements MetadataListener, AutoCloseable {
         complete(Long.MAX_VALUE);
     }
 
-    /** Does the next thing, unless one is under way. */
+    /** Starts the next update or retry, unless one is in progress. */
     private void next() {
         if (busy || over) {
             return;
@@ -140,7 +140,7 @@ public final class MetadataFollower implements MetadataListener, AutoCloseable {
         }
     }
 
-    /** Deltas that follow each other are taken up in one go; every one of them is looked at. */
+    /** Merges consecutive deltas into one update, which still contains each of them. */
     private static List<MetadataUpdate> merged(Collection<MetadataUpdate> updates) {
         List<MetadataUpdate> merged = new ArrayList<>();
         List<MetadataDelta> deltas = new ArrayList<>();
@@ -170,7 +170,7 @@ public final class MetadataFollower implements MetadataListener, AutoCloseable {
         last = update.image();
         guarded(() -> {
             CompletableFuture<Void> ready = transitions.take(update, loop.nowNanos());
-            // What waits for other nodes, or for a long replay, is taken up all the same: it holds up nobody.
+            // The update counts as applied even while a replica waits for other nodes or replays its log.
             var unused = transitions
                     .takenUp()
                     .whenComplete((done, failure) -> loop.post(() -> {

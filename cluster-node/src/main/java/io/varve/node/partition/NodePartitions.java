@@ -15,7 +15,7 @@ import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** This node's replicas and the follower that keeps them as the metadata says. <i>Thread-safe.</i> */
+/** This node's replicas, and the {@link MetadataFollower} that applies metadata changes to them. <i>Thread-safe.</i> */
 public final class NodePartitions implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(NodePartitions.class);
@@ -26,11 +26,11 @@ public final class NodePartitions implements AutoCloseable {
     private final RoleTransitions roles;
 
     /**
-     * @param loops for the one on which metadata is followed
-     * @param settings what a topic's configs mean on a node
+     * @param loops opens the loop that applies metadata
+     * @param settings derives the settings of a topic on a node
      * @param damaged learns from the runtime which replicas are damaged
      * @param onChange receives every image that was applied; it must not block
-     * @param onFatal is called when the metadata can be followed no further
+     * @param onFatal is called when metadata can no longer be applied
      */
     public NodePartitions(
             Loop.Factory loops,
@@ -46,7 +46,7 @@ public final class NodePartitions implements AutoCloseable {
         damaged.onNews(follower::look);
     }
 
-    /** Follows the metadata from its image of now on, which must be a current one: what it does not know is set aside. */
+    /** Starts applying metadata. The source's image must be up to date, because logs that it does not contain are set aside. */
     public void follow(MetadataSource metadata) {
         metadata.listen(follower);
     }
@@ -59,12 +59,12 @@ public final class NodePartitions implements AutoCloseable {
         return follower;
     }
 
-    /** How often a replica here began to lead that may lack acknowledged records. */
+    /** Returns the number of unclean leader elections that this node has won. */
     public long uncleanElections() {
         return roles.uncleanElections();
     }
 
-    /** Follows no further, answers everybody who waits, and keeps what makes the next start short. */
+    /** Stops applying metadata and closes all replicas, which complete their pending requests and save their state for a fast restart. */
     @Override
     public void close() throws InterruptedException {
         follower.close();

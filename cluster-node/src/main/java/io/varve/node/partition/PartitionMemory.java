@@ -16,7 +16,7 @@ public final class PartitionMemory {
     /** How often {@link #update} is to be called. It visits every replica, which is too slow for each change of the metadata. */
     public static final Duration INTERVAL = Duration.ofSeconds(1);
 
-    /** @param bytes what follows from {@code topic}, which is replaced whenever one of its partitions changes */
+    /** @param bytes the memory computed from {@code topic}, which is replaced whenever one of its partitions changes */
     private record Charge(StateMemory.Account account, TopicImage topic, long bytes) {}
 
     private final int nodeId;

@@ -23,12 +23,12 @@ public final class PartitionTable {
         return id == null ? Optional.empty() : find(id, partition);
     }
 
-    /** All replicas at this moment, in no order. */
+    /** Returns all replicas at this moment, in no order. */
     public Collection<HostedPartition> all() {
         return byId.values();
     }
 
-    /** Of a topic that was deleted and made anew both are there for a while: the name is the newer one's. */
+    /** Returns whether the topic's name refers to this replica. After a topic is recreated, old and new replicas briefly coexist. */
     public boolean isNewest(HostedPartition hosted) {
         return find(hosted.topic(), hosted.number())
                 .filter(found -> found == hosted)

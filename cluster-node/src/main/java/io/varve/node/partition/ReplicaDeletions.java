@@ -13,8 +13,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Replicas whose files go. Of one that comes and goes, each departure follows the one before, so that no late deletion meets
- * the files of its next life (P43); what a full disk refuses is done later. <i>Confined to the thread that applies metadata.</i>
+ * Removes the files of replicas. The deletions of one replica run in order, so that a late one never removes the files of the recreated replica
+ * (P43). A deletion that fails on a full disk is retried. <i>Confined to the thread that applies metadata.</i>
  */
 final class ReplicaDeletions {
 
@@ -23,22 +23,21 @@ final class ReplicaDeletions {
     private final Executor disk;
     private final Map<ReplicaId, Departure> all = new HashMap<>();
 
-    /** @param disk runs what blocks on files */
+    /** @param disk runs the blocking file operations */
     ReplicaDeletions(Executor disk) {
         this.disk = disk;
     }
 
-    /** What is done to its files when nobody uses them any more. */
+    /** Deletes a closed replica's files, or sets them aside. */
     interface Farewell {
         void run() throws LogException;
     }
 
-    /** What became of the files. */
     private enum Outcome {
         GONE,
-        /** The disk may have room the next time. */
+        /** The disk was full, so the deletion is retried. */
         AGAIN,
-        /** They stay as long as this process: its directory is offline. */
+        /** The deletion has failed, and the files stay until the node restarts. */
         KEPT
     }
 
@@ -49,14 +48,14 @@ final class ReplicaDeletions {
     }
 
     /**
-     * @param name as people know it
-     * @param closed when nobody uses the files any more
+     * @param name the partition's name in log messages
+     * @param closed completes when the files are no longer in use
      */
     void begin(ReplicaId replica, String name, CompletableFuture<Void> closed, Farewell farewell) {
         Departure before = all.get(replica);
         CompletableFuture<?> earlier = before == null ? closed : before.outcome();
         CompletableFuture<Outcome> outcome = earlier.thenCombine(closed, (a, b) -> true)
-                .handle((done, failure) -> true) // what went wrong before was told
+                .handle((done, failure) -> true) // An earlier failure has already been logged.
                 .thenApplyAsync(ready -> take(name, farewell, before == null), disk)
                 .exceptionally(failure -> {
                     LOG.warn(
@@ -87,18 +86,18 @@ final class ReplicaDeletions {
         }
     }
 
-    /** Whether a replica may be made anew: never of what it left (P43). */
+    /** Returns whether the replica may be recreated, which requires that its old files are gone (P43). */
     boolean isOver(ReplicaId replica) {
         Departure departure = all.get(replica);
         return departure == null || departure.is(Outcome.GONE);
     }
 
-    /** Whether nothing is left to be done. */
+    /** Returns whether no deletion is running or waiting for a retry. */
     boolean areOver() {
         return all.values().stream().allMatch(each -> each.is(Outcome.GONE) || each.is(Outcome.KEPT));
     }
 
-    /** Does again what was refused. */
+    /** Forgets the finished deletions, and retries those that failed on a full disk. */
     void look() {
         all.values().removeIf(each -> each.is(Outcome.GONE));
         for (ReplicaId replica : List.copyOf(all.keySet())) {

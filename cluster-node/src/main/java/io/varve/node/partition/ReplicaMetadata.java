@@ -16,7 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 
-/** What an image says, in the words of replicas. <i>Immutable.</i> */
+/** Converts parts of a metadata image to the types of the replication module. Stateless. */
 public final class ReplicaMetadata {
 
     private ReplicaMetadata() {}
@@ -52,7 +52,7 @@ public final class ReplicaMetadata {
         return new ImageMembers(image.index(), image.brokers(), image.featureLevel() >= FeatureRange.MIRRORING);
     }
 
-    /** Holds no image: every replica keeps the members of its own last change, and an image has every partition. */
+    /** This does not reference the image: each replica keeps the registry of its last change, and would otherwise retain a whole image. */
     private record ImageMembers(long metadataIndex, Map<Integer, BrokerImage> brokers, boolean allowsHorizonInAppends)
             implements NodeRegistry {
 

@@ -12,13 +12,13 @@ import io.varve.storage.PartitionLog;
 import java.util.function.LongSupplier;
 
 /**
- * What this node's logs have of partitions that nobody leads (P31). <i>Thread-safe.</i>
+ * Describes this node's logs for the election of a partition that has no leader (P31). <i>Thread-safe.</i>
  *
- * @param brokerEpoch under which this process is registered now
+ * @param brokerEpoch the epoch of this process's current registration
  */
 public record ReplicaReports(DataDirectory directory, PartitionTable table, LongSupplier brokerEpoch) {
 
-    /** Unreachable: this process runs under another broker epoch, or knows nothing of the replica yet. */
+    /** Returns Unreachable if this process has another node epoch, or if the replica's log is not available yet. */
     public ReplicaAnswer report(long askedEpoch, ReplicaId replica) {
         PartitionLog log = directory.logs().get(new LogId(replica.topicId(), replica.partition()));
         if (askedEpoch != brokerEpoch.getAsLong() || log == null) {
@@ -34,7 +34,7 @@ public record ReplicaReports(DataDirectory directory, PartitionTable table, Long
             return new ReplicaAnswer.Unusable("the replica has failed");
         }
         if (log.failure().isPresent()) {
-            return new ReplicaAnswer.Unreachable(); // it is opened again, or its directory is offline
+            return new ReplicaAnswer.Unreachable(); // The log is being reopened, or its directory is offline.
         }
         long end = log.writtenEndOffset();
         int lastEpoch = 0;

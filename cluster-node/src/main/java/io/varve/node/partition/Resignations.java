@@ -13,11 +13,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Carries to the controller that a replica cannot lead, or can again: when to say so, and how often, is the replica's to
- * decide. That one is damaged it says once, to whoever sees that the controller hears of it. <i>Thread-safe.</i>
+ * Reports to the controller that a replica cannot lead, or can again. The replica decides when to send and repeat that. It reports damage only once,
+ * so the receiver must retry until the controller knows. <i>Thread-safe.</i>
  *
- * @param executor runs what asks the controller, so that no partition loop waits for it
- * @param damaged hears of replicas that were stopped because their copy is damaged, and why; must not block
+ * @param executor runs the calls to the controller, so that no partition loop waits for them
+ * @param damaged receives each replica that has stopped because it is damaged, and the reason; it must not block
  */
 public record Resignations(Executor executor, Controller controller, BiConsumer<LogId, String> damaged)
         implements PartitionEvents {

@@ -41,8 +41,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Does what {@link ReplicaRoles} decides: opens logs, puts partitions on loops, lets them lead, and takes them away.
- * What the disk refuses is tried again. <i>Confined to the thread that applies metadata.</i>
+ * Carries out the decisions of {@link ReplicaRoles}: it opens logs, assigns partitions to loops, makes them leaders or followers, and removes them.
+ * Failed disk operations are retried. <i>Confined to the thread that applies metadata.</i>
  */
 final class RoleTransitions {
 
@@ -59,7 +59,7 @@ final class RoleTransitions {
     private final LongAdder uncleanElections = new LongAdder();
     private final Map<LogId, Integer> ledEpochs = new ConcurrentHashMap<>(); // the newest that was logged
     private final BiFunction<TopicImage, Integer, TopicSettings> settingsOf;
-    private @Nullable TopicSettings newest; // that were asked for
+    private @Nullable TopicSettings newest; // the most recently used
     private volatile MetadataImage taken = MetadataImage.EMPTY; // volatile: read by partition loops
 
     RoleTransitions(
@@ -80,7 +80,7 @@ final class RoleTransitions {
         directory.logs().keySet().forEach(id -> roles.found(new ReplicaId(id.topicId(), id.partition())));
     }
 
-    /** Takes up a movement of the metadata. The future completes when whoever leads by it takes requests. */
+    /** Applies a metadata update. The future completes when the replicas that it makes leaders accept requests. */
     CompletableFuture<Void> take(MetadataUpdate update, long nowNanos) {
         MetadataImage image = update.image();
         taken = image;
@@ -88,7 +88,7 @@ final class RoleTransitions {
         RoleUpdate wanted = roles.onUpdate(update, runtime.node().brokerEpoch());
         if (update.reset()) {
             image.topics().all().forEach(this::configure);
-        } else { // not for a change of one partition: it would wake the topic's thousands
+        } else { // Only a config change reconfigures a topic, because that wakes all of its partitions.
             update.deltas().stream()
                     .flatMap(delta -> delta.configuredTopics().stream())
                     .distinct()
@@ -102,12 +102,12 @@ final class RoleTransitions {
         return ready;
     }
 
-    /** Completes when every partition loop has taken up what was handed to it. */
+    /** Completes when every partition loop has processed the events posted so far. */
     CompletableFuture<Void> takenUp() {
         return runtime.loops().caughtUp();
     }
 
-    /** For the replicas that did not change themselves. */
+    /** Passes the changed node registrations to all replicas, including those whose own state has not changed. */
     private void onMembers(MetadataImage image) {
         NodeRegistry members = ReplicaMetadata.members(image);
         table.all().forEach(hosted -> hosted.partition().onMembers(members));
@@ -118,7 +118,7 @@ final class RoleTransitions {
         return uncleanElections.sum();
     }
 
-    /** Whether something is to be tried again by the next call. */
+    /** Returns whether the next update has anything to retry. */
     boolean hasUnfinished() {
         return !unfinished.isEmpty() || !damaged.isEmpty() || !departures.areOver();
     }
@@ -153,7 +153,7 @@ final class RoleTransitions {
                 .orElseGet(() -> ReplicaMetadata.state(partition));
     }
 
-    /** All at once: with a flush for each, a large topic would keep this node from the next leader change for seconds. */
+    /** Creates all new logs together. With a flush for each, a large topic would delay the next leader change by seconds. */
     private void createLogs(MetadataImage image, List<RoleChange> changes) {
         Map<LogId, LogSettings> wanted = new LinkedHashMap<>();
         for (RoleChange change : changes) {
@@ -173,7 +173,7 @@ final class RoleTransitions {
         }
     }
 
-    /** What is to be tried again comes first, but for replicas of which there is news: the newest wins. */
+    /** Prepends the changes to retry, except those that a newer change of the same replica supersedes. */
     private List<RoleChange> withUnfinished(List<RoleChange> changes) {
         Set<ReplicaId> news = new HashSet<>();
         changes.forEach(change -> news.add(change.replica()));
@@ -186,7 +186,7 @@ final class RoleTransitions {
         return all;
     }
 
-    /** The settings of a topic whose partitions did not change are no change of roles. */
+    /** Applies a topic's configs to its open replicas. A config change causes no role change that would do so. */
     private void configure(TopicImage topic) {
         TopicSettings settings = settings(topic);
         for (PartitionImage p : topic.partitions()) {
@@ -197,7 +197,7 @@ final class RoleTransitions {
         }
     }
 
-    /** Changes come topic by topic, mostly. */
+    /** Caches the last topic's settings, because changes mostly arrive grouped by topic. */
     private TopicSettings settings(TopicImage topic) {
         TopicSettings settings = newest;
         if (settings == null || !settings.isOf(topic)) {
@@ -215,7 +215,7 @@ final class RoleTransitions {
             return hosted.map(HostedPartition::partition);
         }
         String name = topic.get().name() + "-" + id.partition();
-        if (!departures.isOver(id)) { // its files are still going
+        if (!departures.isOver(id)) { // Its old files are still being removed.
             unfinished.put(id, change);
             return Optional.empty();
         }
@@ -257,7 +257,7 @@ final class RoleTransitions {
         return !epoch.equals(ledEpochs.put(partition.id(), epoch));
     }
 
-    /** P31: nobody was left who was known to hold everything. */
+    /** Counts and logs an unclean election, in which no replica was known to have all acknowledged records (P31). */
     private void warnOfLoss(Partition partition, PartitionState state) {
         // O18: a restore only imitates such an election, and all records of its partitions are in the store.
         boolean isRestored = taken.topic(partition.id().topicId())
@@ -281,7 +281,7 @@ final class RoleTransitions {
                                 .orElseGet(() -> partition.status().positions().logEndOffset())));
     }
 
-    /** The one place where files are deleted for good. */
+    /** Deletes a replica's files permanently. */
     private void delete(ReplicaId replica) {
         closing(replica, "it was removed", name -> () -> {
             directory.delete(logId(replica));
@@ -296,7 +296,7 @@ final class RoleTransitions {
         });
     }
 
-    /** P34. The replica comes back as an empty one that follows: as what the metadata says of it then. */
+    /** Resets a damaged replica (P34). A later update reopens it as an empty follower. */
     private void startAfresh(MetadataImage image, ReplicaId replica) {
         Optional<PartitionImage> state = image.topics().find(replica);
         if (state.isEmpty()) {
@@ -319,7 +319,7 @@ final class RoleTransitions {
         unfinished.put(replica, new Hold(replica, state.get()));
     }
 
-    /** Neither closing nor what comes then runs on the thread that others wait for. */
+    /** Closes a replica and then removes its files, without blocking the thread that applies metadata. */
     private void closing(ReplicaId replica, String why, Function<String, Farewell> then) {
         unfinished.remove(replica);
         ledEpochs.remove(logId(replica));

@@ -15,7 +15,7 @@ import java.util.SortedMap;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/** What a topic's configs mean for its logs and replicas, which share it. <i>Immutable.</i> */
+/** The log and replica settings derived from a topic's configs. The topic's replicas share them. <i>Immutable.</i> */
 public record TopicSettings(UUID topicId, SortedMap<String, String> configs, LogSettings log, ReplicaSettings replica) {
     private static final long LOCAL_SEGMENT_BYTES_MIN = 8 << 20;
     private static final long LOCAL_SEGMENT_MILLIS_MIN = 60_000;
@@ -24,7 +24,7 @@ public record TopicSettings(UUID topicId, SortedMap<String, String> configs, Log
         return new TopicSettings(topic.id(), topic.configs(), log(topic), replica(topic, nodeId));
     }
 
-    /** Whether this is of that topic with the configs that it has in its image: an image that has others has another map. */
+    /** Returns whether these settings are current for the topic. Configs are compared by identity, because a change creates a new map. */
     boolean isOf(TopicImage topic) {
         return topicId.equals(topic.id())
                 && configs == topic.configs()

@@ -4,23 +4,23 @@ package io.varve.node.peer;
 import java.security.Security;
 
 /**
- * How long this process believes what a name resolved to. Java and gRPC each keep an address for 30 seconds, one behind the other, and that there is none
- * for 10; but a container that is replaced has another address at once, and the name of one that is away resolves to nothing.
+ * Shortens DNS caching. By default, Java and gRPC each cache an address for 30 seconds, which adds up, and Java caches a failed lookup for 10. But a
+ * replaced container has a new address at once, and its name does not resolve while it is down.
  */
 public final class NameLookups {
 
     private static final String KNOWN = "networkaddress.cache.ttl";
-    /** Java still reads it, but only where the other one says nothing. */
+    /** The legacy property, which Java reads only if the security property is not set. */
     private static final String OLD_KNOWN = "sun.net.inetaddr.ttl";
 
     private static final String UNKNOWN = "networkaddress.cache.negative.ttl";
     private static final String JAVAS_DEFAULT_FOR_UNKNOWN = "10";
-    /** Seconds: nodes that try to reach one that is away ask no name server more often. */
+    /** In seconds. It limits the rate of DNS queries for a node that is down. */
     private static final String SOON = "1";
 
     private NameLookups() {}
 
-    /** To be called before the process looks up its first name. What its operator has set stays. */
+    /** Sets the cache times, except those that the operator has set. It must be called before the process's first lookup. */
     public static void forgetSoon() {
         if (Security.getProperty(KNOWN) == null && System.getProperty(OLD_KNOWN) == null) {
             Security.setProperty(KNOWN, SOON);
@@ -28,7 +28,7 @@ public final class NameLookups {
         if (JAVAS_DEFAULT_FOR_UNKNOWN.equals(Security.getProperty(UNKNOWN))) {
             Security.setProperty(UNKNOWN, SOON);
         }
-        if (System.getProperty(KNOWN) == null) { // gRPC's, which only adds to Java's
+        if (System.getProperty(KNOWN) == null) { // gRPC reads the system property. Its cache only adds to Java's.
             System.setProperty(KNOWN, "0");
         }
     }

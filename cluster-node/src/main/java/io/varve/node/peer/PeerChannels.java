@@ -17,11 +17,11 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Channels to the peer ports of other nodes, by node id: made when first asked for, kept, and closed when the node's
- * address changes. Nobody keeps one: it is asked for before each call or stream. <i>Thread-safe.</i>
+ * The channels to other nodes' peer ports, by node id. A channel is created on first use, and closed when the node's address changes, so callers
+ * must get it again for each call or stream. <i>Thread-safe.</i>
  *
- * <p>A voter is where the quorum's log or {@code quorum.voters} says, because that also holds while the metadata is old or absent;
- * any other node where it registered.
+ * <p>A voter's address comes from the Raft log or {@code quorum.voters}, which are available even while the metadata is stale or absent. Any other
+ * node's address comes from its registration.
  */
 public final class PeerChannels implements AutoCloseable {
 
@@ -36,7 +36,7 @@ public final class PeerChannels implements AutoCloseable {
     private Map<Integer, HostPort> registered = Map.of(); // guarded by this
     private boolean closed; // guarded by this
 
-    /** What a channel carries: each has a connection of its own, so that none waits behind another's bytes. */
+    /** The traffic on a channel. Each kind has its own connection, to avoid head-of-line blocking. */
     public enum Use {
         /** Calls, heartbeats and metadata: small messages. */
         CALLS,
@@ -74,7 +74,7 @@ public final class PeerChannels implements AutoCloseable {
         this.voters = configured;
     }
 
-    /** Where those are that vote now. */
+    /** Updates the addresses of the voters. */
     public void votersChanged(Map<Integer, HostPort> now) {
         List<Kept> moved;
         synchronized (this) {
@@ -84,7 +84,7 @@ public final class PeerChannels implements AutoCloseable {
         moved.forEach(old -> old.channel.shutdownNow());
     }
 
-    /** Where nodes registered; to be called with every new image. */
+    /** Updates the registered addresses. It must be called with every new image. */
     public void imageChanged(MetadataImage image) {
         List<Kept> moved;
         synchronized (this) {
@@ -115,7 +115,7 @@ public final class PeerChannels implements AutoCloseable {
         return moved;
     }
 
-    /** Where the node's peer port is, as far as anybody here knows. */
+    /** Returns the address of the node's peer port, or empty if it is unknown. */
     public synchronized Optional<HostPort> address(int nodeId) {
         return Optional.ofNullable(addressOf(nodeId));
     }
@@ -127,8 +127,8 @@ public final class PeerChannels implements AutoCloseable {
     }
 
     /**
-     * A channel to this node; absent if nobody knows its address. Who asks again after a failure gets a channel that
-     * tries to connect at once, not when gRPC's growing pause is over. Its callbacks run on an event loop.
+     * Returns a channel to the node, or empty if its address is unknown. A failed channel is made to reconnect without waiting for gRPC's
+     * exponential backoff. Its callbacks run on an event loop.
      */
     public synchronized Optional<ManagedChannel> channel(int nodeId, Use use) {
         HostPort address = addressOf(nodeId);

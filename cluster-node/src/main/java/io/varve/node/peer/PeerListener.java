@@ -14,14 +14,14 @@ import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The listener on the peer port: for nodes of the same cluster only, never for clients. It listens early, so that other
- * nodes can ask a node that is starting, and services come as parts of the node begin to work. <i>Thread-safe.</i>
+ * The listener on the peer port: for nodes of the same cluster only, never for clients. It listens early, so that other nodes can query a starting
+ * node, and each component adds its services when it has started. <i>Thread-safe.</i>
  *
  * <p>Every callback of its services runs on the event loop of its connection: nothing here may block.
  */
 public final class PeerListener implements AutoCloseable {
 
-    /** Name of the endpoint under which nodes register it. No public listener can be called so. */
+    /** The endpoint name under which nodes register this listener. No public listener may have this name. */
     public static final String ENDPOINT = "_peer";
 
     private static final long CLOSE_SECONDS = 5;
@@ -38,10 +38,10 @@ public final class PeerListener implements AutoCloseable {
     }
 
     /**
-     * Listens from now on, without a service.
+     * Starts listening, without any services yet.
      *
      * @param maxMessageBytes the largest payload in a message
-     * @param tls whether others come in the clear, and who is believed
+     * @param tls whether plaintext connections are accepted, and which certificates are trusted
      * @throws IOException if the address cannot be bound
      */
     public static PeerListener start(InetSocketAddress address, EventLoops loops, int maxMessageBytes, PeerTls tls)
@@ -62,22 +62,22 @@ public final class PeerListener implements AutoCloseable {
         return new PeerListener(server, services);
     }
 
-    /** From now on the service is there; before, its callers hear UNIMPLEMENTED. */
+    /** Adds a service. Until then, its calls fail with UNIMPLEMENTED. */
     public void add(BindableService service) {
         services.add(service.bindService());
     }
 
-    /** From now on its callers hear UNIMPLEMENTED again. What is under way goes on. */
+    /** Removes a service. New calls fail with UNIMPLEMENTED, and calls in flight continue. */
     public void remove(BindableService service) {
         services.remove(service.bindService());
     }
 
-    /** That was bound. */
+    /** Returns the bound port. */
     public int port() {
         return server.getPort();
     }
 
-    /** Ends what is under way, at once: whoever is connected learns that this node is gone. */
+    /** Cancels all calls at once, so that connected nodes notice that this node has stopped. */
     @Override
     public void close() throws InterruptedException {
         server.shutdownNow();

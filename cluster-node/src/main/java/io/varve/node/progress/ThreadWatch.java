@@ -67,7 +67,7 @@ public final class ThreadWatch {
                 waitNanos = 0;
                 return LocalWaits.NONE;
             }
-            // A large flush takes long. Whether the whole disk hangs is for its probe to say.
+            // A large flush is slow. The disk probe detects whether the whole disk hangs.
             boolean works = isPooled ? isInSystemCall(thread) : usedNanos > elapsedNanos / IDLE_DIVISOR;
             delayNanos += elapsedNanos;
             waitNanos += works ? elapsedNanos / BUSY_DIVISOR : elapsedNanos;

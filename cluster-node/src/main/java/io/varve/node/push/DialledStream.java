@@ -16,8 +16,8 @@ import io.varve.transport.ExchangeFrame;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One attempt at one stream to another node, on a connection of its own that ends with it: what is behind an address may
- * be another machine the next time. <i>Confined to the loop of its link</i>, on which its connection lives, too.
+ * An outbound stream to another node. It has its own connection, which closes with it, because the address may lead to another machine at the next
+ * attempt. <i>Confined to the loop of its link</i>, which also runs its connection.
  */
 final class DialledStream extends ClientCall.Listener<ExchangeResponse> implements PeerTransport.Dialled {
 

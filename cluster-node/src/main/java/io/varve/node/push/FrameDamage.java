@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.push;
 
-/** Bytes from another node that are not what they should be: the stream that brought them cannot be trusted any more. */
+/** Thrown for a corrupt or malformed frame from another node. The stream that carried it must be closed. */
 final class FrameDamage extends Exception {
 
     private static final long serialVersionUID = 1;

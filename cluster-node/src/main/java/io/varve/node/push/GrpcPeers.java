@@ -47,7 +47,7 @@ public final class GrpcPeers implements PeerTransport {
         this.method = BulkMethods.exchange(BufferPool.DEFAULT, settings.maxPayloadBytes());
     }
 
-    /** For the listener between nodes; never for clients. */
+    /** Returns the service for the peer listener. It must never be exposed to clients. */
     public BindableService service() {
         return new PeerGrpcService(method, Objects.requireNonNull(inbox), settings.framesAhead());
     }

@@ -26,18 +26,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Carries to the controller which replicas are in sync (P20), with one command under way at a time: meanwhile the newest proposal
- * of each partition waits for the next one. So a slow controller gets fewer and larger commands, not more of them. When to say it
- * again is the replica's to decide. <i>Thread-safe.</i>
+ * Sends ISR proposals to the controller (P20), with one command in flight at a time. Meanwhile, the latest proposal of each partition waits for the
+ * next command, so a slow controller gets fewer and larger commands. The replicas decide when to repeat a proposal. <i>Thread-safe.</i>
  */
 public final class InSyncRequests {
 
     private static final Logger LOG = LoggerFactory.getLogger(InSyncRequests.class);
 
-    /** A command has a largest size, and holds up others while it is applied. */
+    /** A command's size is limited, and it delays other commands while it is applied. */
     private static final int PARTITIONS_PER_COMMAND = 1_000;
 
-    /** Replicas repeat themselves once a second. Then the next command goes anyway: an answer may never come. */
+    /** Replicas repeat a proposal once a second. After this many repetitions the next command is sent, because a response may never come. */
     private static final int MOST_REPETITIONS = 2;
 
     private final int nodeId;
@@ -69,7 +68,7 @@ public final class InSyncRequests {
         if (proposals.isEmpty()) {
             return;
         }
-        // Whatever is thrown is a failure of the future: the next command need not wait.
+        // A thrown exception fails the future, so that it does not block the next command.
         var unused = CompletableFuture.completedFuture(proposals)
                 .thenCompose(this::ask)
                 .whenComplete((results, failure) -> {
@@ -90,7 +89,7 @@ public final class InSyncRequests {
                 proposals.stream().map(each -> toAlter(each.proposal())).toList()));
     }
 
-    /** Those that have waited longest, of one broker epoch of this node; none while a command is under way. */
+    /** Removes and returns the oldest proposals that share a node epoch. Returns none while a command is in flight. */
     private synchronized List<Proposal> takeNext() {
         if (underWay != null || waiting.isEmpty()) {
             return List.of();
@@ -116,7 +115,7 @@ public final class InSyncRequests {
             Verdict verdict = failure != null && error.isEmpty() ? Verdict.UNKNOWN : verdict(error.orElse(null));
             if (verdict != Verdict.UNKNOWN) {
                 synchronized (this) {
-                    waiting.remove(proposal.partition(), proposal); // said again meanwhile
+                    waiting.remove(proposal.partition(), proposal); // The replica may have repeated it meanwhile.
                 }
             }
             answer(proposal, verdict);
@@ -146,7 +145,7 @@ public final class InSyncRequests {
         return cause instanceof MetadataRejection rejected ? Optional.of(rejected.error()) : Optional.empty();
     }
 
-    /** What the controller says of one partition. */
+    /** Converts the controller's result for one partition; null means success. */
     public static Verdict verdict(@Nullable MetadataError error) {
         if (error == null) {
             return Verdict.ACCEPTED;

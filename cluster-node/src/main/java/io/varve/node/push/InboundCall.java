@@ -10,8 +10,8 @@ import io.varve.transport.CertifiedNode;
 import io.varve.transport.ExchangeFrame;
 
 /**
- * One stream that another node has dialled. What it brings is read and checked on its own network loop, and then given
- * to the inbox's. <i>Confined</i> to the one or the other, as each method says.
+ * A stream that another node has opened. Its frames are decoded and checked on the connection's event loop, and then passed to the inbox's loop.
+ * Each method is <i>confined</i> to the loop that its section names.
  */
 final class InboundCall extends ServerCall.Listener<ExchangeFrame> implements PeerTransport.Inbound {
 
@@ -28,7 +28,7 @@ final class InboundCall extends ServerCall.Listener<ExchangeFrame> implements Pe
         this.id = inbox.opened(this); // from here on the inbox may end it at any moment
     }
 
-    // ---- on its own loop
+    // ---- on the connection's event loop
 
     @Override
     public void onMessage(ExchangeFrame message) {
@@ -36,7 +36,7 @@ final class InboundCall extends ServerCall.Listener<ExchangeFrame> implements Pe
         try {
             frame = RequestFrames.decode(message);
         } catch (FrameDamage e) {
-            // P11, P12: of what is damaged nobody knows whom to refuse it to; the link and all its sessions begin anew.
+            // P11, P12: a corrupt frame cannot be attributed to a partition, so the link and all its sessions are reset.
             throw Status.DATA_LOSS.withDescription(e.getMessage()).asRuntimeException();
         }
         if (frame instanceof PeerFrame.Hello hello) {

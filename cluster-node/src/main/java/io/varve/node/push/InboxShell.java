@@ -56,7 +56,7 @@ final class InboxShell implements InboxPort, PeerTransport.Inbox {
         loop.schedule(nanos, () -> {
             if (!stopped) {
                 tickAfter(
-                        settings.tickNanos() * (inbox.isWaiting() ? 1 : TICKS_WHILE_QUIET)); // before: whatever happens
+                        settings.tickNanos() * (inbox.isWaiting() ? 1 : TICKS_WHILE_QUIET)); // even if tick() throws
                 inbox.tick(loop.nowNanos());
             }
         });
@@ -87,7 +87,7 @@ final class InboxShell implements InboxPort, PeerTransport.Inbox {
             try {
                 inbox.onFrame(id, frame, loop.nowNanos());
                 stream.taken();
-            } catch (RuntimeException broken) { // whatever it was, it belongs to this stream
+            } catch (RuntimeException broken) { // The failure ends only this stream.
                 LOG.error("inbound stream {}: could not process a frame", id, broken);
                 inbox.closed(id);
                 streams.remove(id);
@@ -107,7 +107,7 @@ final class InboxShell implements InboxPort, PeerTransport.Inbox {
         });
     }
 
-    /** What one turn of a partition loop has to answer. */
+    /** Sends the responses from one iteration of a partition loop. */
     void answer(List<Answer> answers) {
         loop.post(() -> answers.forEach(Answer::deliver));
     }
@@ -140,7 +140,7 @@ final class InboxShell implements InboxPort, PeerTransport.Inbox {
         return count;
     }
 
-    // ---- turns
+    // ---- loop iterations
 
     private void endOfTurn() {
         inbox.endOfTurn(loop.nowNanos());

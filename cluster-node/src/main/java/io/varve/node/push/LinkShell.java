@@ -36,7 +36,7 @@ final class LinkShell implements PeerLinkPort, PeerTransport.Events {
 
     private static final long TELL_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
-    /** A link that is up has nothing to do in between but its pulses. */
+    /** A link that is up needs ticks only for its heartbeats. */
     private static final int TICKS_WHILE_UP = 5;
 
     private final int peer;
@@ -47,9 +47,9 @@ final class LinkShell implements PeerLinkPort, PeerTransport.Events {
     private final Loop loop;
     private final PeerDeliveries deliveries = new PeerDeliveries();
     private final Map<PeerStream, PeerTransport.Dialled> streams = new EnumMap<>(PeerStream.class);
-    private final Set<PeerStream> written = EnumSet.noneOf(PeerStream.class); // since the link heard of their readiness
+    private final Set<PeerStream> written = EnumSet.noneOf(PeerStream.class); // since the last readiness check
     private String lastFailure = "";
-    private long toldNanos; // that the other node was heard
+    private long toldNanos; // when the replicas were last notified of a response
     private boolean stopped;
     private volatile @Nullable Outage outage; // volatile: written by the loop, read by diagnostics
 
@@ -81,13 +81,13 @@ final class LinkShell implements PeerLinkPort, PeerTransport.Events {
         loop.schedule(nanos, () -> {
             if (!stopped) {
                 tickAfter(settings.tickNanos()
-                        * (link.isUp() ? TICKS_WHILE_UP : 1)); // before: whatever happens, it is dialled again
+                        * (link.isUp() ? TICKS_WHILE_UP : 1)); // even if tick() throws
                 link.tick(loop.nowNanos());
             }
         });
     }
 
-    /** What one turn of a partition loop has for the other node. */
+    /** Sends the messages from one iteration of a partition loop. */
     void send(List<Outgoing> messages) {
         loop.post(() -> {
             long now = loop.nowNanos();
@@ -132,7 +132,7 @@ final class LinkShell implements PeerLinkPort, PeerTransport.Events {
         return view;
     }
 
-    /** Empty unless the link is down after a failure. */
+    /** Returns empty unless the link is down after a failure. */
     Optional<LinkFailure> failure() {
         return Optional.ofNullable(outage)
                 .map(down -> LinkFailure.newBuilder()
@@ -142,9 +142,9 @@ final class LinkShell implements PeerLinkPort, PeerTransport.Events {
                         .build());
     }
 
-    // ---- turns
+    // ---- loop iterations
 
-    /** Whatever broke, it belongs to this attempt: the link and all its sessions begin anew. */
+    /** Resets the link and all its sessions after an event handler has failed. */
     private void failed(Throwable cause) {
         streams.values().stream().findFirst().ifPresent(any -> {
             try {
@@ -169,7 +169,7 @@ final class LinkShell implements PeerLinkPort, PeerTransport.Events {
         }
     }
 
-    /** Whether a stream that was written to takes more; one that does not will say so by itself. */
+    /** Notifies the link of written streams that accept more, and returns whether there were any. The others call {@link #onReady} later. */
     private boolean tellReadiness() {
         boolean any = false;
         for (PeerStream kind : PeerStream.values()) {
@@ -188,7 +188,7 @@ final class LinkShell implements PeerLinkPort, PeerTransport.Events {
 
     @Override
     public void onReady(PeerTransport.Dialled stream) {
-        link.streamUp(stream.kind(), stream.id(), loop.nowNanos()); // the first time; later nobody waits for it
+        link.streamUp(stream.kind(), stream.id(), loop.nowNanos()); // Only the first call has an effect.
         link.writable(stream.kind(), stream.id());
     }
 
@@ -269,12 +269,12 @@ final class LinkShell implements PeerLinkPort, PeerTransport.Events {
     @Override
     public void linkDown(String why) {
         LOG.warn("the replication link to node {} is down: {}", peer, why);
-        loop.schedule(settings.tickNanos(), () -> link.tick(loop.nowNanos())); // the next one may be far
+        loop.schedule(settings.tickNanos(), () -> link.tick(loop.nowNanos())); // The regular tick may be much later.
         deliveries.flush();
         world.loops().linkDown(peer);
     }
 
-    /** Under load every few milliseconds, and every led replica is to know: more often than this helps nobody. */
+    /** Notifies all leaders on this node at a limited rate, because under load this is called every few milliseconds. */
     @Override
     public void linkHeard() {
         deliveries.flush();

@@ -2,12 +2,12 @@
 package io.varve.node.push;
 
 /**
- * A link at one moment. <i>Immutable.</i>
+ * A snapshot of a link. <i>Immutable.</i>
  *
- * @param lastFailure why a stream of it ended last; empty while it is up
- * @param queuedBytes that wait for the transport or for credit
- * @param dataInFlightBytes handed to the transport and not answered
- * @param catchUpInFlightBytes the same on the catch-up stream
+ * @param lastFailure why one of its streams last ended; empty while the link is up
+ * @param queuedBytes the bytes that wait for the transport or for credit
+ * @param dataInFlightBytes the unacknowledged bytes on the data stream
+ * @param catchUpInFlightBytes the unacknowledged bytes on the catch-up stream
  */
 public record LinkView(
         int nodeId,

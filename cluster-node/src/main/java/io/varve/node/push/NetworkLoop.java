@@ -13,9 +13,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A loop on one of the threads that carry connections, which it shares with them: what a connection brings is done without another thread being woken. {@link
- * #offer} refuses while {@value #CAPACITY} events wait; {@link #post} does not, and is for what is bounded by itself. When the thread has ended, whoever
- * brings an event runs it.
+ * A loop that shares a Netty thread with its connections, so that their messages are processed without waking another thread. {@link #offer} refuses
+ * events while {@value #CAPACITY} are queued; {@link #post} never does, so its callers must limit their events. After the thread has ended, an event
+ * runs on the thread that posts it.
  */
 public final class NetworkLoop implements Loop {
 
@@ -32,11 +32,11 @@ public final class NetworkLoop implements Loop {
     private final MpscUnboundedArrayQueue<Runnable> events = new MpscUnboundedArrayQueue<>(QUEUE_CHUNK);
     private final AtomicBoolean scheduled = new AtomicBoolean();
     private volatile boolean closed; // volatile: any thread closes
-    private long busyNanos; // confined to the loop: of turns that followed each other
-    private long nowNanos = System.nanoTime(); // confined to the loop, as the next
+    private long busyNanos; // the duration of consecutive iterations; confined to the loop
+    private long nowNanos = System.nanoTime(); // confined to the loop, like the next field
     private long nowMillis = System.currentTimeMillis();
 
-    /** Loops that take the threads in turn. */
+    /** Returns a factory that assigns loops to the network threads round-robin. */
     public static Factory factory(EventLoops network) {
         return (name, endOfTurn, onFailure) ->
                 new NetworkLoop(name, network.workers().next(), endOfTurn, onFailure);
@@ -95,8 +95,8 @@ public final class NetworkLoop implements Loop {
     }
 
     /**
-     * Netty looks at its sockets only when no task is left, or after a second and 64 of them: turn after turn would keep
-     * pulses and heartbeats unread. What is scheduled runs after the next look.
+     * Schedules the next iteration after Netty has polled its sockets. Netty polls only when no task is left, or after a second and 64 tasks, so
+     * consecutive iterations would leave heartbeats unread.
      */
     private void turnAfterSockets() {
         if (scheduled.compareAndSet(false, true)) {
@@ -112,7 +112,7 @@ public final class NetworkLoop implements Loop {
         }
     }
 
-    /** The loops are shut down: what is left is accounted for here. */
+    /** Runs the remaining events on the calling thread after the event loops have shut down. */
     private synchronized void turnWithoutThread() {
         turn();
     }
@@ -127,7 +127,7 @@ public final class NetworkLoop implements Loop {
             }
             guarded(endOfTurn);
         } finally {
-            scheduled.set(false); // before the look at the events: what comes later schedules again
+            scheduled.set(false); // before the queue is checked, so that a later event schedules an iteration
         }
         if (events.isEmpty()) {
             busyNanos = 0;
@@ -169,7 +169,7 @@ public final class NetworkLoop implements Loop {
         }
     }
 
-    /** Nothing is scheduled any more; the thread goes on. */
+    /** Drops scheduled events and refuses offered ones. The shared thread keeps running. */
     @Override
     public void close() {
         closed = true;

@@ -7,10 +7,9 @@ import io.varve.storage.LogId;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What push replication needs of its node.
+ * The parts of the node that push replication uses. <i>Thread-safe.</i>
  *
- * @param loops of the node's partitions
- *     <p><i>Thread-safe.</i>
+ * @param loops the node's partition loops
  */
 public record PushDependencies(LoopGroup loops, Replicas replicas, Metadata metadata) {
 
@@ -25,7 +24,7 @@ public record PushDependencies(LoopGroup loops, Replicas replicas, Metadata meta
     /** This node's progress through the metadata log. */
     public interface Metadata {
 
-        /** The index that every replica of this node has applied. */
+        /** Returns the index that every replica of this node has applied. */
         long appliedIndex();
 
         /** Asks for the metadata up to this index, which another node already acts on (P2). Does not block. */

@@ -8,12 +8,12 @@ import io.varve.transport.ChannelSettings;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Times and bounds of push replication. <i>Immutable.</i>
+ * The intervals and limits of push replication. <i>Immutable.</i>
  *
- * @param maxPayloadBytes the batches of one frame, at most
- * @param tickMillis how often links and inbox look at the clock
- * @param framesAhead frames of one stream that may have arrived and not been taken
- * @param channels for the connections
+ * @param maxPayloadBytes the maximum size of the batches in one frame
+ * @param tickMillis how often the links and the inbox check their timers
+ * @param framesAhead how many received frames of one stream may wait to be processed
+ * @param channels the settings of the connections
  */
 public record PushSettings(
         LinkSettings link,
@@ -23,7 +23,7 @@ public record PushSettings(
         int framesAhead,
         ChannelSettings channels) {
 
-    /** Beside its batches a frame has up to as much again in messages that carry none. */
+    /** The room for a frame's messages, in addition to its batches. */
     private static final int HEAD_BYTES = 2 << 20;
 
     /**
@@ -43,7 +43,7 @@ public record PushSettings(
                 ChannelSettings.forMessagesUpTo(HEAD_BYTES, userAgent));
     }
 
-    /** The largest message that a listener for such streams must let in. */
+    /** Returns the largest message that the peer listener must accept. */
     public static int maxMessageBytes(int maxBatchBytes) {
         return Math.max(maxBatchBytes, LinkSettings.DEFAULT.limits().frameBytes()) + HEAD_BYTES;
     }

@@ -22,9 +22,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Push replication of a node: a link to every other node that the metadata knows, and the inbox for theirs. It is given
- * to the partitions as their {@link PeerPort}, its service to the peer port's listener; then it needs to hear under which
- * broker epoch the node is registered, and every image that the replicas have taken up. <i>Thread-safe.</i>
+ * A node's push replication: a link to every other registered node, and the inbox for their links. It is the partitions' {@link PeerPort}. The node
+ * must pass it each new node epoch, and every image that the replicas have applied. <i>Thread-safe.</i>
  */
 public final class ReplicaPush implements PeerPort, AutoCloseable {
 
@@ -71,13 +70,13 @@ public final class ReplicaPush implements PeerPort, AutoCloseable {
         inbox.start();
     }
 
-    /** So that nodes which lost each other do not dial in step. */
+    /** Adds jitter, so that disconnected nodes do not all reconnect at the same time. */
     private static LinkSettings unlikeOthers(LinkSettings link) {
         long jitterNanos = ThreadLocalRandom.current().nextInt(JITTER_NANOS);
         return new LinkSettings(link.times().withJitterNanos(jitterNanos), link.limits());
     }
 
-    /** This node is registered, or registered anew. */
+    /** Sets the epoch of this node's latest registration. */
     public synchronized void registered(long epoch) {
         if (epoch == brokerEpoch) {
             return;
@@ -88,9 +87,9 @@ public final class ReplicaPush implements PeerPort, AutoCloseable {
     }
 
     /**
-     * All replicas of this node have taken up an image.
+     * Updates the links and the inbox after all of this node's replicas have applied an image.
      *
-     * @param nodes ids of all that are registered in it
+     * @param nodes the ids of all nodes that are registered in the image
      */
     public synchronized void imageApplied(NodeRegistry members, Collection<Integer> nodes) {
         if (closed) {
@@ -113,7 +112,7 @@ public final class ReplicaPush implements PeerPort, AutoCloseable {
         return made;
     }
 
-    /** The links at this moment. */
+    /** Returns a snapshot of each link. */
     public CompletableFuture<List<LinkView>> links() {
         List<CompletableFuture<LinkView>> views =
                 links.values().stream().map(LinkShell::view).toList();
@@ -121,12 +120,12 @@ public final class ReplicaPush implements PeerPort, AutoCloseable {
                 .thenApply(none -> views.stream().map(CompletableFuture::join).toList());
     }
 
-    /** The links that are down after a failure. Never blocks. */
+    /** Returns the links that are down after a failure. Never blocks. */
     public List<LinkFailure> failures() {
         return links.values().stream().flatMap(link -> link.failure().stream()).toList();
     }
 
-    /** Streams that others have open to this node, greeted or not. */
+    /** Returns the number of inbound streams, including those that have not completed the handshake. */
     public CompletableFuture<Integer> inboundStreams() {
         return inbox.streamCount();
     }
@@ -158,7 +157,7 @@ public final class ReplicaPush implements PeerPort, AutoCloseable {
         world.metadata().wanted(world.metadata().appliedIndex() + 1);
     }
 
-    /** Ends every stream, in both directions. Close the partitions before. */
+    /** Closes all inbound and outbound streams. The partitions must be closed first. */
     @Override
     public void close() throws InterruptedException {
         List<CompletableFuture<Void>> ended = new ArrayList<>();

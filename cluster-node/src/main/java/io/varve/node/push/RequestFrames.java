@@ -25,12 +25,12 @@ import io.varve.transport.ExchangeFrame;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Frames from leaders to followers, to and from the words of the protocol. <i>Thread-safe.</i> */
+/** Encodes and decodes the frames from leaders to followers. <i>Thread-safe.</i> */
 final class RequestFrames {
 
     private RequestFrames() {}
 
-    /** The batches stay the frame's: it is released after it was sent. */
+    /** Encodes a frame without retaining its batches. The caller releases the frame after sending the result. */
     static ExchangeFrame encode(PeerFrame frame) {
         ExchangeRequest.Builder head = ExchangeRequest.newBuilder();
         List<ByteBuf> batches = new ArrayList<>();
@@ -124,9 +124,9 @@ final class RequestFrames {
     }
 
     /**
-     * Takes over the batches, each as a chunk.
+     * Decodes a frame, and takes ownership of its batches, each as a chunk.
      *
-     * @throws FrameDamage nothing is left behind
+     * @throws FrameDamage if the frame is invalid; all its batches have then been released
      */
     static PeerFrame decode(ExchangeFrame frame) throws FrameDamage {
         BatchSource batches = new BatchSource(frame.batches());
@@ -138,7 +138,7 @@ final class RequestFrames {
             }
             decoded = true;
             return result;
-        } catch (IllegalArgumentException e) { // an id of another length, a negative partition, a batch that is none
+        } catch (IllegalArgumentException e) { // an id of the wrong length, a negative partition or a malformed batch
             throw new FrameDamage(String.valueOf(e.getMessage()));
         } finally {
             if (!decoded) {
@@ -279,7 +279,7 @@ final class RequestFrames {
                     throw new FrameDamage("a batch of " + batch.readableBytes() + " bytes is shorter than its header");
                 }
                 checksum.add(batch);
-                next++; // from here on it is the chunk's
+                next++; // The chunk owns the batch from here on.
                 chunks.add(Chunk.of(batch));
             }
             return chunks.subList(first, chunks.size());

@@ -20,7 +20,7 @@ import io.varve.storage.LogId;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Frames from followers to leaders, to and from the words of the protocol. <i>Thread-safe.</i> */
+/** Encodes and decodes the frames from followers to leaders. <i>Thread-safe.</i> */
 final class ResponseFrames {
 
     private ResponseFrames() {}
@@ -98,7 +98,7 @@ final class ResponseFrames {
             } else if (response.hasHello()) {
                 return hello(response.getHello());
             }
-        } catch (IllegalArgumentException e) { // an id of another length, a negative partition
+        } catch (IllegalArgumentException e) { // an id of the wrong length, or a negative partition
             throw new FrameDamage(String.valueOf(e.getMessage()));
         }
         throw new FrameDamage("the frame is empty");
@@ -164,7 +164,7 @@ final class ResponseFrames {
         return new EpochPage(entries, state.getEpochsEndOffset(), state.getEpochsComplete());
     }
 
-    /** The enums on the wire have one value more, the unspecified, in front. */
+    /** Maps a protobuf enum number to a constant. The numbers are one above the ordinals, because 0 is UNSPECIFIED. */
     private static <E> E known(E[] values, int number) throws FrameDamage {
         if (number < 1 || number > values.length) {
             throw new FrameDamage("the enum value " + number + " is unknown to this release");

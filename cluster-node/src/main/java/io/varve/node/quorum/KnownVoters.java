@@ -13,10 +13,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/**
- * Who votes in the metadata quorum and where, as far as this node has heard: until then those that its configuration names.
- * <i>Thread-safe.</i>
- */
+/** The latest voter set that this node knows, with its addresses. Until the node learns one, it uses the configured voters. <i>Thread-safe.</i> */
 public final class KnownVoters {
 
     private final QuorumConfig configured;
@@ -27,7 +24,7 @@ public final class KnownVoters {
         this.configured = configured;
     }
 
-    /** Returns whether it is news. */
+    /** Adopts the voter set if it is newer than the known one, and returns whether it was. */
     public boolean learn(VoterSet next) {
         synchronized (this) {
             if (next.index() <= decided.index()) {
@@ -39,27 +36,27 @@ public final class KnownVoters {
         return true;
     }
 
-    /** The listener runs whenever there is news, on the thread that brings it: it must not block. */
+    /** Adds a listener for new voter sets. It runs on the thread that calls {@link #learn}, and must not block. */
     public void listen(Runnable listener) {
         listeners.add(listener);
     }
 
-    /** {@link VoterSet#NONE} while only the configuration says something. */
+    /** Returns the latest voter set, or {@link VoterSet#NONE} while only the configured voters are known. */
     public VoterSet decided() {
         return decided;
     }
 
-    /** Their node ids. */
+    /** Returns the voters' node ids. */
     public Set<Integer> nodes() {
         return voters().stream().map(VoterAddress::nodeId).collect(Collectors.toSet());
     }
 
-    /** The port of a peer address is 0 if this node does not know it by this. */
+    /** Returns the voters' addresses. A peer port is 0 if neither the voter set nor the configuration has it. */
     public List<VoterAddress> voters() {
         return addresses(decided);
     }
 
-    /** Where these are; for {@link VoterSet#NONE} those that the configuration names. */
+    /** Returns the addresses of these voters, or those of the configured voters for {@link VoterSet#NONE}. */
     public List<VoterAddress> addresses(VoterSet set) {
         return set.isKnown() ? set.voters().stream().map(this::address).toList() : configured.voters();
     }
@@ -75,8 +72,8 @@ public final class KnownVoters {
     }
 
     /**
-     * Whom to ask, one after the other: the voters, and then those that the configuration names besides. They may know more,
-     * should none of the voters be left that this node knows.
+     * Returns the nodes to try, in order: the voters, and then the other configured nodes. Those may know the current voter set if all the known
+     * voters are gone.
      */
     public List<Integer> toAsk() {
         return Stream.concat(voters().stream(), configured.voters().stream())

@@ -13,8 +13,8 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /**
- * Says in the node's health when the metadata quorum has had no leader for longer than an election takes: records go on,
- * but nothing can be decided. <i>Confined to one thread.</i>
+ * Reports a health warning when the metadata quorum has had no leader for longer than an election takes. Partitions with a live leader keep working,
+ * but the metadata cannot change. <i>Confined to one thread.</i>
  */
 public final class LeaderWatch implements Runnable {
 
@@ -30,7 +30,7 @@ public final class LeaderWatch implements Runnable {
 
     /**
      * @param leader the node that leads, 0 for none
-     * @param component under which it is told
+     * @param component the health component of the warning
      * @param clockNanos monotonic
      */
     public LeaderWatch(
@@ -47,7 +47,7 @@ public final class LeaderWatch implements Runnable {
         this.ledNanos = clockNanos.getAsLong();
     }
 
-    /** Looks; to be called every second or so. */
+    /** Checks for a leader. It must be called about once a second. */
     @Override
     public void run() {
         long now = clockNanos.getAsLong();

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** What other nodes ask of this one's vote. <i>Thread-safe.</i> */
+/** The peer service that lists the voters, makes this node a voter, and changes the voter set. <i>Thread-safe.</i> */
 public final class VoteGrpcService extends VoteServiceGrpc.VoteServiceImplBase {
 
     private static final Logger LOG = LoggerFactory.getLogger(VoteGrpcService.class);
@@ -43,7 +43,7 @@ public final class VoteGrpcService extends VoteServiceGrpc.VoteServiceImplBase {
 
     /**
      * @param own this node's voter, if it has one
-     * @param turns where votes come and go, one at a time
+     * @param turns runs the starts and stops of this node's voter, one at a time
      */
     public VoteGrpcService(
             String clusterId,
@@ -66,7 +66,7 @@ public final class VoteGrpcService extends VoteServiceGrpc.VoteServiceImplBase {
         MetadataQuorum voter = own.get();
         VoterSet voters = known.decided();
         if (voter != null) {
-            answer.setAppliedIndex(voter.image().index()); // before it looks who votes
+            answer.setAppliedIndex(voter.image().index()); // Read first, so that the voter set is at least as new.
             voters = voter.voters();
         }
         if (voters.isKnown()) {

@@ -57,18 +57,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Changes who votes, on the node that leads the quorum: one change at a time, step by step as {@link VoterPlan} says. Whoever wants
- * it asks again and again until it is done, so it goes on when another node leads meanwhile. <i>Thread-safe.</i> Futures fail with a
- * status that says why.
+ * Changes the voter set on the quorum's leader, one change at a time, in the steps of {@link VoterPlan}. The client repeats its request until the
+ * change is done, so the change continues under a new leader. <i>Thread-safe.</i> Futures fail with an error that gives the reason.
  */
 public final class VoterChanges {
 
     private static final Logger LOG = LoggerFactory.getLogger(VoterChanges.class);
 
-    /** After so long whoever asked hears what is waited for. */
+    /** After this time, the client gets a response that says what the change is waiting for. */
     private static final long ANSWER_MILLIS = 1_500;
 
-    /** A node that gets a vote asks the others first, and waits a while for those that are silent. */
+    /** A new voter first checks with the other voters, and waits a while for those that do not respond. */
     private static final long GRANT_SECONDS = 20;
 
     private static final long RECONNECT_SECONDS = 3;
@@ -88,7 +87,7 @@ public final class VoterChanges {
 
     /**
      * @param own this node's voter, if it has one
-     * @param executor that may wait
+     * @param executor runs the changes, which block
      */
     public VoterChanges(
             int self,
@@ -103,7 +102,7 @@ public final class VoterChanges {
         this.executor = executor;
     }
 
-    /** Begins the change, or goes on with it. Answers when it is done, or soon, with what is waited for. */
+    /** Starts the change, or joins it if it is running. Completes when it is done, or after a short time with its progress. */
     public CompletableFuture<ChangeVotersResponse> ask(ChangeVotersRequest request) {
         Wish wish = new Wish(request.getRemove(), request.getAdd(), request.getAgain());
         MetadataQuorum quorum = own.get();
@@ -143,13 +142,13 @@ public final class VoterChanges {
         return new BrokerException(BrokerException.errorOf(why, outcome));
     }
 
-    /** One change on its way. <i>Runs on one thread.</i> */
+    /** One change in progress. <i>Runs on one thread.</i> */
     private final class Running implements Runnable {
 
         private final Wish wish;
         private final MetadataQuorum quorum;
         private final CompletableFuture<ChangeVotersResponse> answer = new CompletableFuture<>();
-        private volatile String waitsFor; // volatile: written by its thread, read by those who ask
+        private volatile String waitsFor; // volatile: written by its thread, read for responses
 
         Running(Wish wish, MetadataQuorum quorum) {
             this.wish = wish;
@@ -222,7 +221,7 @@ public final class VoterChanges {
                 awaitWithEntries(quorum.changeVoters(
                         now, change.to().stream().map(this::complete).toList()));
                 while (quorum.voters().index() <= now.index() && quorum.leader().self()) {
-                    Thread.sleep(PAUSE_MILLIS); // it is decided, and about to be applied
+                    Thread.sleep(PAUSE_MILLIS); // The change is committed, and about to be applied.
                 }
             }
         }
@@ -237,7 +236,7 @@ public final class VoterChanges {
             return voters.stream().map(Voter::name).toList();
         }
 
-        /** Nodes whose configuration does not name a voter of the formation find it by this. */
+        /** Adds the peer address that an initial voter lacks, so that nodes can find it even if their configuration does not name it. */
         private Voter complete(Voter voter) {
             return voter.peer().isEmpty()
                     ? new Voter(
@@ -292,7 +291,7 @@ public final class VoterChanges {
             return voter;
         }
 
-        /** A leader that has just been elected may believe for a moment that it has heard everybody. */
+        /** Returns the reachable voters. It also dials each one, because a new leader may briefly report recent contact with all of them. */
         private Set<Integer> reachable(VoterSet now) {
             Set<Integer> reachable = new HashSet<>(Set.of(self));
             Map<Integer, Long> silence = new HashMap<>();
@@ -313,8 +312,8 @@ public final class VoterChanges {
         }
 
         /**
-         * Ratis learns how far a voter is only from its answer to entries. One that has them all already, as after an answer was lost or
-         * another leader began this, would never count as caught up in a cluster where nothing else happens.
+         * Appends no-op entries while it waits, because Ratis learns a voter's progress only from its responses to entries. In an idle cluster, a
+         * voter that already has all entries, as after a lost response or a leader change, would never count as caught up.
          */
         private void awaitWithEntries(CompletableFuture<Void> step) throws InterruptedException {
             CountDownLatch ended = new CountDownLatch(1);

@@ -5,7 +5,7 @@ import io.varve.metadata.VoterSet;
 import io.varve.proto.internal.v1.Voter;
 import io.varve.proto.internal.v1.VoterList;
 
-/** Who votes, as messages between nodes. Stateless. */
+/** Encodes and decodes voter sets for messages between nodes. Stateless. */
 final class VoterMessages {
 
     private VoterMessages() {}

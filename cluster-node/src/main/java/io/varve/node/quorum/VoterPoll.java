@@ -6,9 +6,7 @@ import io.varve.node.peer.PeerChannels;
 import java.util.List;
 import java.util.function.Consumer;
 
-/**
- * Asks one node after the other who votes. <i>Confined to one thread.</i>
- */
+/** Polls the other nodes in turn for the voter set. <i>Confined to one thread.</i> */
 public final class VoterPoll {
 
     private final int self;
@@ -24,7 +22,7 @@ public final class VoterPoll {
         this.channels = channels;
     }
 
-    /** Asks the next one, without waiting. The listener hears on an event loop what it says. */
+    /** Queries the next node without blocking. The listener receives its voter set on an event loop. */
     public void ask(Consumer<VoterSet> listener) {
         List<Integer> others =
                 known.toAsk().stream().filter(node -> node != self).toList();

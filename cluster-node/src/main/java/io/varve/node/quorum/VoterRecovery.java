@@ -25,9 +25,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What a voter does that has forgotten what it promised: it takes no part until the others have decided something
- * without it, and begins again from there. A majority of all that does not contain this voter shares a member with every
- * majority that ever did, so whatever was decided with its help is in what they have. <i>Confined to one thread.</i>
+ * Recovers a voter that has lost votes or acknowledged entries. It stays out of the quorum until the others have committed an entry without it, and
+ * restarts from their state. A majority without this voter overlaps every earlier majority with it, so that state contains everything that this
+ * voter helped to commit. <i>Confined to one thread.</i>
  */
 public final class VoterRecovery {
 
@@ -39,9 +39,9 @@ public final class VoterRecovery {
     private static final MetadataCommand QUESTION = MetadataCommand.unfenced(new NoOp(0, 0));
 
     /**
-     * What the others have decided.
+     * The state that the other voters have committed.
      *
-     * @param voters who votes, at the image's last entry or later; {@link VoterSet#NONE} if that never changed
+     * @param voters the voter set at the image's last entry or later; {@link VoterSet#NONE} if it has never changed
      */
     public record Decided(MetadataImage image, VoterSet voters) {}
 
@@ -59,8 +59,8 @@ public final class VoterRecovery {
     }
 
     /**
-     * Returns what the others have decided, with an entry that they confirmed since; empty if the node is to stop, or
-     * if they can never decide anything without voters that have forgotten something, too.
+     * Waits until the other voters have committed a new entry, and returns their state. Returns empty if the node is stopping, or if they cannot
+     * form a majority without this voter because others have lost state too.
      */
     public Optional<Decided> await(BooleanSupplier stopWanted) throws InterruptedException, IOException {
         Optional<ApplyReply> confirmed = confirm(stopWanted);

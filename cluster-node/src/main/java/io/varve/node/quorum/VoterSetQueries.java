@@ -17,14 +17,14 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
-/** Asks other nodes who votes. Stateless. */
+/** Queries other nodes for the voter set. Stateless. */
 final class VoterSetQueries {
 
     private static final long ANSWER_MILLIS = 1_000;
 
     private VoterSetQueries() {}
 
-    /** Asks one node, without waiting; the listener hears of an answer on an event loop. */
+    /** Queries one node without blocking. The listener receives its voter set on an event loop. */
     static void ask(int node, String clusterId, PeerChannels channels, Consumer<VoterSet> listener) {
         channels.channel(node, Use.CALLS)
                 .ifPresent(channel -> VoteServiceGrpc.newStub(channel)
@@ -39,19 +39,19 @@ final class VoterSetQueries {
 
                             @Override
                             public void onError(Throwable why) {
-                                // another one is asked next time
+                                // The next poll tries another node.
                             }
 
                             @Override
                             public void onCompleted() {
-                                // it has answered
+                                // The response has already been handled.
                             }
                         }));
     }
 
     /**
-     * Who votes after the image's last entry; empty if nobody who has applied it answers. {@link VoterSet#NONE} if that cannot have
-     * changed yet.
+     * Returns the voter set at the image's last entry or later, or empty if no voter that has applied the entry responds. Returns
+     * {@link VoterSet#NONE} at a feature level that allows no voter changes.
      */
     static Optional<VoterSet> votersAt(MetadataImage image, List<Integer> voters, PeerChannels channels) {
         if (image.featureLevel() < FeatureRange.MOVES) {
@@ -70,7 +70,7 @@ final class VoterSetQueries {
                     return Optional.of(VoterMessages.set(answer.getVoters()));
                 }
             } catch (StatusRuntimeException e) {
-                // Another one is asked, and this one again.
+                // Try the next voter. The caller retries if none responds.
             }
         }
         return Optional.empty();

@@ -26,15 +26,14 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * Asks the other voters whether this one may start: it cannot know itself that it was given an empty disk, or an older
- * copy of its own, and has forgotten votes and what it acknowledged. What it says is noted there for the next time.
- * <i>Thread-safe.</i>
+ * Asks the other voters whether this one may start. A voter cannot detect by itself that its disk is empty or an older copy, and that it has lost
+ * votes and acknowledged entries. The others record its disk and incarnation for the next check. <i>Thread-safe.</i>
  */
 public final class VoterStart {
 
     private static final long PAUSE_MILLIS = 100;
 
-    /** For those who start at the same time: they may know what the first to answer do not. */
+    /** The extra wait for voters that are also starting, which may know more than those that responded first. */
     private static final long GRACE_MILLIS = 2_000;
 
     /** A machine that is off does not answer at all. */
@@ -43,24 +42,24 @@ public final class VoterStart {
     private final RaftDirectory directory;
     private final Supplier<List<VoterAddress>> voters;
     private final PeerChannels channels;
-    private List<VoterAddress> others = List.of(); // guarded by this, as all below
+    private List<VoterAddress> others = List.of(); // guarded by this, like all fields below
     private final Map<Integer, VoterAddress> missing = new TreeMap<>();
-    private final Map<Integer, Boolean> setBack = new TreeMap<>(); // what who answered last says of itself
+    private final Map<Integer, Boolean> setBack = new TreeMap<>(); // as each voter last reported of itself
     private long lastLife;
     private long life;
     private long laterLife;
 
-    /** What comes of asking. */
+    /** The result of the check. */
     public enum Outcome {
         /** The voter may take part. */
         MAY_START,
-        /** Its directory is an older copy of itself: {@link VoterRecovery}. */
+        /** The voter's directory was restored from an older copy, so it needs {@link VoterRecovery}. */
         SET_BACK,
-        /** The node is to stop. */
+        /** The node is stopping. */
         STOPPED
     }
 
-    /** @param voters all that are known now, with or without this one */
+    /** @param voters the currently known voters, which may include this one */
     public VoterStart(RaftDirectory directory, Supplier<List<VoterAddress>> voters, PeerChannels channels) {
         this.directory = directory;
         this.voters = voters;
@@ -68,11 +67,11 @@ public final class VoterStart {
     }
 
     /**
-     * Returns when it is known whether this voter may start.
+     * Blocks until it is known whether this voter may start.
      *
-     * @param waitingFor hears now and then which voters have not answered yet
-     * @throws RaftStartException DISK_LOST if this voter was here before with another disk; NO_VOTE if the quorum goes on
-     *     without it; FOREIGN if another voter was formatted for another cluster or other voters
+     * @param waitingFor periodically receives the voters that have not responded yet
+     * @throws RaftStartException DISK_LOST if this voter had another disk before; NO_VOTE if it was removed from the quorum; FOREIGN if another
+     *     voter was formatted for another cluster or other voters
      */
     public synchronized Outcome await(BooleanSupplier stopWanted, Consumer<List<VoterAddress>> waitingFor)
             throws InterruptedException, IOException {
@@ -104,9 +103,8 @@ public final class VoterStart {
     }
 
     /**
-     * Begins another life while the voter runs, and has it noted by whoever is there: from then on a copy that was made
-     * before is known to be old. Returns whether somebody knows that this voter itself runs on one, who was not there
-     * when it started.
+     * Begins a new incarnation of the running voter and has the reachable voters record it, so that earlier copies of its directory are recognised
+     * as old. Returns true if a voter that missed the start-up check reports that this voter is running on such a copy.
      */
     public synchronized boolean renew() throws InterruptedException, IOException {
         findOthers();
@@ -119,8 +117,8 @@ public final class VoterStart {
     }
 
     /**
-     * Whether nothing can ever be decided without this voter though it was set back, because others were, too: so it is
-     * after a whole cluster was restored from copies that were made one after the other. Only known when all others answer.
+     * Returns whether the quorum needs this restored voter for a majority, because others were restored too. That happens when a whole cluster is
+     * restored from copies taken at different times. It returns false unless all other voters respond.
      */
     public synchronized boolean isNeeded() throws InterruptedException, IOException {
         if (directory.isEmptied()) {
@@ -135,10 +133,9 @@ public final class VoterStart {
     }
 
     /**
-     * No more of those that were set back take part than a majority lacks, by their numbers: together they could decide
-     * without the voters that remember.
+     * Admits only as many restored voters as a majority needs, lowest node id first. More of them could commit entries without the intact voters.
      *
-     * @param others whether each of them was set back
+     * @param others whether each other voter was restored from an older copy
      */
     static boolean isNeeded(int self, Map<Integer, Boolean> others) {
         long before = others.entrySet().stream()
@@ -147,7 +144,6 @@ public final class VoterStart {
         return before <= (others.size() + 1) / 2;
     }
 
-    /** All voters but this one. */
     private void findOthers() {
         int self = directory.format().identity().nodeId();
         others = voters.get().stream().filter(voter -> voter.nodeId() != self).toList();
@@ -174,7 +170,7 @@ public final class VoterStart {
             try {
                 take(call.get());
             } catch (ExecutionException e) {
-                // Not there yet, or not as far as to answer: asked again.
+                // The voter is down or still starting, and the next round asks it again.
             }
         }
     }
@@ -210,7 +206,7 @@ public final class VoterStart {
                                 + directory.format().voters(),
                         answer);
             default -> {
-                // From software that knows more: no yes.
+                // An unknown verdict from a newer release does not count as consent.
             }
         }
     }

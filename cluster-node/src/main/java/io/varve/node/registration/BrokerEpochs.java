@@ -11,11 +11,11 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * The broker epoch on disk, and the proof of a clean stop (P29).
+ * Stores the node epoch and the clean-shutdown marker (P29).
  *
- * <p>The epoch is durable before the first heartbeat under it: a directory whose epoch is older than the last one the
- * controller saw is an older image of the disk. The proof is taken away, durably, before any log is opened for writing,
- * and put back when every log is flushed and none will be written. <i>Confined to start-up and shutdown.</i>
+ * <p>An epoch is durable before its first heartbeat, so a directory whose epoch is older than the last one that the controller saw is an older copy.
+ * The marker is durably deleted before any log is opened for writing, and written when all logs have had their final flush. <i>Confined to start-up
+ * and shutdown.</i>
  */
 public final class BrokerEpochs {
 
@@ -36,7 +36,7 @@ public final class BrokerEpochs {
         this.directoryId = directoryId;
     }
 
-    /** The epoch stored last; 0 for none. */
+    /** Returns the epoch stored last; 0 for none. */
     public long stored() throws IOException {
         return epochOf(epochFile);
     }
@@ -46,7 +46,7 @@ public final class BrokerEpochs {
         provable = true;
     }
 
-    /** Whether the node stopped cleanly under the stored epoch. The proof is gone afterwards. */
+    /** Deletes the marker, and returns whether the node shut down cleanly under the stored epoch. */
     public boolean takeCleanStop() throws IOException {
         long clean = epochOf(cleanFile);
         if (files.exists(cleanFile)) {
@@ -59,8 +59,8 @@ public final class BrokerEpochs {
     }
 
     /**
-     * Everything is flushed, and nothing will be written. Leaves no proof if this process stored no epoch and found no
-     * proof: then it knows nothing about what its predecessor lost.
+     * Writes the marker after the final flush. It writes none if this process has neither stored an epoch nor found a marker, because the previous
+     * process may then have lost data.
      */
     public void noteCleanStop() throws IOException {
         long epoch = stored();

@@ -48,10 +48,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * The loop around {@link BrokerLifecycle}: this node's registration with the controller, and its signs of life.
- * <i>Thread-safe.</i>
- */
+/** Runs {@link BrokerLifecycle} on a loop: it registers this node with the controller, and sends its heartbeats. <i>Thread-safe.</i> */
 public final class BrokerSession implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(BrokerSession.class);
@@ -68,7 +65,7 @@ public final class BrokerSession implements AutoCloseable {
     private final Owner owner;
     private final MembershipConfig membership;
     private final BrokerLifecycle lifecycle; // confined to the loop
-    private volatile @Nullable BrokerRef current; // volatile: written by the loop, read by everybody
+    private volatile @Nullable BrokerRef current; // volatile: written by the loop, read by any thread
     private long newestRegistration; // confined to the loop
     private final CompletableFuture<BrokerRef> registered = new CompletableFuture<>();
     private final CompletableFuture<Void> unfenced = new CompletableFuture<>();
@@ -119,7 +116,7 @@ public final class BrokerSession implements AutoCloseable {
                 new RestartClaim(registration.previousBrokerEpoch(), registration.clean()));
     }
 
-    /** Registers as soon as there is an active controller, and shows life from then on. */
+    /** Registers as soon as there is an active controller, and sends heartbeats from then on. */
     public void start() {
         voters.onChanged(order -> loop.post(() -> lifecycle.voters(order)));
         voters.onBroken(voter -> post(core -> core.onUnreachable(voter, loop.nowNanos())));
@@ -153,12 +150,12 @@ public final class BrokerSession implements AutoCloseable {
         return registered;
     }
 
-    /** The newest registration; fails before there is one. */
+    /** Returns the latest registration. Throws if the node has not registered yet. */
     public BrokerRef current() {
         return Objects.requireNonNull(current, "not registered yet");
     }
 
-    /** Of the newest registration; 0 before there is one. */
+    /** Returns the epoch of the latest registration, or 0 if there is none. */
     public long brokerEpoch() {
         BrokerRef now = current;
         return now == null ? 0 : now.brokerEpoch();
@@ -185,26 +182,26 @@ public final class BrokerSession implements AutoCloseable {
         return unfenced;
     }
 
-    /** To be called with every image, when all partition loops and their I/O have applied it. */
+    /** Must be called with every image, when all partition loops and their I/O have applied it. */
     public void imageApplied(MetadataImage image) {
         post(core -> core.onApplied(image.index(), image, loop.nowNanos()));
     }
 
     /**
-     * Asks the controller that others lead what this node leads. Completes when that is so and all live nodes know, or
-     * when nobody does it in time; the node shows life on, and is to flush and stop then (P42).
+     * Asks the controller to move this node's leaderships. Completes when they have moved and all live nodes know it, or after a timeout. Heartbeats
+     * continue, and the caller must then flush the logs and stop (P42).
      */
     public CompletableFuture<Void> leave() {
         post(core -> core.onShutdownWanted(loop.nowNanos()));
         return relieved;
     }
 
-    /** A write or flush of the data directory failed: the controller takes away what depends on it (P36). */
+    /** Reports a failed write or flush of the data directory, so that the controller takes its replicas out of service (P36). */
     public void directoryFailed() {
         post(core -> core.onDirectoryFailed(loop.nowNanos()));
     }
 
-    /** Shows no more signs of life. */
+    /** Stops the heartbeats. */
     @Override
     public void close() {
         closed = true;
@@ -250,7 +247,7 @@ public final class BrokerSession implements AutoCloseable {
             LOG.info("node {} has regained contact with the controller", registration.nodeId());
             owner.isolated(false);
         } else if (action instanceof FlushAndMark || action instanceof Exit) {
-            relieved.complete(null); // whoever asked flushes and marks
+            relieved.complete(null); // The caller of leave() flushes the logs and writes the marker.
         } else if (action instanceof Stop stop) {
             relieved.complete(null);
             registered.completeExceptionally(new MetadataRejection(stop.why(), Outcome.OUTCOME_NOT_APPLIED));
@@ -258,10 +255,10 @@ public final class BrokerSession implements AutoCloseable {
         }
     }
 
-    /** A voter that is about to become the controller is waited for a little: the next one would be no better. */
+    /** Sends the registration. If it is for this node's own voter, it first waits briefly, because that may be about to become the controller. */
     private void register(Register register, int looks) {
         if (register.request() != newestRegistration) {
-            return; // asked again since
+            return; // A newer request has replaced this one.
         }
         if (register.to() == registration.nodeId() && !voters.isActiveHere() && looks < MAX_LOOKS) {
             loop.schedule(LOOK_FOR_CONTROLLER_NANOS, () -> register(register, looks + 1));

@@ -10,8 +10,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
 /**
- * Gives out producer ids from blocks that the controller gave this node. An id is given out once at most; ids of a
- * block that a restart cut short are lost, which costs nothing. <i>Thread-safe.</i>
+ * Allocates producer ids from blocks that the controller has assigned to this node. No id is allocated twice. A restart discards the rest of a
+ * block, which is harmless. <i>Thread-safe.</i>
  */
 public final class ProducerIdBlocks {
 
@@ -27,7 +27,7 @@ public final class ProducerIdBlocks {
         this.allocate = allocate;
     }
 
-    /** Completes with an id that nobody else gets, or fails as the controller's answer did. */
+    /** Completes with a unique id, or fails with the controller's error. */
     public CompletableFuture<Long> next() {
         CompletableFuture<Long> id = new CompletableFuture<>();
         synchronized (this) {
@@ -44,7 +44,7 @@ public final class ProducerIdBlocks {
         return id;
     }
 
-    /** Gives out no id below this one from now on, also of a block that has not arrived yet. */
+    /** Stops allocating ids below this one, even from a block that has not arrived yet. */
     public synchronized void retireBelow(long id) {
         lowest = Math.max(lowest, id);
         next = Math.min(end, Math.max(next, lowest));

@@ -41,7 +41,7 @@ public final class Compactor {
     private static final Logger LOG = LoggerFactory.getLogger(Compactor.class);
     private static final long MAX_STEP_BYTES = 2 << 20;
     private static final long STEPS_PER_SECOND = 10;
-    /** The pause while a finished segment waits for the log's writes, or a question for the partition's loop. */
+    /** The pause while a finished segment waits for the log's writes, or a request for the partition's loop. */
     private static final long WAIT_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
     private static final long SURVEY_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -112,7 +112,7 @@ public final class Compactor {
         for (HostedPartition hosted : partitions.all()) {
             DiskWatch.State space = disk.now().state();
             if (stopped.getCount() == 0 || space == DiskWatch.State.FULL || space == DiskWatch.State.OFFLINE) {
-                break; // it needs space before it gives some back
+                break; // Compaction needs free space before it frees any.
             }
             try {
                 long before = hosted.log().compactedEndOffset();
@@ -122,7 +122,7 @@ public final class Compactor {
                 throw e;
             } catch (
                     Throwable
-                            e) { // an Error, too: a codec that cannot be loaded would end the compaction of every topic
+                            e) { // Even an Error, as from a missing codec, must not stop the other logs.
                 String name = hosted.partition().name();
                 if (e instanceof LogException storage
                         && (storage.kind() == Kind.OUT_OF_RANGE || storage.kind() == Kind.CLOSED)) {
@@ -139,7 +139,7 @@ public final class Compactor {
         return hasAdvanced ? Duration.ZERO : config.checkInterval();
     }
 
-    /** Logs that could not be compacted; they are tried again. */
+    /** Thrown when logs could not be compacted. They are retried. */
     public static final class CompactionFailure extends Exception {
         private static final long serialVersionUID = 1L;
 
@@ -242,7 +242,7 @@ public final class Compactor {
         }
     }
 
-    /** Ends a pass that is under way, as soon as its step is done. */
+    /** Stops compaction after the current step. */
     public void stop() {
         stopped.countDown();
     }

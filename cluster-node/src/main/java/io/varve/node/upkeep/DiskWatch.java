@@ -13,18 +13,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * How the data directory's disk is: free space compared with the watermarks, and whether a write or flush has failed. Below
- * the soft watermark producers are slowed down, the more the less is left; below the hard one nothing is appended, so that
- * checkpoints, deletes and the metadata log can go on in what is left. <i>Thread-safe.</i>
+ * Tracks the free space of the data directory's disk, and whether a write or flush has failed. Below the soft watermark, producers are increasingly
+ * throttled. Below the hard one, appends are refused, which leaves room for checkpoints, deletions and the metadata log. <i>Thread-safe.</i>
  *
- * <p>OK -> SOFT when free space falls below the soft watermark; any -> FULL when it falls below the hard one; FULL
- * ends when free space is an eighth above the hard one, so that it does not flutter. OFFLINE never ends.
+ * <p>The state is SOFT below the soft watermark, and FULL below the hard one. To avoid flapping, FULL ends only when free space is an eighth above
+ * the hard watermark. OFFLINE never ends.
  */
 public final class DiskWatch implements AppendGate {
 
     private static final Logger LOG = LoggerFactory.getLogger(DiskWatch.class);
     private static final String COMPONENT = "disk";
-    /** What a producer is asked to wait between two answers when there is hardly more than the hard watermark left. */
+    /** The throttle time per response when free space has fallen to the hard watermark. */
     private static final int THROTTLE_MAX_MS = 1000;
 
     private final DiskConfig config;
@@ -33,7 +32,7 @@ public final class DiskWatch implements AppendGate {
     private final Consumer<Optional<String>> onFull;
     private volatile Look now; // volatile: written by the timer, read on every append and by metrics
 
-    /** How full it is. */
+    /** The condition of the disk. */
     public enum State {
         OK,
         SOFT,
@@ -42,17 +41,14 @@ public final class DiskWatch implements AppendGate {
     }
 
     /**
-     * One look at the disk.
+     * One measurement of the disk.
      *
-     * @param freeBytes -1 before the first look
-     * @param message why it is not OK, in one sentence; empty when it is
+     * @param freeBytes -1 before the first measurement
+     * @param message why the state is not OK; empty if it is
      */
     public record Look(State state, long freeBytes, String message) {}
 
-    /**
-     * @param nodeId and {@code directory} are named in every sentence
-     * @param onFull hears the sentence when appends stop, and nothing when they are taken again
-     */
+    /** @param onFull receives the reason when appends start to be refused, and empty when they are accepted again */
     public DiskWatch(
             DiskConfig config, int nodeId, Path directory, NodeHealth health, Consumer<Optional<String>> onFull) {
         this.config = config;
@@ -62,14 +58,14 @@ public final class DiskWatch implements AppendGate {
         this.now = new Look(State.OK, -1, "");
     }
 
-    /** Why appends must be refused with DISK_FULL; null when they are taken. */
+    /** Returns why appends must be refused with DISK_FULL, or null if they are accepted. */
     @Override
     public @Nullable String refusal() {
         Look last = now;
         return last.state == State.FULL ? last.message : null;
     }
 
-    /** How long a producer should wait before it sends more, in milliseconds; 0 above the soft watermark. */
+    /** Returns how long a producer should wait before it sends more, in milliseconds; 0 above the soft watermark. */
     @Override
     public int throttleMillis() {
         Look last = now;
@@ -84,7 +80,7 @@ public final class DiskWatch implements AppendGate {
         };
     }
 
-    /** Whether nothing more should be moved here. */
+    /** Returns whether no more replicas should be moved to this node. */
     public boolean isNearlyFull() {
         return now.state != State.OK;
     }
@@ -110,7 +106,7 @@ public final class DiskWatch implements AppendGate {
         if (next != before.state) {
             changed(next, before.state, message);
         } else if (next != State.OK) {
-            warn(next, message); // with the new number
+            warn(next, message); // This updates the free bytes in the warning.
         }
     }
 
@@ -140,7 +136,7 @@ public final class DiskWatch implements AppendGate {
         }
     }
 
-    /** A write or a flush failed: only a new start finds out what the disk holds (P36). */
+    /** Marks the disk as offline after a failed write or flush. Only recovery at a restart can determine what it holds (P36). */
     public synchronized void failed(LogException cause) {
         String message = "%s failed and is offline: %s".formatted(subject, cause.getMessage());
         now = new Look(State.OFFLINE, now.freeBytes, message);

@@ -14,8 +14,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The node's {@link RetentionClock}, kept in the file {@code retention-clock} of its data directory. A lost or damaged file counts as absent: then the
- * wall clock is believed once. <i>Confined to one thread.</i>
+ * The node's {@link RetentionClock}, kept in the file {@code retention-clock} of its data directory. A lost or damaged file counts as absent: then
+ * the wall clock is trusted once. <i>Confined to one thread.</i>
  */
 public final class NodeRetentionClock {
 
@@ -52,7 +52,7 @@ public final class NodeRetentionClock {
         return RetentionClock.UNKNOWN;
     }
 
-    /** The time by which records are old, in milliseconds since 1970. */
+    /** Returns and stores the time that retention uses, in milliseconds since 1970. */
     long read() {
         long wall = wallMillis.getAsLong();
         long now = clock.read(wall, monotonicNanos.getAsLong());
@@ -63,7 +63,7 @@ public final class NodeRetentionClock {
         return now;
     }
 
-    /** For a second instance, which continues from the stored time and leaves the file to the upkeep. */
+    /** Returns the time for a second instance, which continues from the stored time and leaves writing the file to {@link Upkeep}. */
     public long readWithoutStoring() {
         return clock.read(wallMillis.getAsLong(), monotonicNanos.getAsLong());
     }
@@ -87,7 +87,7 @@ public final class NodeRetentionClock {
                     file,
                     MAGIC,
                     ByteBuffer.allocate(Long.BYTES).putLong(millis).flip());
-        } catch (IOException e) { // the next pass keeps it; until then a restart makes up for more
+        } catch (IOException e) { // The next pass stores the time. A restart before then only has more to catch up.
             LOG.warn("could not write {}: {}", file, e.toString());
         }
     }

@@ -20,8 +20,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Goes over everything that is sealed, log by log and at a bounded rate, then pauses, and begins again: rot that nobody reads would spread to every copy in
- * time. What it finds is the log's to tell. <i>Thread-safe</i>; steps are confined to one thread.
+ * Periodically verifies all sealed segments, one log at a time and at a limited rate. Otherwise, data that is never read could eventually be corrupt
+ * on every replica. The log itself reports any damage. <i>Thread-safe</i>; steps are confined to one thread.
  */
 public final class Scrubber {
 
@@ -60,13 +60,13 @@ public final class Scrubber {
         this.config = config;
     }
 
-    /** Begins; ends with the timer, which is used for nothing else. */
+    /** Starts scrubbing on a dedicated timer. It stops when the timer does. */
     public void start(SteadyTimer timer) {
         Duration first = config.interval().compareTo(FIRST_DELAY) < 0 ? config.interval() : FIRST_DELAY;
         timer.paced("scrubbing", first, AFTER_FAILURE, this::step);
     }
 
-    /** Does a little; returns how long to pause then. A log that fails is left for the next pass. */
+    /** Runs one step, and returns the pause before the next. A log that fails is skipped until the next pass. */
     Duration step() throws LogException {
         long rate = bytesPerSecond.getAsLong();
         if (rate == 0) {
@@ -155,22 +155,22 @@ public final class Scrubber {
         return bytes.sum();
     }
 
-    /** Over everything. */
+    /** Returns the number of completed passes over all logs. */
     public long passes() {
         return passes.sum();
     }
 
-    /** Logs of the present pass that were not looked at yet. */
+    /** Returns the number of logs that the current pass has not finished yet. */
     public long logsLeft() {
         return leftInPass;
     }
 
-    /** Files that were damaged and could be written anew. */
+    /** Returns the number of damaged files that were rebuilt. */
     public long repaired() {
         return repaired.sum();
     }
 
-    /** Findings that only another replica can make good. */
+    /** Returns the number of logs found damaged, which only a copy from another replica can repair. */
     public long damaged() {
         return damaged.sum();
     }

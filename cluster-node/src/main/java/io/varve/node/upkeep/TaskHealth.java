@@ -8,12 +8,10 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Shows how the node's periodic tasks go: one that fails is in the node's health until it works again, and every failure is counted. <i>Thread-safe.</i>
- */
+/** Counts the failures of the node's periodic tasks. A failed task is a health warning until it succeeds again. <i>Thread-safe.</i> */
 public final class TaskHealth implements TaskWatch {
 
-    /** The reason under which a failing task is told. */
+    /** The reason of a failing task's warning. */
     public static final String REASON = "TASK_FAILED";
 
     private final NodeHealth health;
@@ -43,17 +41,17 @@ public final class TaskHealth implements TaskWatch {
         failures.increment();
     }
 
-    /** Tasks whose last run failed. */
+    /** Returns the number of tasks whose last run failed. */
     public int failing() {
         return failing.size();
     }
 
-    /** Runs that failed since the start, of tasks that come again and of single events. */
+    /** Returns how often periodic tasks and single events have failed since the start. */
     public long failures() {
         return failures.sum();
     }
 
-    /** Our own exceptions say it in words; of others the class says more than the message. */
+    /** Describes a failure. Varve's messages explain themselves, but other exceptions need their class name. */
     private static String sentence(Throwable failure) {
         String message = failure.getMessage();
         boolean ours = failure.getClass().getName().startsWith("io.varve.");

@@ -13,9 +13,7 @@ import java.time.Duration;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * Housekeeping on one thread. What fails is done again at the next turn. <i>Thread-safe.</i>
- */
+/** Runs periodic housekeeping on one thread. A task that fails is retried at its next interval. <i>Thread-safe.</i> */
 public record Upkeep(DataDirectory directory, PartitionTable partitions, DiskWatch disk, NodeRetentionClock clock) {
 
     private static final Logger LOG = LoggerFactory.getLogger(Upkeep.class);
@@ -24,7 +22,7 @@ public record Upkeep(DataDirectory directory, PartitionTable partitions, DiskWat
     private static final int DAMAGED_LOGS_MAX = 16;
     private static final Duration STRAY_CHECK = Duration.ofHours(1);
 
-    /** Begins; ends with the timer. */
+    /** Schedules the tasks. They stop when the timer does. */
     public void start(SteadyTimer timer, TimersConfig intervals, Duration diskCheck) {
         timer.every("disk check", diskCheck, this::checkDisk);
         timer.every("retention", intervals.retentionCheck(), whileOnline(this::maintain));
@@ -85,7 +83,7 @@ public record Upkeep(DataDirectory directory, PartitionTable partitions, DiskWat
         }
     }
 
-    /** Nothing is to be done in a directory that failed (P36), and nothing more to be said of it. */
+    /** Skips the task once the directory is offline (P36), where it would only report the same failure again. */
     private Chore whileOnline(Chore chore) {
         return () -> {
             if (directory.failure().isEmpty()) {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The pages of users, roles, ACLs and quotas. They only show; the varve command makes the changes.
+// The read-only pages of users, roles, ACLs and quotas. The varve command makes the changes.
 import { attempt, unlessDenied } from "./api.js";
 import { count, frequency, rate, time } from "./format.js";
 import {

@@ -47,7 +47,7 @@ export async function listPartitions(request, signal, limit = Infinity) {
   return { partitions, hasMore: pageToken !== "" };
 }
 
-/** For a part that a page can do without: its failure is the `error` of the answer. */
+/** Makes a call that the page can do without. A failure becomes the `error` of the response. */
 export function attempt(method, request) {
   return call(method, request).catch((error) => ({ error }));
 }
@@ -57,7 +57,7 @@ export function unlessDenied(method, request) {
   return call(method, request).catch((error) => (error.status === 403 ? { error } : Promise.reject(error)));
 }
 
-/** The one item of an answer that has an error for each. */
+/** Returns the only item of a response that reports errors per item, or throws its error. */
 export function only([item]) {
   if (item.error) throw Object.assign(new Error(), item.error);
   return item;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The frame: which page the address means, asking for it again and again, and the login.
+// The application shell: routing, periodic refreshes and the login.
 import { aclsPage, quotasPage, rolesPage, usersPage } from "./access.js";
 import { actionButtons } from "./actions.js";
 import { attempt, call, isLoggedIn, logIn, logOut } from "./api.js";
@@ -65,7 +65,7 @@ const PAGES = {
   quotas: { tab: "users", load: quotasPage, title: () => "Quotas" },
 };
 
-/** One stay on a page: answers to an earlier one are dropped with it. */
+/** One visit to a page. Responses that belong to an earlier visit are dropped. */
 let visit;
 let me;
 let nodes;
@@ -206,7 +206,7 @@ function draw() {
   );
 }
 
-/** A screen reader says where the keyboard is now. */
+/** Moves the focus, so that a screen reader announces the new page. */
 function arrive() {
   open();
   document.querySelector("h1").focus();

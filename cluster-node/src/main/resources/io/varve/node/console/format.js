@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Numbers and bytes for people, and what people type. The API says -1 for what it does not know.
+// Formats numbers and bytes, and parses user input. The API returns -1 for an unknown value.
 const UNKNOWN = "–";
 const isKnown = (value) => value !== null && Number(value) >= 0;
 const short = (value) => value.toLocaleString("en", { maximumSignificantDigits: 3 });
@@ -30,7 +30,7 @@ export function withUnit(name, value) {
   return unit ? `${value / size}${unit}` : value;
 }
 
-/** Not known if a part is not. */
+/** The sum is unknown if any of its terms is. */
 export const sum = (values) => (values.every(isKnown) ? values.reduce((all, one) => all + Number(one), 0) : -1);
 
 /** NODE_STATUS_SHUTTING_DOWN is "shutting down". */
@@ -48,7 +48,7 @@ export function time(millis) {
 export const toBase64 = (text) =>
   btoa(Array.from(new TextEncoder().encode(text), (byte) => String.fromCharCode(byte)).join(""));
 
-/** Text if it is some, else hexadecimal. */
+/** Formats bytes as text if they are text, and otherwise as hexadecimal. */
 export function decoded(base64) {
   const data = Uint8Array.from(atob(base64), (character) => character.charCodeAt(0));
   try {
@@ -92,7 +92,7 @@ function parseEpoch(digits) {
 function parseDate(text) {
   const [, day, clock = "00:00", hours = "+00", minutes = "00"] =
     /^(\d{4}-\d\d-\d\d)(?:(?:t|\s+)(\d\d:[\d:.,]+))?\s*(?:z|utc|([+-]\d\d)(?::?(\d\d))?)?$/i.exec(text) ?? [];
-  // Browsers make 2 March of 30 February.
+  // Browsers parse 30 February as a day in March.
   if (!new Date(day).toJSON()?.startsWith(day)) return Number.NaN;
   return Date.parse(`${day}T${clock.replace(",", ".")}${hours}:${minutes}`) + (/[.,]\d{3}0*[1-9]/.test(clock) ? 1 : 0);
 }

@@ -2,7 +2,7 @@
 // Marks the text that a search has matched. The node decides which records match; these patterns follow its rules.
 import { h } from "./preact.js";
 
-/** In one text, so that a search for a single letter cannot make the document large. */
+/** The limit per text, so that a search for a single letter cannot make the document large. */
 const MAX_MARKS = 50;
 const JSON_ESCAPES = { '"': '"', "\\": "\\", "/": "/", "\b": "b", "\f": "f", "\n": "n", "\r": "r", "\t": "t" };
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// What pages are made of. Strings become text nodes, never markup.
+// The components that pages share. Strings become text nodes, never markup.
 import { count, counted, duration } from "./format.js";
 import { h } from "./preact.js";
 
@@ -26,7 +26,7 @@ export const views = (label, links, current) =>
 /** A total as every page and command states it: without the internal topics, whose share follows. */
 export const withInternal = (own, internal) => [count(own), internal > 0 && quiet(` + ${count(internal)} internal`)];
 
-/** Never by colour alone. */
+/** A state is never shown by colour alone. */
 export const state = (tone, text) =>
   h("span", { class: tone }, h("span", { "aria-hidden": true }, `${MARKS[tone]} `), text);
 
@@ -85,7 +85,7 @@ export function form(attributes, take, ...content) {
 }
 
 /**
- * `columns` has a function of the row for each heading; one that begins with # is of numbers. The first names the row.
+ * `columns` maps each heading to a function of the row. A leading # marks a numeric column. The first names the row.
  * On a phone the table scrolls sideways, unless `layout` is "stacked" (a labelled line for each cell) or
  * "stacked brief" (the first cell on one line, and the others without labels on the next).
  */
@@ -175,7 +175,7 @@ function unprotected(notices) {
   );
 }
 
-/** What `varve why` says. That takes a right to the cluster, without which the rest of a page still stands. */
+/** The diagnosis of `varve why`. It needs a permission on the cluster, but the rest of the page works without it. */
 export function why({ error, summary, problems, notices }) {
   if (error) return error.status !== 403 && failure(error);
   const told = (tone) => (one) =>

@@ -107,7 +107,7 @@ const text = (base64) => (base64 ? decoded(base64).text : "");
 const start = (all) => (all.length > SHOWN_CHARACTERS ? `${all.slice(0, SHOWN_CHARACTERS)}…` : all);
 
 function deadLetter(record) {
-  // A record that died before also has its earlier headers.
+  // A record that was dead-lettered before also has its earlier headers.
   const header = (name) => text(record.headers.findLast(({ key }) => key === `varve.dlq.${name}`)?.value);
   return {
     died: record.timestampMs,

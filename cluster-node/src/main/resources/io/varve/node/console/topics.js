@@ -23,10 +23,10 @@ import {
 import { h } from "./preact.js";
 import { gaps, rateTrend, topicHistory } from "./traffic.js";
 
-/** Describing a topic asks the leader of each partition, and a list does so again and again. */
+/** Describing a topic queries the leader of each partition, and the list does so at every refresh. */
 const DESCRIBED_PARTITIONS = 500;
 
-/** A leader says "ok" of its own replica, whatever the others do; and where none has answered, numbers are 0. */
+/** A leader's "ok" covers only its own replica. If no leader has responded, the numbers are 0. */
 export function judged(topic) {
   const judge = (one) => {
     if (one.status !== "ok") return { ...one, logStartOffset: -1, highWatermark: -1, sizeBytes: -1 };

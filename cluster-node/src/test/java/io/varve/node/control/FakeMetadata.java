@@ -31,7 +31,7 @@ final class FakeMetadata implements MetadataQuorum {
         return image;
     }
 
-    /** One more entry. */
+    /** Appends and applies one entry. */
     synchronized MetadataImage append(MetadataRecord... records) {
         var delta = new MetadataDelta(image.index() + 1, 1, image.index(), List.of(records));
         image = image.plus(delta);

@@ -15,7 +15,7 @@ class MetadataSwitchTest {
     private final List<String> heard = new ArrayList<>();
     private final MetadataSwitch source = new MetadataSwitch();
 
-    /** Until it has this index. */
+    /** Appends entries until the log has this index. */
     private static void apply(FakeMetadata log, long index) {
         while (log.image().index() < index) {
             log.append();

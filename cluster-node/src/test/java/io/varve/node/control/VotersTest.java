@@ -71,7 +71,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Over real connections, against a controller that a test plays. */
+/** Runs against a fake controller over real connections. */
 @SuppressWarnings("NullAway.Init")
 class VotersTest {
 
@@ -97,7 +97,7 @@ class VotersTest {
     private PeerChannels channels;
     private Voters voters;
 
-    /** What the test has the controller do. */
+    /** A controller with fixed responses. */
     private static final class Played extends ControllerServiceImplBase {
 
         final List<BrokerHeartbeat> heartbeats = new CopyOnWriteArrayList<>();
@@ -175,7 +175,7 @@ class VotersTest {
                 .isInstanceOfSatisfying(
                         VoterAnswer.Unreachable.class, u -> assertThat(u.sent()).isFalse());
         listener.close();
-        // Once the connection is gone, too.
+        // The same holds once the connection has closed.
         await().untilAsserted(() -> assertThat(get(voters.execute(2, COMMAND)))
                 .isInstanceOfSatisfying(
                         VoterAnswer.Unreachable.class, u -> assertThat(u.sent()).isFalse()));

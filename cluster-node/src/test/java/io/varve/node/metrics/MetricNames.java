@@ -8,7 +8,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.regex.Pattern;
 
-/** What {@code promtool check metrics} minds in a scrape, so that it need not be installed. Names that were replaced are exempt. Stateless. */
+/** Checks a scrape as {@code promtool check metrics} does, so that it need not be installed. Deprecated names are exempt. Stateless. */
 public final class MetricNames {
 
     private static final Pattern SERIES_OF_HISTOGRAM = Pattern.compile(".*_(count|sum|bucket)");
@@ -40,7 +40,7 @@ public final class MetricNames {
 
     private MetricNames() {}
 
-    /** One sentence for each fault, in order. */
+    /** Returns one message for each violation, in order. */
     public static List<String> faults(String scrape) {
         Map<String, String> help = new LinkedHashMap<>();
         Map<String, String> types = new LinkedHashMap<>();

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 
 class NodeGaugesTest {
 
-    /** The registry of counters keeps nothing alive that it counts with. */
+    /** The registry holds the sources of its counters only weakly. */
     @Test
     void shouldGoOnCountingAfterAGarbageCollection() {
         TaskHealth tasks = new TaskHealth(new NodeHealth());

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Tests of what Prometheus gets to read. */
+/** Tests of the Prometheus metrics. */
 @NullMarked
 package io.varve.node.metrics;
 

@@ -44,7 +44,7 @@ class CompactionOfManyTest {
     private final NodeHealth health = new NodeHealth();
     private final TaskHealth tasks = new TaskHealth(health);
 
-    /** A codec whose native code cannot be loaded is an Error, and the compaction of everything once ended with the first. */
+    /** A codec whose native code cannot be loaded throws an Error, which must not stop the compaction of other logs. */
     @Test
     void shouldCompactEveryLogAgainAndAgainAndTellWhenOneThrowsAnError(@TempDir Path directory) throws Exception {
 
@@ -98,7 +98,7 @@ class CompactionOfManyTest {
         return new HostedPartition("keys", Partition.open("keys-" + number, settings, log, runtime), compacted(log));
     }
 
-    /** The same log, but for its compaction. */
+    /** Wraps the log to count the checks for compaction, and to fail them while the codec is missing. */
     private PartitionLog compacted(PartitionLog log) {
         return (PartitionLog) Proxy.newProxyInstance(
                 getClass().getClassLoader(), new Class<?>[] {PartitionLog.class}, (proxy, method, arguments) -> {

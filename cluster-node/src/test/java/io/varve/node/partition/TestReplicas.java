@@ -72,7 +72,7 @@ public final class TestReplicas {
                 InstantSource.fixed(Instant.ofEpochMilli(nowMillis)));
     }
 
-    /** A node of which nothing matters but its broker epoch, 0 for none. */
+    /** A stub node with this node epoch; 0 means that it is not registered. */
     private record RegisteredAs(long brokerEpoch) implements NodeFacts {
 
         @Override

@@ -6,7 +6,7 @@ import io.varve.transport.TlsFileException;
 import java.nio.file.Path;
 import java.util.Set;
 
-/** How nodes speak with each other as long as nobody has given them certificates. */
+/** The plaintext peer settings of nodes without certificates. */
 public final class InTheClear {
     public static final PeerTls TLS = open();
 

@@ -28,7 +28,7 @@ class NameLookupsTest {
     private static final String NAME = "varve-moving";
     private static final int PATIENCE_SECONDS = 20;
 
-    /** How long names are believed is settled once in each process: this takes one of its own, with a hosts file of its own. */
+    /** A JVM reads its DNS cache times only once, so this test starts a process with its own hosts file. */
     @Test
     void shouldReachANodeThatCameBackWithAnotherAddressWithinSeconds(@TempDir Path directory) throws Exception {
         Path hosts = directory.resolve("hosts");
@@ -51,7 +51,7 @@ class NameLookupsTest {
         }
     }
 
-    /** Calls a node by its name, lets it come back elsewhere, and calls it again. */
+    /** Calls a node by its name, restarts it at another address, and calls it again. */
     static final class MovingNode {
 
         private MovingNode() {}

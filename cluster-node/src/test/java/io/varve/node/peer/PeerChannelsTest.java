@@ -121,7 +121,7 @@ class PeerChannelsTest {
         gone.close();
         try (PeerChannels channels = new PeerChannels(factory, Map.of(1, address))) {
             long until = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(1500);
-            while (System.nanoTime() < until) { // long enough for a pause of several seconds to grow
+            while (System.nanoTime() < until) { // long enough for the backoff to grow
                 assertThatThrownBy(() -> check(channels.channel(1, Use.CALLS).orElseThrow()))
                         .isInstanceOf(StatusRuntimeException.class);
             }

@@ -106,7 +106,7 @@ class InSyncRequestsTest {
 
         assertThat(asked).hasSize(2);
         propose(2, 1, 7);
-        accept(0); // late, and not the one that is under way
+        accept(0); // a late response, and not to the command in flight
         assertThat(asked).hasSize(2);
     }
 

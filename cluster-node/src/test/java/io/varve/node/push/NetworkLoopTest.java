@@ -14,7 +14,7 @@ class NetworkLoopTest {
 
     private final List<String> happened = new CopyOnWriteArrayList<>();
 
-    /** Netty takes up what is scheduled right after it has looked at its sockets. */
+    /** Netty runs scheduled tasks right after it has polled its sockets. */
     @Test
     void shouldLetSocketsHaveTheirTurnAfterALongOne() {
         try (EventLoops network = EventLoops.open("test", 1)) {

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a replicated batch costs both nodes in heap does not depend on how many records are in it. */
+/** The heap that both nodes allocate for a replicated batch does not depend on the number of its records. */
 @Timeout(120)
 @Tag("slow")
 class PushAllocationTest {
@@ -36,7 +36,7 @@ class PushAllocationTest {
     @Test
     void shouldAllocateTheSamePerBatchHoweverManyRecordsItHolds() {
         ResourceLeakDetector.Level level = ResourceLeakDetector.getLevel();
-        ResourceLeakDetector.setLevel(ResourceLeakDetector.Level.DISABLED); // it allocates by itself
+        ResourceLeakDetector.setLevel(ResourceLeakDetector.Level.DISABLED); // The detector itself allocates.
         TestMetadata metadata = new TestMetadata();
         try (PushNetwork network = new PushNetwork();
                 PushNode leader = new PushNode(1, disk.resolve("1"), network, metadata, Durability.WRITTEN);
@@ -66,7 +66,7 @@ class PushAllocationTest {
         }
     }
 
-    /** One at a time, so that coalescing does not blur the figure. */
+    /** Sends one batch at a time, so that coalescing does not blur the figure. */
     private static void send(Partition partition, int records, int valueBytes, int batches) {
         for (int i = 0; i < batches; i++) {
             assertThat(get(append(partition, batch(records, valueBytes)))).isInstanceOf(AppendResult.Appended.class);

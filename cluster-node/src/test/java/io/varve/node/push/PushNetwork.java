@@ -16,7 +16,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.locks.LockSupport;
 
-/** Where nodes are; on the way to each there is somebody who can cut or hold up connections. <i>Thread-safe.</i> */
+/** The addresses of the nodes, with optional proxies that can close or stall their connections. <i>Thread-safe.</i> */
 final class PushNetwork implements AutoCloseable {
 
     private final Map<Integer, HostPort> real = new ConcurrentHashMap<>();
@@ -35,7 +35,7 @@ final class PushNetwork implements AutoCloseable {
                 : Optional.of(new HostPort("127.0.0.1", door.getLocalPort()));
     }
 
-    /** From now on whoever dials the node goes through here. */
+    /** Routes new connections to the node through a proxy. */
     void watch(int node) {
         try {
             ServerSocket door = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
@@ -58,7 +58,7 @@ final class PushNetwork implements AutoCloseable {
         }
     }
 
-    /** Nothing gets through to the node, or everything does again. */
+    /** Stalls or resumes the traffic to the node. */
     void hold(int node, boolean now) {
         held.put(node, now);
     }
@@ -109,7 +109,7 @@ final class PushNetwork implements AutoCloseable {
         try {
             socket.close();
         } catch (IOException e) {
-            // it is of no use any more
+            // The socket is no longer needed.
         }
     }
 

@@ -177,7 +177,7 @@ final class PushNode implements NodeFacts, AutoCloseable {
         return Objects.requireNonNull(partitions.get(new LogId(metadata.image().topic(), number)));
     }
 
-    /** As a shutdown does it. */
+    /** Closes the parts in the order of a node's shutdown. */
     @Override
     public void close() {
         try {

@@ -18,7 +18,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 
-/** Somebody who speaks to a node's peer port without being one. */
+/** A client that sends raw frames to a node's peer port. */
 final class RawPeer extends ClientCall.Listener<ExchangeResponse> implements AutoCloseable {
 
     private final EventLoops loops = EventLoops.open("raw-peer", 1);

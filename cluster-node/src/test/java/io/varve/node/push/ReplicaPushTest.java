@@ -157,7 +157,7 @@ class ReplicaPushTest {
         start(2);
         await().atMost(PATIENCE).untilAsserted(() -> {
             assertThat(metadata.state(0).isr()).containsExactlyInAnyOrder(1, 2);
-            // Followers drop a moment later what the leader drops.
+            // Followers trim their logs shortly after the leader.
             assertThat(node(2).partition(0).status().positions().logStartOffset())
                     .isEqualTo(8);
         });
@@ -196,7 +196,7 @@ class ReplicaPushTest {
         metadata.set(0, state(1, List.of(1, 2, 3), List.of(1, 2), 2));
         await().atMost(PATIENCE)
                 .untilAsserted(() -> assertThat(metadata.state(0).isr()).hasSize(3));
-        metadata.fence(Set.of(3)); // so that it leaves once, and is not asked back meanwhile
+        metadata.fence(Set.of(3)); // so that it cannot rejoin the ISR meanwhile
         metadata.set(0, without(metadata.state(0), 3));
         network.hold(3, true);
 

@@ -40,7 +40,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What comes out on the other side is what went in, or nothing. Every test must leave no chunk open. */
+/** A frame is either decoded unchanged or rejected. Every test must leave no chunk open. */
 class RequestFramesTest {
 
     private static final LogId ONE = new LogId(new UUID(1, 2), 3);
@@ -194,7 +194,7 @@ class RequestFramesTest {
         return RequestFrames.decode(copied(frame));
     }
 
-    /** As it arrives: the batches in buffers of their own. What was sent is released. */
+    /** Returns the frame as it would arrive, with copies of its batches, and releases the original. */
     private static ExchangeFrame copied(PeerFrame frame) {
         ExchangeFrame sent = RequestFrames.encode(frame);
         List<ByteBuf> copies = new ArrayList<>();

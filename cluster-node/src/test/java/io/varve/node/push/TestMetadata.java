@@ -20,7 +20,7 @@ import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 
-/** A controller that is always there: who is registered, and what state each partition is in. <i>Thread-safe.</i> */
+/** A fake controller that is always available. It holds the registrations and the partition states. <i>Thread-safe.</i> */
 final class TestMetadata {
 
     /** The topic of a test, and the states of its partitions. */
@@ -53,7 +53,7 @@ final class TestMetadata {
         return image;
     }
 
-    /** A node begins a new life. */
+    /** Registers the node with a new epoch. */
     synchronized void join(PushNode node) {
         nodes.put(node.id(), node);
         Map<Integer, Long> epochs = new TreeMap<>(image.epochs());
@@ -62,13 +62,13 @@ final class TestMetadata {
         publish(image.topic(), epochs, image.states());
     }
 
-    /** These belong to no in-sync set. */
+    /** Makes exactly these nodes ineligible for ISRs. */
     synchronized void fence(Set<Integer> nodes) {
         image = new Image(image.index(), image.topic(), image.epochs(), nodes, image.states());
         publish(image.topic(), image.epochs(), image.states());
     }
 
-    /** A node is gone, though still registered. */
+    /** Stops sending images to the node, which stays registered. */
     synchronized void leave(int node) {
         nodes.remove(node);
     }
@@ -79,7 +79,7 @@ final class TestMetadata {
         publish(image.topic(), image.epochs(), states);
     }
 
-    /** Another leader, one epoch higher. */
+    /** Elects this leader in the next leader epoch. */
     synchronized void lead(int partition, int leader) {
         PartitionState before = state(partition);
         set(
@@ -95,7 +95,7 @@ final class TestMetadata {
                         0));
     }
 
-    /** The topic is deleted, and one with another id takes its place. */
+    /** Replaces the topic with one that has another id. */
     synchronized void recreate(UUID topic) {
         Map<Integer, PartitionState> states = new TreeMap<>();
         image.states()

@@ -19,7 +19,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.IntConsumer;
 
-/** Answers registrations and signs of life; everything else is not expected. */
+/** Responds to registrations and heartbeats, and supports no other commands. */
 final class FakeVoters implements VoterPort {
 
     final List<RegisterBroker> registrations = new CopyOnWriteArrayList<>();
@@ -28,13 +28,13 @@ final class FakeVoters implements VoterPort {
     volatile List<Integer> voters = List.of(1);
     volatile IntConsumer broken = voter -> {};
 
-    /** Whether this node, 1, is the active controller; else the answer is a hint at the other one. */
+    /** The id of the active controller, or 0 for none. The other voters refuse requests with it as their hint. */
     volatile int active = 1;
 
-    /** Nobody answers, and streams break. */
+    /** Whether all voters are unreachable. */
     volatile boolean unreachable;
 
-    /** Refuses everything from now on. */
+    /** The reason with which the controller refuses all requests, if any. */
     volatile Optional<ErrorReason> refusal = Optional.empty();
 
     @Override
