@@ -150,15 +150,15 @@ public final class ConsoleCalls implements AutoCloseable {
     /** Exchanges a password for a token, so that the page need not keep the password. */
     private LoginResponse login(HttpCall from) {
         InetAddress address = from.remote().getAddress();
-        var way = new Authentication.HttpConnection(
+        var connection = new Authentication.HttpConnection(
                 new Origin(listener, address), address.isLoopbackAddress(), from.tls(), true);
-        String shown = from.header("Authorization");
+        String header = from.header("Authorization");
         // If a token could be exchanged for another, a login would never expire.
-        if (shown == null || !shown.toLowerCase(Locale.ROOT).startsWith("basic ")) {
+        if (header == null || !header.toLowerCase(Locale.ROOT).startsWith("basic ")) {
             throw invalid("a login requires a user name and password in an Authorization: Basic header");
         }
         return authentication
-                .issueToken(await(authentication.byHeader(shown, way), DEADLINE_SECONDS))
+                .issueToken(await(authentication.byHeader(header, connection), DEADLINE_SECONDS))
                 .build();
     }
 

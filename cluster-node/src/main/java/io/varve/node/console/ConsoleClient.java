@@ -100,17 +100,18 @@ record ConsoleClient(SingleSignOn signOn) {
         if (response.status() == 200) {
             return new Tokens(token(response, "id_token"), token(response, "refresh_token"));
         }
-        String said = "status " + response.status();
+        String detail = "status " + response.status();
         if (response.json().get("error") instanceof String error) {
-            said = error + (response.json().get("error_description") instanceof String more ? ", " + more : "");
+            detail = error + (response.json().get("error_description") instanceof String more ? ", " + more : "");
         }
-        said = said.substring(0, Math.min(said.length(), QUOTED_CHARS_MAX)).replaceAll("[^ -~]", "?");
+        detail =
+                detail.substring(0, Math.min(detail.length(), QUOTED_CHARS_MAX)).replaceAll("[^ -~]", "?");
         if (response.status() >= 500 || response.status() == 429) {
-            throw unavailable("the provider is unavailable (" + said + ")");
+            throw unavailable("the provider is unavailable (" + detail + ")");
         }
         throw new BrokerException(
                 ErrorReason.ERROR_REASON_SASL_AUTHENTICATION_FAILED,
-                "the provider has refused the console's request for tokens (" + said + ")",
+                "the provider has refused the console's request for tokens (" + detail + ")",
                 "");
     }
 

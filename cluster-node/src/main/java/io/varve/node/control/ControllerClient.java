@@ -40,7 +40,7 @@ public final class ControllerClient implements AutoCloseable {
 
     private final VoterPort voters;
     private final MetadataSource metadata;
-    private final Duration patience;
+    private final Duration timeout;
     private final Loop loop;
     private volatile boolean closed; // volatile: any thread closes
 
@@ -51,27 +51,27 @@ public final class ControllerClient implements AutoCloseable {
     private long epoch; // of the controller that the image named last
 
     private ControllerClient(
-            Loop.Factory loops, VoterPort voters, MetadataSource metadata, Duration patience, TaskWatch watch) {
+            Loop.Factory loops, VoterPort voters, MetadataSource metadata, Duration timeout, TaskWatch watch) {
         this.voters = voters;
         this.metadata = metadata;
-        this.patience = patience;
+        this.timeout = timeout;
         this.target = voters.voters().get(0);
         this.loop = loops.open("controller-client", () -> {}, failure -> watch.broke("controller-client", failure));
     }
 
     /** @param timeout how long a command is retried before it fails with QUORUM_UNAVAILABLE */
     public static ControllerClient start(
-            Loop.Factory loops, VoterPort voters, MetadataSource metadata, Duration patience, TaskWatch watch) {
-        ControllerClient client = new ControllerClient(loops, voters, metadata, patience, watch);
+            Loop.Factory loops, VoterPort voters, MetadataSource metadata, Duration timeout, TaskWatch watch) {
+        ControllerClient client = new ControllerClient(loops, voters, metadata, timeout, watch);
         metadata.listen(new MetadataListener() {
             @Override
             public void onApplied(long index, long term, MetadataDelta delta, MetadataImage image) {
-                client.loop.post(client::imageMoved);
+                client.loop.post(client::imageChanged);
             }
 
             @Override
             public void onImageReset(MetadataImage image) {
-                client.loop.post(client::imageMoved);
+                client.loop.post(client::imageChanged);
             }
         });
         return client;
@@ -103,7 +103,7 @@ public final class ControllerClient implements AutoCloseable {
         }
     }
 
-    private void imageMoved() {
+    private void imageChanged() {
         while (!awaited.isEmpty() && awaited.firstKey() <= metadata.image().index()) {
             awaited.pollFirstEntry().getValue().forEach(reached -> reached.complete(null));
         }
@@ -139,7 +139,7 @@ public final class ControllerClient implements AutoCloseable {
     }
 
     /** Switches to the hinted voter, or else to the next one, unless another request has already switched. */
-    private void moveOn(int from, int hint) {
+    private void switchTarget(int from, int hint) {
         List<Integer> all = voters.voters();
         if (target == from) {
             target = hint != from && all.contains(hint) ? hint : all.get((all.indexOf(from) + 1) % all.size());
@@ -164,7 +164,7 @@ public final class ControllerClient implements AutoCloseable {
 
         private final MetadataCommand command;
         private final CompletableFuture<ApplyReply> answer;
-        private final long deadlineNanos = loop.nowNanos() + patience.toNanos();
+        private final long deadlineNanos = loop.nowNanos() + timeout.toNanos();
         private boolean perhapsApplied;
         private int tries;
 
@@ -178,19 +178,19 @@ public final class ControllerClient implements AutoCloseable {
             var attempt = new Attempt(to, epoch, voters.execute(to, command).copy());
             attempts.add(attempt);
             var unused = attempt.outcome()
-                    .thenAccept(said -> loop.post(() -> {
+                    .thenAccept(response -> loop.post(() -> {
                         attempts.remove(attempt);
-                        take(to, said);
+                        take(to, response);
                     }));
         }
 
-        private void take(int from, VoterAnswer<ApplyReply> said) {
-            if (said instanceof VoterAnswer.Given<ApplyReply> given) {
+        private void take(int from, VoterAnswer<ApplyReply> response) {
+            if (response instanceof VoterAnswer.Given<ApplyReply> given) {
                 applied(given.value());
-            } else if (said instanceof VoterAnswer.Refused<ApplyReply> refused) {
+            } else if (response instanceof VoterAnswer.Refused<ApplyReply> refused) {
                 refused(from, refused.rejection(), refused.hint());
-            } else if (said instanceof VoterAnswer.Unreachable<ApplyReply> unreachable) {
-                moveOn(from, 0);
+            } else if (response instanceof VoterAnswer.Unreachable<ApplyReply> unreachable) {
+                switchTarget(from, 0);
                 String message = "node %d cannot be reached: %s".formatted(from, unreachable.why());
                 retry(
                         unreachable.sent()
@@ -215,7 +215,7 @@ public final class ControllerClient implements AutoCloseable {
                         perhapsApplied ? new MetadataRejection(why.error(), Outcome.OUTCOME_INDETERMINATE) : why);
                 return;
             }
-            moveOn(from, hint);
+            switchTarget(from, hint);
             retry(why);
         }
 
@@ -225,7 +225,7 @@ public final class ControllerClient implements AutoCloseable {
                 answer.completeExceptionally(
                         perhapsApplied ? new MetadataRejection(why.error(), Outcome.OUTCOME_INDETERMINATE) : why);
             } else if (loop.nowNanos() - deadlineNanos >= 0) {
-                answer.completeExceptionally(gaveUp(why));
+                answer.completeExceptionally(timedOut(why));
             } else {
                 tries++;
                 // The first retry is immediate, and later ones back off.
@@ -240,9 +240,9 @@ public final class ControllerClient implements AutoCloseable {
                             && why.reason() == ErrorReason.ERROR_REASON_NOT_CONTROLLER);
         }
 
-        private MetadataRejection gaveUp(MetadataRejection last) {
+        private MetadataRejection timedOut(MetadataRejection last) {
             String message = "no active controller accepted the request within %d ms; the last error was: %s"
-                    .formatted(patience.toMillis(), last.getMessage());
+                    .formatted(timeout.toMillis(), last.getMessage());
             return perhapsApplied
                     ? MetadataRejection.indeterminate(ErrorReason.ERROR_REASON_QUORUM_UNAVAILABLE, message)
                     : MetadataRejection.notApplied(ErrorReason.ERROR_REASON_QUORUM_UNAVAILABLE, message);

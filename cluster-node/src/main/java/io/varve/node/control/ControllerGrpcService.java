@@ -84,7 +84,7 @@ public final class ControllerGrpcService extends ControllerServiceImplBase {
 
         Heartbeats(ServerCallStreamObserver<HeartbeatResponse> answers) {
             this.answers = answers;
-            answers.setOnCancelHandler(this::brokeOff);
+            answers.setOnCancelHandler(this::onClosed);
         }
 
         @Override
@@ -134,16 +134,16 @@ public final class ControllerGrpcService extends ControllerServiceImplBase {
 
         @Override
         public void onError(Throwable why) {
-            brokeOff();
+            onClosed();
         }
 
         @Override
         public void onCompleted() {
-            brokeOff();
+            onClosed();
             answers.onCompleted(); // No other thread sends after the stream has ended.
         }
 
-        private void brokeOff() {
+        private void onClosed() {
             synchronized (answers) {
                 if (ended) {
                     return;

@@ -31,8 +31,8 @@ final class HeartbeatStream {
 
     private final long silenceNanos;
     private final Listener listener;
-    private @Nullable Line line; // guarded by this
-    private @Nullable Line replaced; // guarded by this
+    private @Nullable Call active; // guarded by this
+    private @Nullable Call replaced; // guarded by this
     private long numbers; // guarded by this
 
     /** Is called, on an event loop, when the current stream fails or the voter ends it. */
@@ -50,10 +50,10 @@ final class HeartbeatStream {
 
     /** @param channel for a new stream if one is needed */
     CompletableFuture<VoterAnswer<HeartbeatReply>> send(ManagedChannel channel, BrokerHeartbeat heartbeat) {
-        Line obsolete = null;
+        Call obsolete = null;
         CompletableFuture<VoterAnswer<HeartbeatReply>> answer = new CompletableFuture<>();
         synchronized (this) {
-            Line now = line;
+            Call now = active;
             if (now != null && now.isSilent()) {
                 obsolete = replaced;
                 replaced = now;
@@ -61,8 +61,8 @@ final class HeartbeatStream {
                 ReconnectingChannel.reconnect(channel);
             }
             if (now == null) {
-                now = new Line();
-                line = now;
+                now = new Call();
+                active = now;
                 var unused = ControllerServiceGrpc.newStub(channel).heartbeat(now);
             }
             now.send(++numbers, heartbeat, answer);
@@ -73,42 +73,42 @@ final class HeartbeatStream {
 
     /** Ends the stream; the voter notices at once. */
     void close() {
-        Line now;
+        Call now;
         synchronized (this) {
-            now = line;
-            line = null;
+            now = active;
+            active = null;
         }
         cancel(takeReplaced(null));
         cancel(now);
     }
 
     /** Returns the replaced stream and forgets it, unless it is the given one. */
-    private synchronized @Nullable Line takeReplaced(@Nullable Line unless) {
-        Line taken = replaced == unless ? null : replaced;
+    private synchronized @Nullable Call takeReplaced(@Nullable Call unless) {
+        Call taken = replaced == unless ? null : replaced;
         replaced = taken == null ? replaced : null;
         return taken;
     }
 
-    private static void cancel(@Nullable Line stream) {
+    private static void cancel(@Nullable Call stream) {
         if (stream != null) {
             stream.cancel();
         }
     }
 
-    private synchronized boolean forget(Line gone) {
-        boolean current = line == gone;
-        line = current ? null : line;
+    private synchronized boolean forget(Call gone) {
+        boolean current = active == gone;
+        active = current ? null : active;
         return current;
     }
 
     private record Waiting(long sentNanos, CompletableFuture<VoterAnswer<HeartbeatReply>> answer) {}
 
     /** One stream. <i>Thread-safe.</i> */
-    private final class Line implements ClientResponseObserver<HeartbeatRequest, HeartbeatResponse> {
+    private final class Call implements ClientResponseObserver<HeartbeatRequest, HeartbeatResponse> {
 
         private final Map<Long, Waiting> waiting = new LinkedHashMap<>(); // oldest first; guarded by this
         private @Nullable ClientCallStreamObserver<HeartbeatRequest> requests; // set before anything is sent
-        private boolean over; // guarded by this
+        private boolean closed; // guarded by this
         private boolean everAnswered; // guarded by this
         private long answeredNanos; // guarded by this
 
@@ -131,7 +131,7 @@ final class HeartbeatStream {
         void send(long number, BrokerHeartbeat heartbeat, CompletableFuture<VoterAnswer<HeartbeatReply>> answer) {
             synchronized (this) {
                 ClientCallStreamObserver<HeartbeatRequest> call = requests;
-                if (!over && call != null) {
+                if (!closed && call != null) {
                     waiting.put(number, new Waiting(System.nanoTime(), answer));
                     call.onNext(ControlMessages.request(number, heartbeat));
                     return;
@@ -176,10 +176,10 @@ final class HeartbeatStream {
             List<Waiting> unanswered;
             boolean answered;
             synchronized (this) {
-                if (over) {
+                if (closed) {
                     return;
                 }
-                over = true;
+                closed = true;
                 answered = everAnswered;
                 unanswered = new ArrayList<>(waiting.values());
                 waiting.clear();

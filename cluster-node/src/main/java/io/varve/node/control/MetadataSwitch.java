@@ -18,15 +18,15 @@ public final class MetadataSwitch implements MetadataSource {
     private final List<MetadataListener> listeners = new ArrayList<>(); // guarded by this
     private volatile MetadataImage image = MetadataImage.EMPTY; // volatile: written under the lock, read by any thread
     private volatile @Nullable Relay newest; // volatile: the same
-    private @Nullable Relay taken; // guarded by this
+    private @Nullable Relay current; // guarded by this
 
     /**
      * Switches to the source once it has caught up with the current image.
      *
-     * @param onTaken runs once at the switch, on the source's thread; it must not block
+     * @param onSwitched runs once at the switch, on the source's thread; it must not block
      */
-    public void follow(MetadataSource source, Runnable onTaken) {
-        Relay relay = new Relay(source, onTaken);
+    public void follow(MetadataSource source, Runnable onSwitched) {
+        Relay relay = new Relay(source, onSwitched);
         newest = relay;
         source.listen(relay);
         source.wanted(image.index());
@@ -40,7 +40,7 @@ public final class MetadataSwitch implements MetadataSource {
     @Override
     public synchronized void listen(MetadataListener listener) {
         listeners.add(listener);
-        if (taken != null) {
+        if (current != null) {
             listener.onImageReset(image);
         }
     }
@@ -57,17 +57,17 @@ public final class MetadataSwitch implements MetadataSource {
     private final class Relay implements MetadataListener {
 
         private final MetadataSource source;
-        private final Runnable onTaken;
+        private final Runnable onSwitched;
 
-        Relay(MetadataSource source, Runnable onTaken) {
+        Relay(MetadataSource source, Runnable onSwitched) {
             this.source = source;
-            this.onTaken = onTaken;
+            this.onSwitched = onSwitched;
         }
 
         @Override
         public void onApplied(long index, long term, MetadataDelta delta, MetadataImage next) {
             synchronized (MetadataSwitch.this) {
-                if (taken == this) {
+                if (current == this) {
                     image = next;
                     listeners.forEach(listener -> listener.onApplied(index, term, delta, next));
                     return;
@@ -78,18 +78,18 @@ public final class MetadataSwitch implements MetadataSource {
 
         @Override
         public void onImageReset(MetadataImage next) {
-            boolean takes;
+            boolean switches;
             synchronized (MetadataSwitch.this) {
-                takes = taken != this;
-                if (takes && (newest != this || next.index() < image.index())) {
+                switches = current != this;
+                if (switches && (newest != this || next.index() < image.index())) {
                     return;
                 }
-                taken = this;
+                current = this;
                 image = next;
                 listeners.forEach(listener -> listener.onImageReset(next));
             }
-            if (takes) {
-                onTaken.run();
+            if (switches) {
+                onSwitched.run();
             }
         }
     }

@@ -37,7 +37,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 public final class NodeDialler implements NodeProbe {
 
     private static final int CONNECT_MILLIS = 1000;
-    private static final int CUT_MILLIS = 50;
+    private static final int RESET_WAIT_MILLIS = 50;
     private static final long REPORT_SECONDS = 1;
 
     private final int self;
@@ -108,7 +108,7 @@ public final class NodeDialler implements NodeProbe {
         }
         try (Socket socket = new Socket()) {
             socket.connect(resolved, timeoutMillis);
-            return wasCut(socket) ? DialResult.RESET : DialResult.ANSWERED;
+            return wasReset(socket) ? DialResult.RESET : DialResult.ANSWERED;
         } catch (ConnectException e) { // The kernel's timeout also throws this, but ours is much shorter.
             return DialResult.REFUSED;
         } catch (IOException e) {
@@ -117,9 +117,9 @@ public final class NodeDialler implements NodeProbe {
     }
 
     /** Returns whether the connection was closed at once, as by a proxy that has accepted it for a dead process. */
-    private static boolean wasCut(Socket socket) {
+    private static boolean wasReset(Socket socket) {
         try {
-            socket.setSoTimeout(CUT_MILLIS);
+            socket.setSoTimeout(RESET_WAIT_MILLIS);
             return socket.getInputStream().read() < 0;
         } catch (SocketTimeoutException e) {
             return false;
@@ -166,9 +166,9 @@ public final class NodeDialler implements NodeProbe {
     private static ReplicaAnswer answer(DescribeReplicaResponse response) {
         return switch (response.getOutcomeCase()) {
             case CONTENT -> {
-                ReplicaContent has = response.getContent();
-                yield new ReplicaAnswer.Report(
-                        new ReplicaReport(has.getLastEpoch(), has.getLogEndOffset(), has.getHighWatermarkCheckpoint()));
+                ReplicaContent content = response.getContent();
+                yield new ReplicaAnswer.Report(new ReplicaReport(
+                        content.getLastEpoch(), content.getLogEndOffset(), content.getHighWatermarkCheckpoint()));
             }
             case UNUSABLE -> new ReplicaAnswer.Unusable(response.getUnusable());
             case OUTCOME_NOT_SET -> new ReplicaAnswer.Unreachable();

@@ -34,11 +34,11 @@ public final class ReplicaGrpcService extends ReplicaServiceImplBase {
         var response = DescribeReplicaResponse.newBuilder();
         ReplicaAnswer answer = replicas.report(request.getBrokerEpoch(), id);
         if (answer instanceof ReplicaAnswer.Report report) {
-            ReplicaReport has = report.report();
+            ReplicaReport content = report.report();
             response.setContent(ReplicaContent.newBuilder()
-                    .setLastEpoch(has.lastEpoch())
-                    .setLogEndOffset(has.logEndOffset())
-                    .setHighWatermarkCheckpoint(has.highWatermarkCheckpoint()));
+                    .setLastEpoch(content.lastEpoch())
+                    .setLogEndOffset(content.logEndOffset())
+                    .setHighWatermarkCheckpoint(content.highWatermarkCheckpoint()));
         } else if (answer instanceof ReplicaAnswer.Unusable unusable) {
             response.setUnusable(unusable.why());
         }

@@ -67,27 +67,30 @@ public final class VoterStartResponder extends VoterServiceGrpc.VoterServiceImpl
         if (!request.getClusterId().equals(cluster)) {
             return refusal(Verdict.VERDICT_OTHER_CLUSTER, "node %d belongs to cluster %s", cluster);
         }
-        boolean formedIt = !request.getVotersList().isEmpty();
+        boolean isInitialVoter = !request.getVotersList().isEmpty();
         boolean joined = own.joinedAs().isPresent();
-        if (formedIt && !joined && !request.getVotersList().equals(voters)) {
+        if (isInitialVoter && !joined && !request.getVotersList().equals(voters)) {
             return refusal(Verdict.VERDICT_OTHER_VOTERS, "node %d was formatted for the voters %s", voters);
         }
-        var asker = new VoterId(request.getNodeId(), Uuids.fromText(request.getDirectoryId()));
+        var requester = new VoterId(request.getNodeId(), Uuids.fromText(request.getDirectoryId()));
         var known = directory.voters();
-        if (known.isKnown() && known.index() >= request.getVotersKnown() && !known.contains(asker.peerName())) {
+        if (known.isKnown() && known.index() >= request.getVotersKnown() && !known.contains(requester.peerName())) {
             return refusal(
                     Verdict.VERDICT_NO_VOTE,
                     "node %d reports that this voter of node %s was removed from the metadata quorum",
                     request.getNodeId());
         }
-        if (formedIt && joined && request.getVotersKnown() == 0 && request.getLastLife() == VoterIncarnation.NONE) {
+        if (isInitialVoter
+                && joined
+                && request.getVotersKnown() == 0
+                && request.getLastLife() == VoterIncarnation.NONE) {
             return refusal(
                     Verdict.VERDICT_OTHER_DISK,
                     "node %d joined a quorum in which node %s was already a voter",
                     request.getNodeId());
         }
         var disk = Uuids.fromText(request.getDiskId());
-        return switch (directory.note(asker, disk, request.getLastLife(), request.getLife())) {
+        return switch (directory.note(requester, disk, request.getLastLife(), request.getLife())) {
             case NOTED ->
                 NoteDiskResponse.newBuilder()
                         .setVerdict(Verdict.VERDICT_NOTED)
@@ -104,17 +107,17 @@ public final class VoterStartResponder extends VoterServiceGrpc.VoterServiceImpl
                                 "node %d has recorded a later incarnation of node %s than its raft directory contains",
                                 request.getNodeId())
                         .toBuilder()
-                        .setNotedLife(directory.notedLife(asker))
+                        .setNotedLife(directory.notedLife(requester))
                         .build();
         };
     }
 
-    private NoteDiskResponse refusal(Verdict verdict, String sentence, Object what) {
+    private NoteDiskResponse refusal(Verdict verdict, String template, Object what) {
         int self = directory.format().identity().nodeId();
         return NoteDiskResponse.newBuilder()
                 .setVerdict(verdict)
                 .setNodeId(self)
-                .setMessage(sentence.formatted(self, what))
+                .setMessage(template.formatted(self, what))
                 .build();
     }
 

@@ -37,22 +37,26 @@ public final class Voters implements VoterPort, AutoCloseable {
     private final int self;
     private final Supplier<List<Integer>> voters;
     private final PeerChannels channels;
-    private final Supplier<@Nullable ControllerLoop> here;
+    private final Supplier<@Nullable ControllerLoop> localController;
     private final long attemptNanos;
     private final Duration silence;
-    private final Map<Integer, HeartbeatStream> lines = new ConcurrentHashMap<>();
+    private final Map<Integer, HeartbeatStream> heartbeatStreams = new ConcurrentHashMap<>();
     private volatile IntConsumer onBroken = voter -> {}; // volatile: set at the start, read by event loops
     private volatile Consumer<List<Integer>> onChanged =
             order -> {}; // volatile: set at the start, read by every thread
 
     /**
      * @param voters node ids in the order in which to ask them
-     * @param here the controller of this node, if it is a voter
+     * @param localController the controller of this node, if it is a voter
      * @param attempt how long one voter may take for one command
      */
     public Voters(
-            int self, List<Integer> voters, PeerChannels channels, @Nullable ControllerLoop here, Duration attempt) {
-        this(self, () -> voters, channels, () -> here, attempt, attempt);
+            int self,
+            List<Integer> voters,
+            PeerChannels channels,
+            @Nullable ControllerLoop localController,
+            Duration attempt) {
+        this(self, () -> voters, channels, () -> localController, attempt, attempt);
     }
 
     /**
@@ -64,13 +68,13 @@ public final class Voters implements VoterPort, AutoCloseable {
             int self,
             Supplier<List<Integer>> voters,
             PeerChannels channels,
-            Supplier<@Nullable ControllerLoop> here,
+            Supplier<@Nullable ControllerLoop> localController,
             Duration attempt,
             Duration silence) {
         this.self = self;
         this.voters = voters;
         this.channels = channels;
-        this.here = here;
+        this.localController = localController;
         this.attemptNanos = attempt.toNanos();
         this.silence = silence;
     }
@@ -92,7 +96,7 @@ public final class Voters implements VoterPort, AutoCloseable {
 
     @Override
     public boolean isActiveHere() {
-        ControllerLoop own = here.get();
+        ControllerLoop own = localController.get();
         return own != null && own.isActive();
     }
 
@@ -103,7 +107,7 @@ public final class Voters implements VoterPort, AutoCloseable {
 
     @Override
     public CompletableFuture<VoterAnswer<ApplyReply>> execute(int voter, MetadataCommand command) {
-        ControllerLoop own = here.get();
+        ControllerLoop own = localController.get();
         if (voter == self && own != null) {
             return own.execute(command).handle((reply, failure) -> VoterAnswer.of(reply, failure, own.hint()));
         }
@@ -118,19 +122,19 @@ public final class Voters implements VoterPort, AutoCloseable {
         ExecuteRequest request = ExecuteRequest.newBuilder()
                 .setCommand(ByteString.copyFrom(CommandCodec.encode(command)))
                 .build();
-        Once once = new Once(mark);
+        UnaryObserver observer = new UnaryObserver(mark);
         ClientCalls.asyncUnaryCall(
-                channel.get().newCall(ControllerServiceGrpc.getExecuteMethod(), options), request, once);
-        return once.answer;
+                channel.get().newCall(ControllerServiceGrpc.getExecuteMethod(), options), request, observer);
+        return observer.answer;
     }
 
     /** Converts the response or the failure of a unary call to a {@link VoterAnswer}. */
-    private static final class Once implements StreamObserver<ExecuteResponse> {
+    private static final class UnaryObserver implements StreamObserver<ExecuteResponse> {
 
         private final SentMark mark;
         private final CompletableFuture<VoterAnswer<ApplyReply>> answer = new CompletableFuture<>();
 
-        Once(SentMark mark) {
+        UnaryObserver(SentMark mark) {
             this.mark = mark;
         }
 
@@ -155,7 +159,7 @@ public final class Voters implements VoterPort, AutoCloseable {
 
     @Override
     public CompletableFuture<VoterAnswer<HeartbeatReply>> heartbeat(int voter, BrokerHeartbeat heartbeat) {
-        ControllerLoop own = here.get();
+        ControllerLoop own = localController.get();
         if (voter == self && own != null) {
             return own.heartbeat(heartbeat).handle((reply, failure) -> VoterAnswer.of(reply, failure, own.hint()));
         }
@@ -163,12 +167,13 @@ public final class Voters implements VoterPort, AutoCloseable {
         if (channel.isEmpty()) {
             return unreachable(voter);
         }
-        return lines.computeIfAbsent(voter, id -> new HeartbeatStream(silence, answered -> broke(id, answered)))
+        return heartbeatStreams
+                .computeIfAbsent(voter, id -> new HeartbeatStream(silence, answered -> broke(id, answered)))
                 .send(channel.get(), heartbeat);
     }
 
     private void broke(int voter, boolean answered) {
-        ControllerLoop own = here.get();
+        ControllerLoop own = localController.get();
         if (answered && own != null) {
             own.voterDisconnected(voter);
         }
@@ -183,6 +188,6 @@ public final class Voters implements VoterPort, AutoCloseable {
     /** Closes the heartbeat streams. */
     @Override
     public void close() {
-        lines.values().forEach(HeartbeatStream::close);
+        heartbeatStreams.values().forEach(HeartbeatStream::close);
     }
 }

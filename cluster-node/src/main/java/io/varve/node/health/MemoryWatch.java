@@ -51,7 +51,7 @@ public final class MemoryWatch {
         private long withinLimitNanos;
         private long beganNanos;
         private boolean isActive;
-        private boolean hasNews;
+        private boolean needsLogging;
         private long loggedNanos;
 
         Shortage(long now) {
@@ -70,7 +70,7 @@ public final class MemoryWatch {
             if (count > events) {
                 events = count;
                 eventNanos = now;
-                hasNews = true;
+                needsLogging = true;
             }
             if (!isAboveLimit) {
                 withinLimitNanos = now;
@@ -80,16 +80,16 @@ public final class MemoryWatch {
                     || now - withinLimitNanos >= EXCESS_TOLERATED.toNanos();
             if (isActive && !wasActive) {
                 beganNanos = now;
-                hasNews = true;
+                needsLogging = true;
             }
             return isActive;
         }
 
         synchronized boolean claimLogLine(long now) {
-            if (!hasNews || now - loggedNanos < LOG_INTERVAL.toNanos()) {
+            if (!needsLogging || now - loggedNanos < LOG_INTERVAL.toNanos()) {
                 return false;
             }
-            hasNews = false;
+            needsLogging = false;
             loggedNanos = now;
             return true;
         }

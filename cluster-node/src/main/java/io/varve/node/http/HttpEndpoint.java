@@ -89,7 +89,7 @@ public final class HttpEndpoint implements AutoCloseable {
     private HttpReply ready(HttpCall call) {
         List<NodeHealth.Problem> problems =
                 "caught-up=true".equalsIgnoreCase(call.query()) ? health.problemsUntilCaughtUp() : health.problems();
-        Map<String, ?> body = mayKnow(call)
+        Map<String, ?> body = isAuthorized(call)
                 ? Map.of("ready", problems.isEmpty(), "problems", problems, "warnings", health.warnings())
                 : Map.of("ready", problems.isEmpty());
         try {
@@ -100,12 +100,12 @@ public final class HttpEndpoint implements AutoCloseable {
     }
 
     /** Returns whether the client may see the names of topics, nodes and files. */
-    private boolean mayKnow(HttpCall call) {
+    private boolean isAuthorized(HttpCall call) {
         return security == null || security.isToken(call.header("Authorization"));
     }
 
     private HttpReply metrics(HttpCall call) {
-        if (!mayKnow(call)) {
+        if (!isAuthorized(call)) {
             return HttpReply.text(401, "metrics need the bearer token in this node's http.token.file")
                     .with("WWW-Authenticate", "Bearer");
         }

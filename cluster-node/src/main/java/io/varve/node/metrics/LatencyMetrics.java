@@ -112,13 +112,14 @@ public final class LatencyMetrics implements DataTimes {
     /** Returns the buckets without the timer's total, which is read at another moment: the difference would look like very slow samples. */
     static Latencies counted(Timer timer) {
         var now = timer.takeSnapshot();
-        Latencies.Builder told = Latencies.newBuilder();
+        Latencies.Builder latencies = Latencies.newBuilder();
         for (var bucket : now.histogramCounts()) {
             if (bucket.bucket(TimeUnit.NANOSECONDS) <= BOUNDS[BOUNDS.length - 1].toNanos()) {
-                told.addBoundsMicros((long) bucket.bucket(TimeUnit.MICROSECONDS))
+                latencies
+                        .addBoundsMicros((long) bucket.bucket(TimeUnit.MICROSECONDS))
                         .addCounts((long) bucket.count());
             }
         }
-        return told.build();
+        return latencies.build();
     }
 }

@@ -12,17 +12,17 @@ final class ReplacedNames implements MeterFilter {
     /** The prefix of a deprecated metric's help text. */
     static final String DEPRECATED = "deprecated, use ";
 
-    private static final Map<String, String> INSTEAD = Map.of(
+    private static final Map<String, String> REPLACEMENTS = Map.of(
             "varve.disk.throttle.ms", "varve_disk_throttle_seconds",
             "process.cpu.time", "process_cpu_seconds_total",
             "system.cpu.count", "system_cpus");
 
     @Override
     public Meter.Id map(Meter.Id id) {
-        String instead = INSTEAD.get(id.getName());
-        return instead == null
+        String replacement = REPLACEMENTS.get(id.getName());
+        return replacement == null
                 ? id
                 : new Meter.Id(
-                        id.getName(), Tags.of(id.getTags()), id.getBaseUnit(), DEPRECATED + instead, id.getType());
+                        id.getName(), Tags.of(id.getTags()), id.getBaseUnit(), DEPRECATED + replacement, id.getType());
     }
 }

@@ -170,21 +170,21 @@ public record ReplicationMetrics(
 
     /** Collects the views of the partitions that this node leads, from all loops in parallel. */
     private List<Seen> seen() {
-        List<CompletableFuture<Seen>> asked = new ArrayList<>();
+        List<CompletableFuture<Seen>> views = new ArrayList<>();
         for (HostedPartition hosted : scraped.all()) {
             if (hosted.partition().status().state() == Role.LEADING
                     && partitions.table().isNewest(hosted)) {
-                asked.add(hosted.partition().view().thenApply(view -> new Seen(hosted, view)));
+                views.add(hosted.partition().view().thenApply(view -> new Seen(hosted, view)));
             }
         }
         try {
-            CompletableFuture.allOf(asked.toArray(CompletableFuture<?>[]::new))
+            CompletableFuture.allOf(views.toArray(CompletableFuture<?>[]::new))
                     .get(TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         } catch (ExecutionException | TimeoutException e) { // The partitions that have responded are still reported.
         }
-        return asked.stream()
+        return views.stream()
                 .filter(view -> view.isDone() && !view.isCompletedExceptionally())
                 .map(CompletableFuture::join)
                 .toList();

@@ -25,7 +25,7 @@ public final class DamagedReplicas {
     private final DamageReports reports = new DamageReports(); // guarded by this
     private final Supplier<BrokerRef> self;
     private final Function<CommandBody, CompletableFuture<Void>> controller;
-    private volatile Runnable onNews = () -> {}; // volatile: set once, before there are replicas
+    private volatile Runnable onChange = () -> {}; // volatile: set once, before there are replicas
 
     /**
      * @param self this node's current registration
@@ -41,12 +41,12 @@ public final class DamagedReplicas {
         synchronized (this) {
             reports.found(id(log), why);
         }
-        onNews.run();
+        onChange.run();
     }
 
     /** Sets the listener that is called, on any thread, when the damaged replicas must be checked again. */
-    void onNews(Runnable bell) {
-        onNews = bell;
+    void onChange(Runnable listener) {
+        onChange = listener;
     }
 
     synchronized boolean isEmpty() {
@@ -54,7 +54,7 @@ public final class DamagedReplicas {
     }
 
     /** Sends a report if one is due, and returns the replicas to reset now. It must be called with every new image, and periodically. */
-    List<ReplicaId> look(MetadataImage image, long nowNanos) {
+    List<ReplicaId> check(MetadataImage image, long nowNanos) {
         BrokerRef me = self.get();
         CommandBody report;
         List<ReplicaId> now;
@@ -76,7 +76,7 @@ public final class DamagedReplicas {
         synchronized (this) {
             reports.started(replica);
         }
-        onNews.run();
+        onChange.run();
     }
 
     synchronized void notStarted(ReplicaId replica) {

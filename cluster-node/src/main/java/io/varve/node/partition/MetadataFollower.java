@@ -39,15 +39,15 @@ public final class MetadataFollower implements MetadataListener, AutoCloseable {
     private final Loop loop;
 
     // ---- confined to the loop
-    private final List<MetadataUpdate> noted = new ArrayList<>(); // oldest first
+    private final List<MetadataUpdate> queued = new ArrayList<>(); // oldest first
     private final Deque<MetadataUpdate> work = new ArrayDeque<>();
     private MetadataImage last = MetadataImage.EMPTY;
-    private boolean lookWanted;
+    private boolean checkRequested;
     private boolean busy; // The partition loops are applying an update.
     private long busySinceNanos;
     private boolean watched; // A check for a slow update is scheduled.
-    private boolean retries; // A retry is scheduled.
-    private boolean over;
+    private boolean retryScheduled; // A retry is scheduled.
+    private boolean stopped;
 
     // ---- any thread
     private final NavigableMap<Long, List<CompletableFuture<Void>>> waiting = new TreeMap<>(); // guarded by this
@@ -81,12 +81,12 @@ public final class MetadataFollower implements MetadataListener, AutoCloseable {
 
     /** Queues an update. */
     public void note(MetadataUpdate update) {
-        loop.post(() -> noted.add(update));
+        loop.post(() -> queued.add(update));
     }
 
     /** Requests a check of the replicas although the metadata has not changed. */
-    void look() {
-        loop.post(() -> lookWanted = true);
+    void requestCheck() {
+        loop.post(() -> checkRequested = true);
     }
 
     /** Returns the index of the metadata log that all of this node's replicas have applied. */
@@ -112,30 +112,30 @@ public final class MetadataFollower implements MetadataListener, AutoCloseable {
     /** Stops following; replicas stay as they are. */
     @Override
     public void close() {
-        loop.post(() -> over = true);
+        loop.post(() -> stopped = true);
         loop.close();
         complete(Long.MAX_VALUE);
     }
 
     /** Starts the next update or retry, unless one is in progress. */
     private void next() {
-        if (busy || over) {
+        if (busy || stopped) {
             return;
         }
         if (work.isEmpty()) {
-            work.addAll(merged(noted));
-            noted.clear();
+            work.addAll(merged(queued));
+            queued.clear();
         }
         MetadataUpdate update = work.poll();
         if (update != null) {
             apply(update);
-        } else if (lookWanted) {
+        } else if (checkRequested) {
             apply(new MetadataUpdate(List.of(), last, false));
-        } else if (transitions.hasUnfinished() && !retries) {
-            retries = true;
+        } else if (transitions.hasUnfinished() && !retryScheduled) {
+            retryScheduled = true;
             loop.schedule(RETRY_NANOS, () -> {
-                retries = false;
-                lookWanted = true;
+                retryScheduled = false;
+                checkRequested = true;
             });
         }
     }
@@ -166,15 +166,15 @@ public final class MetadataFollower implements MetadataListener, AutoCloseable {
 
     private void apply(MetadataUpdate update) {
         busy = true;
-        lookWanted = false;
+        checkRequested = false;
         last = update.image();
         guarded(() -> {
-            CompletableFuture<Void> ready = transitions.take(update, loop.nowNanos());
+            CompletableFuture<Void> ready = transitions.apply(update, loop.nowNanos());
             // The update counts as applied even while a replica waits for other nodes or replays its log.
             var unused = transitions
-                    .takenUp()
+                    .loopsCaughtUp()
                     .whenComplete((done, failure) -> loop.post(() -> {
-                        if (!over) {
+                        if (!stopped) {
                             guarded(() -> applied(update, ready));
                         }
                     }));
@@ -190,7 +190,7 @@ public final class MetadataFollower implements MetadataListener, AutoCloseable {
         try {
             work.run();
         } catch (RuntimeException | Error e) {
-            over = true;
+            stopped = true;
             LOG.error("could not apply a metadata change, so the node is shutting down", e);
             onFatal.accept(e);
         }

@@ -43,7 +43,7 @@ public final class NodePartitions implements AutoCloseable {
             Consumer<Throwable> onFatal) {
         this.roles = new RoleTransitions(nodeId, directory, runtime, table, damaged, settings);
         this.follower = new MetadataFollower(loops, roles, onChange, onFatal);
-        damaged.onNews(follower::look);
+        damaged.onChange(follower::requestCheck);
     }
 
     /** Starts applying metadata. The source's image must be up to date, because logs that it does not contain are set aside. */

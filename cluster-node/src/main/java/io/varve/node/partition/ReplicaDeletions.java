@@ -21,7 +21,7 @@ final class ReplicaDeletions {
     private static final Logger LOG = LoggerFactory.getLogger(ReplicaDeletions.class);
 
     private final Executor disk;
-    private final Map<ReplicaId, Departure> all = new HashMap<>();
+    private final Map<ReplicaId, Deletion> all = new HashMap<>();
 
     /** @param disk runs the blocking file operations */
     ReplicaDeletions(Executor disk) {
@@ -29,19 +29,19 @@ final class ReplicaDeletions {
     }
 
     /** Deletes a closed replica's files, or sets them aside. */
-    interface Farewell {
+    interface FileRemoval {
         void run() throws LogException;
     }
 
     private enum Outcome {
-        GONE,
+        REMOVED,
         /** The disk was full, so the deletion is retried. */
-        AGAIN,
+        RETRY,
         /** The deletion has failed, and the files stay until the node restarts. */
         KEPT
     }
 
-    private record Departure(CompletableFuture<Outcome> outcome, String name, Farewell farewell) {
+    private record Deletion(CompletableFuture<Outcome> outcome, String name, FileRemoval removal) {
         boolean is(Outcome expected) {
             return outcome.isDone() && outcome.join() == expected;
         }
@@ -51,12 +51,12 @@ final class ReplicaDeletions {
      * @param name the partition's name in log messages
      * @param closed completes when the files are no longer in use
      */
-    void begin(ReplicaId replica, String name, CompletableFuture<Void> closed, Farewell farewell) {
-        Departure before = all.get(replica);
+    void begin(ReplicaId replica, String name, CompletableFuture<Void> closed, FileRemoval removal) {
+        Deletion before = all.get(replica);
         CompletableFuture<?> earlier = before == null ? closed : before.outcome();
         CompletableFuture<Outcome> outcome = earlier.thenCombine(closed, (a, b) -> true)
                 .handle((done, failure) -> true) // An earlier failure has already been logged.
-                .thenApplyAsync(ready -> take(name, farewell, before == null), disk)
+                .thenApplyAsync(ready -> remove(name, removal, before == null), disk)
                 .exceptionally(failure -> {
                     LOG.warn(
                             "partition {}: its files were not removed; the next start removes them or sets them aside",
@@ -64,13 +64,13 @@ final class ReplicaDeletions {
                             failure);
                     return Outcome.KEPT;
                 });
-        all.put(replica, new Departure(outcome, name, farewell));
+        all.put(replica, new Deletion(outcome, name, removal));
     }
 
-    private static Outcome take(String name, Farewell farewell, boolean isFirst) {
+    private static Outcome remove(String name, FileRemoval removal, boolean isFirst) {
         try {
-            farewell.run();
-            return Outcome.GONE;
+            removal.run();
+            return Outcome.REMOVED;
         } catch (LogException e) {
             boolean again = e.kind() == Kind.DISK_FULL;
             if (isFirst || !again) {
@@ -82,28 +82,28 @@ final class ReplicaDeletions {
                                 : "the next start removes them or sets them aside",
                         e);
             }
-            return again ? Outcome.AGAIN : Outcome.KEPT;
+            return again ? Outcome.RETRY : Outcome.KEPT;
         }
     }
 
     /** Returns whether the replica may be recreated, which requires that its old files are gone (P43). */
-    boolean isOver(ReplicaId replica) {
-        Departure departure = all.get(replica);
-        return departure == null || departure.is(Outcome.GONE);
+    boolean mayRecreate(ReplicaId replica) {
+        Deletion deletion = all.get(replica);
+        return deletion == null || deletion.is(Outcome.REMOVED);
     }
 
     /** Returns whether no deletion is running or waiting for a retry. */
-    boolean areOver() {
-        return all.values().stream().allMatch(each -> each.is(Outcome.GONE) || each.is(Outcome.KEPT));
+    boolean isIdle() {
+        return all.values().stream().allMatch(each -> each.is(Outcome.REMOVED) || each.is(Outcome.KEPT));
     }
 
     /** Forgets the finished deletions, and retries those that failed on a full disk. */
-    void look() {
-        all.values().removeIf(each -> each.is(Outcome.GONE));
+    void retryFailed() {
+        all.values().removeIf(each -> each.is(Outcome.REMOVED));
         for (ReplicaId replica : List.copyOf(all.keySet())) {
-            Departure departure = all.get(replica);
-            if (departure != null && departure.is(Outcome.AGAIN)) {
-                begin(replica, departure.name(), CompletableFuture.completedFuture(null), departure.farewell());
+            Deletion deletion = all.get(replica);
+            if (deletion != null && deletion.is(Outcome.RETRY)) {
+                begin(replica, deletion.name(), CompletableFuture.completedFuture(null), deletion.removal());
             }
         }
     }

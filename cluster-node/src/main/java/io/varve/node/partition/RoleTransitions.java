@@ -13,7 +13,7 @@ import io.varve.metadata.image.PartitionImage;
 import io.varve.metadata.image.ReplicaId;
 import io.varve.metadata.image.TopicImage;
 import io.varve.metadata.stream.MetadataUpdate;
-import io.varve.node.partition.ReplicaDeletions.Farewell;
+import io.varve.node.partition.ReplicaDeletions.FileRemoval;
 import io.varve.replication.Partition;
 import io.varve.replication.PartitionRuntime;
 import io.varve.replication.protocol.NodeRegistry;
@@ -54,12 +54,12 @@ final class RoleTransitions {
     private final PartitionTable table;
     private final ReplicaRoles roles;
     private final Map<ReplicaId, RoleChange> unfinished = new LinkedHashMap<>();
-    private final ReplicaDeletions departures;
+    private final ReplicaDeletions deletions;
     private final DamagedReplicas damaged;
     private final LongAdder uncleanElections = new LongAdder();
     private final Map<LogId, Integer> ledEpochs = new ConcurrentHashMap<>(); // the newest that was logged
     private final BiFunction<TopicImage, Integer, TopicSettings> settingsOf;
-    private @Nullable TopicSettings newest; // the most recently used
+    private @Nullable TopicSettings cachedSettings; // the most recently used
     private volatile MetadataImage taken = MetadataImage.EMPTY; // volatile: read by partition loops
 
     RoleTransitions(
@@ -75,16 +75,16 @@ final class RoleTransitions {
         this.directory = directory;
         this.runtime = runtime;
         this.table = table;
-        this.departures = new ReplicaDeletions(runtime.coldReads());
+        this.deletions = new ReplicaDeletions(runtime.coldReads());
         this.roles = new ReplicaRoles(nodeId);
         directory.logs().keySet().forEach(id -> roles.found(new ReplicaId(id.topicId(), id.partition())));
     }
 
     /** Applies a metadata update. The future completes when the replicas that it makes leaders accept requests. */
-    CompletableFuture<Void> take(MetadataUpdate update, long nowNanos) {
+    CompletableFuture<Void> apply(MetadataUpdate update, long nowNanos) {
         MetadataImage image = update.image();
         taken = image;
-        departures.look();
+        deletions.retryFailed();
         RoleUpdate wanted = roles.onUpdate(update, runtime.node().brokerEpoch());
         if (update.reset()) {
             image.topics().all().forEach(this::configure);
@@ -95,7 +95,7 @@ final class RoleTransitions {
                     .forEach(id -> image.topic(id).ifPresent(this::configure));
         }
         CompletableFuture<Void> ready = perform(image, wanted.changes());
-        damaged.look(image, nowNanos).forEach(replica -> startAfresh(image, replica));
+        damaged.check(image, nowNanos).forEach(replica -> startAfresh(image, replica));
         if (wanted.membersChanged()) {
             onMembers(image);
         }
@@ -103,7 +103,7 @@ final class RoleTransitions {
     }
 
     /** Completes when every partition loop has processed the events posted so far. */
-    CompletableFuture<Void> takenUp() {
+    CompletableFuture<Void> loopsCaughtUp() {
         return runtime.loops().caughtUp();
     }
 
@@ -120,7 +120,7 @@ final class RoleTransitions {
 
     /** Returns whether the next update has anything to retry. */
     boolean hasUnfinished() {
-        return !unfinished.isEmpty() || !damaged.isEmpty() || !departures.areOver();
+        return !unfinished.isEmpty() || !damaged.isEmpty() || !deletions.isIdle();
     }
 
     private CompletableFuture<Void> perform(MetadataImage image, List<RoleChange> changes) {
@@ -160,7 +160,7 @@ final class RoleTransitions {
             ReplicaId id = change.replica();
             if ((change instanceof Lead || change instanceof Hold)
                     && table.find(id.topicId(), id.partition()).isEmpty()
-                    && departures.isOver(id)) {
+                    && deletions.mayRecreate(id)) {
                 image.topic(id.topicId())
                         .ifPresent(
                                 topic -> wanted.put(logId(id), settings(topic).log()));
@@ -175,11 +175,11 @@ final class RoleTransitions {
 
     /** Prepends the changes to retry, except those that a newer change of the same replica supersedes. */
     private List<RoleChange> withUnfinished(List<RoleChange> changes) {
-        Set<ReplicaId> news = new HashSet<>();
-        changes.forEach(change -> news.add(change.replica()));
+        Set<ReplicaId> changed = new HashSet<>();
+        changes.forEach(change -> changed.add(change.replica()));
         List<RoleChange> all = new ArrayList<>();
         unfinished.values().stream()
-                .filter(change -> !news.contains(change.replica()))
+                .filter(change -> !changed.contains(change.replica()))
                 .forEach(all::add);
         unfinished.clear();
         all.addAll(changes);
@@ -199,10 +199,10 @@ final class RoleTransitions {
 
     /** Caches the last topic's settings, because changes mostly arrive grouped by topic. */
     private TopicSettings settings(TopicImage topic) {
-        TopicSettings settings = newest;
+        TopicSettings settings = cachedSettings;
         if (settings == null || !settings.isOf(topic)) {
             settings = settingsOf.apply(topic, nodeId);
-            newest = settings;
+            cachedSettings = settings;
         }
         return settings;
     }
@@ -215,7 +215,7 @@ final class RoleTransitions {
             return hosted.map(HostedPartition::partition);
         }
         String name = topic.get().name() + "-" + id.partition();
-        if (!departures.isOver(id)) { // Its old files are still being removed.
+        if (!deletions.mayRecreate(id)) { // Its old files are still being removed.
             unfinished.put(id, change);
             return Optional.empty();
         }
@@ -283,14 +283,14 @@ final class RoleTransitions {
 
     /** Deletes a replica's files permanently. */
     private void delete(ReplicaId replica) {
-        closing(replica, "it was removed", name -> () -> {
+        closeAndRemove(replica, "it was removed", name -> () -> {
             directory.delete(logId(replica));
             LOG.info("partition {}: deleted", name);
         });
     }
 
     private void setAside(ReplicaId replica) {
-        closing(replica, "it is not in the cluster metadata", name -> () -> {
+        closeAndRemove(replica, "it is not in the cluster metadata", name -> () -> {
             directory.setAside(logId(replica));
             LOG.warn("log {} is not in the cluster metadata; it was set aside and will be deleted in a day", name);
         });
@@ -302,7 +302,7 @@ final class RoleTransitions {
         if (state.isEmpty()) {
             return;
         }
-        closing(replica, "its copy is damaged", name -> () -> {
+        closeAndRemove(replica, "its copy is damaged", name -> () -> {
             try {
                 directory.startAfresh(logId(replica));
                 LOG.warn(
@@ -320,14 +320,14 @@ final class RoleTransitions {
     }
 
     /** Closes a replica and then removes its files, without blocking the thread that applies metadata. */
-    private void closing(ReplicaId replica, String why, Function<String, Farewell> then) {
+    private void closeAndRemove(ReplicaId replica, String why, Function<String, FileRemoval> then) {
         unfinished.remove(replica);
         ledEpochs.remove(logId(replica));
         Optional<HostedPartition> hosted = table.find(replica.topicId(), replica.partition());
         hosted.ifPresent(table::remove);
         String name = hosted.map(h -> h.partition().name())
                 .orElseGet(() -> logId(replica).toString());
-        departures.begin(
+        deletions.begin(
                 replica,
                 name,
                 hosted.map(h -> h.partition().close(why)).orElseGet(() -> CompletableFuture.completedFuture(null)),

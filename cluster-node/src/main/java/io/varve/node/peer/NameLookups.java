@@ -9,27 +9,27 @@ import java.security.Security;
  */
 public final class NameLookups {
 
-    private static final String KNOWN = "networkaddress.cache.ttl";
+    private static final String TTL = "networkaddress.cache.ttl";
     /** The legacy property, which Java reads only if the security property is not set. */
-    private static final String OLD_KNOWN = "sun.net.inetaddr.ttl";
+    private static final String LEGACY_TTL = "sun.net.inetaddr.ttl";
 
-    private static final String UNKNOWN = "networkaddress.cache.negative.ttl";
-    private static final String JAVAS_DEFAULT_FOR_UNKNOWN = "10";
+    private static final String NEGATIVE_TTL = "networkaddress.cache.negative.ttl";
+    private static final String DEFAULT_NEGATIVE_TTL_SECONDS = "10";
     /** In seconds. It limits the rate of DNS queries for a node that is down. */
-    private static final String SOON = "1";
+    private static final String TTL_SECONDS = "1";
 
     private NameLookups() {}
 
     /** Sets the cache times, except those that the operator has set. It must be called before the process's first lookup. */
     public static void forgetSoon() {
-        if (Security.getProperty(KNOWN) == null && System.getProperty(OLD_KNOWN) == null) {
-            Security.setProperty(KNOWN, SOON);
+        if (Security.getProperty(TTL) == null && System.getProperty(LEGACY_TTL) == null) {
+            Security.setProperty(TTL, TTL_SECONDS);
         }
-        if (JAVAS_DEFAULT_FOR_UNKNOWN.equals(Security.getProperty(UNKNOWN))) {
-            Security.setProperty(UNKNOWN, SOON);
+        if (DEFAULT_NEGATIVE_TTL_SECONDS.equals(Security.getProperty(NEGATIVE_TTL))) {
+            Security.setProperty(NEGATIVE_TTL, TTL_SECONDS);
         }
-        if (System.getProperty(KNOWN) == null) { // gRPC reads the system property. Its cache only adds to Java's.
-            System.setProperty(KNOWN, "0");
+        if (System.getProperty(TTL) == null) { // gRPC reads the system property. Its cache only adds to Java's.
+            System.setProperty(TTL, "0");
         }
     }
 }

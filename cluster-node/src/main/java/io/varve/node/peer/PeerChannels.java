@@ -31,7 +31,7 @@ public final class PeerChannels implements AutoCloseable {
     private final ChannelFactory factory;
     private final ChannelFactory forCalls;
     private final Map<Integer, HostPort> configured;
-    private final Map<Key, Kept> kept = new HashMap<>(); // guarded by this
+    private final Map<Key, Cached> cache = new HashMap<>(); // guarded by this
     private Map<Integer, HostPort> voters; // guarded by this
     private Map<Integer, HostPort> registered = Map.of(); // guarded by this
     private boolean closed; // guarded by this
@@ -49,13 +49,13 @@ public final class PeerChannels implements AutoCloseable {
 
     private record Key(int nodeId, Use use) {}
 
-    private static final class Kept {
+    private static final class Cached {
 
         private final HostPort address;
         private final ManagedChannel channel;
-        private long hurriedNanos = System.nanoTime();
+        private long backoffResetNanos = System.nanoTime();
 
-        Kept(HostPort address, ManagedChannel channel) {
+        Cached(HostPort address, ManagedChannel channel) {
             this.address = address;
             this.channel = channel;
         }
@@ -76,7 +76,7 @@ public final class PeerChannels implements AutoCloseable {
 
     /** Updates the addresses of the voters. */
     public void votersChanged(Map<Integer, HostPort> now) {
-        List<Kept> moved;
+        List<Cached> moved;
         synchronized (this) {
             voters = Map.copyOf(now);
             moved = takeMoved();
@@ -86,7 +86,7 @@ public final class PeerChannels implements AutoCloseable {
 
     /** Updates the registered addresses. It must be called with every new image. */
     public void imageChanged(MetadataImage image) {
-        List<Kept> moved;
+        List<Cached> moved;
         synchronized (this) {
             Map<Integer, HostPort> now = new HashMap<>();
             for (BrokerImage broker : image.brokers().values()) {
@@ -102,9 +102,9 @@ public final class PeerChannels implements AutoCloseable {
         moved.forEach(old -> old.channel.shutdownNow());
     }
 
-    private List<Kept> takeMoved() {
-        List<Kept> moved = new ArrayList<>();
-        kept.entrySet().removeIf(entry -> {
+    private List<Cached> takeMoved() {
+        List<Cached> moved = new ArrayList<>();
+        cache.entrySet().removeIf(entry -> {
             boolean gone =
                     !entry.getValue().address.equals(addressOf(entry.getKey().nodeId()));
             if (gone) {
@@ -136,18 +136,18 @@ public final class PeerChannels implements AutoCloseable {
             return Optional.empty();
         }
         ChannelFactory channels = use == Use.CALLS || use == Use.PROGRESS ? forCalls : factory;
-        Kept found = kept.computeIfAbsent(
+        Cached found = cache.computeIfAbsent(
                 new Key(nodeId, use),
-                key -> new Kept(address, new ReconnectingChannel(channels.create(address.host(), address.port()))));
-        hurry(found);
+                key -> new Cached(address, new ReconnectingChannel(channels.create(address.host(), address.port()))));
+        resetBackoff(found);
         return Optional.of(found.channel);
     }
 
-    private static void hurry(Kept found) {
+    private static void resetBackoff(Cached found) {
         long now = System.nanoTime();
-        if (now - found.hurriedNanos >= RETRY_NANOS
+        if (now - found.backoffResetNanos >= RETRY_NANOS
                 && found.channel.getState(false) == ConnectivityState.TRANSIENT_FAILURE) {
-            found.hurriedNanos = now;
+            found.backoffResetNanos = now;
             found.channel.resetConnectBackoff();
         }
     }
@@ -155,15 +155,15 @@ public final class PeerChannels implements AutoCloseable {
     /** Ends every call on every channel. */
     @Override
     public void close() throws InterruptedException {
-        List<Kept> all;
+        List<Cached> all;
         synchronized (this) {
             closed = true;
-            all = List.copyOf(kept.values());
-            kept.clear();
+            all = List.copyOf(cache.values());
+            cache.clear();
         }
         all.forEach(one -> one.channel.shutdownNow());
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(CLOSE_SECONDS);
-        for (Kept one : all) {
+        for (Cached one : all) {
             one.channel.awaitTermination(Math.max(0, deadline - System.nanoTime()), TimeUnit.NANOSECONDS);
         }
     }

@@ -28,7 +28,7 @@ final class DialledStream extends ClientCall.Listener<ExchangeResponse> implemen
     private final Loop loop;
     private final PeerTransport.Events events;
     private @Nullable ClientCall<ExchangeFrame, ExchangeResponse> call;
-    private boolean over;
+    private boolean closed;
 
     /** @param channel null if the address is not known */
     DialledStream(
@@ -51,10 +51,10 @@ final class DialledStream extends ClientCall.Listener<ExchangeResponse> implemen
             loop.post(() -> ended("its address is not known"));
             return;
         }
-        ClientCall<ExchangeFrame, ExchangeResponse> made = channel.newCall(method, BulkMethods.callOptions());
-        call = made;
-        made.start(this, new Metadata());
-        made.request(framesAhead);
+        ClientCall<ExchangeFrame, ExchangeResponse> created = channel.newCall(method, BulkMethods.callOptions());
+        call = created;
+        created.start(this, new Metadata());
+        created.request(framesAhead);
     }
 
     @Override
@@ -69,13 +69,13 @@ final class DialledStream extends ClientCall.Listener<ExchangeResponse> implemen
 
     @Override
     public boolean isReady() {
-        return call != null && !over && call.isReady();
+        return call != null && !closed && call.isReady();
     }
 
     @Override
     public void write(PeerFrame frame) {
         try {
-            if (call != null && !over) {
+            if (call != null && !closed) {
                 call.sendMessage(RequestFrames.encode(frame));
             }
         } catch (RuntimeException e) {
@@ -87,8 +87,8 @@ final class DialledStream extends ClientCall.Listener<ExchangeResponse> implemen
 
     @Override
     public void end() {
-        if (!over) {
-            over = true;
+        if (!closed) {
+            closed = true;
             if (call != null) {
                 call.cancel("the link ended the stream", null);
             }
@@ -101,7 +101,7 @@ final class DialledStream extends ClientCall.Listener<ExchangeResponse> implemen
     @Override
     public void onReady() {
         loop.post(() -> {
-            if (!over) {
+            if (!closed) {
                 events.onReady(this);
             }
         });
@@ -113,12 +113,12 @@ final class DialledStream extends ClientCall.Listener<ExchangeResponse> implemen
     }
 
     private void take(ExchangeResponse message) {
-        if (over || call == null) {
+        if (closed || call == null) {
             return;
         }
         try {
             events.onFrame(this, ResponseFrames.decode(message));
-            if (!over) {
+            if (!closed) {
                 call.request(1);
             }
         } catch (FrameDamage e) {
@@ -135,7 +135,7 @@ final class DialledStream extends ClientCall.Listener<ExchangeResponse> implemen
     }
 
     private void ended(String why) {
-        if (!over) {
+        if (!closed) {
             events.onEnded(this, why);
         }
     }

@@ -37,13 +37,13 @@ public final class InSyncRequests {
     private static final int PARTITIONS_PER_COMMAND = 1_000;
 
     /** Replicas repeat a proposal once a second. After this many repetitions the next command is sent, because a response may never come. */
-    private static final int MOST_REPETITIONS = 2;
+    private static final int MAX_REPETITIONS = 2;
 
     private final int nodeId;
     private final Function<AlterPartition, CompletableFuture<List<PartitionResult>>> controller;
     private final Map<Partition, Proposal> waiting = new LinkedHashMap<>(); // guarded by this
     private final Map<Partition, Integer> repeated = new HashMap<>(); // since the last command; guarded by this
-    private @Nullable List<Proposal> underWay; // guarded by this
+    private @Nullable List<Proposal> inFlight; // guarded by this
 
     /** @param controller gives one result for each partition, in the same order; must not block: partition loops call it */
     public InSyncRequests(int nodeId, Function<AlterPartition, CompletableFuture<List<PartitionResult>>> controller) {
@@ -55,35 +55,35 @@ public final class InSyncRequests {
         synchronized (this) {
             for (Proposal each : proposals) {
                 if (each.equals(waiting.put(each.partition(), each))
-                        && repeated.merge(each.partition(), 1, Integer::sum) >= MOST_REPETITIONS) {
-                    underWay = null;
+                        && repeated.merge(each.partition(), 1, Integer::sum) >= MAX_REPETITIONS) {
+                    inFlight = null;
                 }
             }
         }
-        askNext();
+        sendNext();
     }
 
-    private void askNext() {
+    private void sendNext() {
         List<Proposal> proposals = takeNext();
         if (proposals.isEmpty()) {
             return;
         }
         // A thrown exception fails the future, so that it does not block the next command.
         var unused = CompletableFuture.completedFuture(proposals)
-                .thenCompose(this::ask)
+                .thenCompose(this::send)
                 .whenComplete((results, failure) -> {
                     try {
                         answered(proposals, results, failure);
                     } finally {
                         synchronized (this) {
-                            underWay = proposals.equals(underWay) ? null : underWay;
+                            inFlight = proposals.equals(inFlight) ? null : inFlight;
                         }
-                        askNext();
+                        sendNext();
                     }
                 });
     }
 
-    private CompletableFuture<List<PartitionResult>> ask(List<Proposal> proposals) {
+    private CompletableFuture<List<PartitionResult>> send(List<Proposal> proposals) {
         return controller.apply(new AlterPartition(
                 new BrokerRef(nodeId, proposals.get(0).proposal().leaderBrokerEpoch()),
                 proposals.stream().map(each -> toAlter(each.proposal())).toList()));
@@ -91,7 +91,7 @@ public final class InSyncRequests {
 
     /** Removes and returns the oldest proposals that share a node epoch. Returns none while a command is in flight. */
     private synchronized List<Proposal> takeNext() {
-        if (underWay != null || waiting.isEmpty()) {
+        if (inFlight != null || waiting.isEmpty()) {
             return List.of();
         }
         long brokerEpoch = waiting.values().iterator().next().proposal().leaderBrokerEpoch();
@@ -100,7 +100,7 @@ public final class InSyncRequests {
                 .limit(PARTITIONS_PER_COMMAND)
                 .toList();
         next.forEach(each -> waiting.remove(each.partition()));
-        underWay = next;
+        inFlight = next;
         repeated.clear();
         return next;
     }

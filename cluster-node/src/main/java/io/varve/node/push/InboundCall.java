@@ -18,7 +18,7 @@ final class InboundCall extends ServerCall.Listener<ExchangeFrame> implements Pe
     private final ServerCall<ExchangeFrame, ExchangeResponse> call;
     private final PeerTransport.Inbox inbox;
     private final long id;
-    private boolean over; // on the inbox's loop
+    private boolean closed; // on the inbox's loop
 
     InboundCall(ServerCall<ExchangeFrame, ExchangeResponse> call, PeerTransport.Inbox inbox, int framesAhead) {
         this.call = call;
@@ -36,7 +36,8 @@ final class InboundCall extends ServerCall.Listener<ExchangeFrame> implements Pe
         try {
             frame = RequestFrames.decode(message);
         } catch (FrameDamage e) {
-            // P11, P12: a corrupt frame cannot be attributed to a partition, so the link and all its sessions are reset.
+            // P11, P12: a corrupt frame cannot be attributed to a partition, so the link and all its sessions are
+            // reset.
             throw Status.DATA_LOSS.withDescription(e.getMessage()).asRuntimeException();
         }
         if (frame instanceof PeerFrame.Hello hello) {
@@ -59,22 +60,22 @@ final class InboundCall extends ServerCall.Listener<ExchangeFrame> implements Pe
 
     @Override
     public void taken() {
-        if (!over) {
+        if (!closed) {
             call.request(1);
         }
     }
 
     @Override
     public void write(PeerFrame frame) {
-        if (!over && !call.isCancelled()) {
+        if (!closed && !call.isCancelled()) {
             call.sendMessage(ResponseFrames.encode(frame));
         }
     }
 
     @Override
     public void end(String why) {
-        if (!over) {
-            over = true;
+        if (!closed) {
+            closed = true;
             call.close(Status.ABORTED.withDescription(why), new Metadata());
         }
     }

@@ -30,7 +30,7 @@ final class InboxShell implements InboxPort, PeerTransport.Inbox {
 
     private static final int TICKS_WHILE_QUIET = 5;
 
-    private final PushDependencies world;
+    private final PushDependencies dependencies;
     private final PushSettings settings;
     private final PeerInbox inbox;
     private final Loop loop;
@@ -39,8 +39,8 @@ final class InboxShell implements InboxPort, PeerTransport.Inbox {
     private final AtomicLong lastId = new AtomicLong();
     private boolean stopped;
 
-    InboxShell(NodeIdentity self, PushDependencies world, PushSettings settings, Loop.Factory loops) {
-        this.world = world;
+    InboxShell(NodeIdentity self, PushDependencies dependencies, PushSettings settings, Loop.Factory loops) {
+        this.dependencies = dependencies;
         this.settings = settings;
         this.inbox = new PeerInbox(self, settings.inbox(), this);
         this.loop = loops.open("inbox", this::endOfTurn);
@@ -55,8 +55,7 @@ final class InboxShell implements InboxPort, PeerTransport.Inbox {
     private void tickAfter(long nanos) {
         loop.schedule(nanos, () -> {
             if (!stopped) {
-                tickAfter(
-                        settings.tickNanos() * (inbox.isWaiting() ? 1 : TICKS_WHILE_QUIET)); // even if tick() throws
+                tickAfter(settings.tickNanos() * (inbox.isWaiting() ? 1 : TICKS_WHILE_QUIET)); // even if tick() throws
                 inbox.tick(loop.nowNanos());
             }
         });
@@ -151,7 +150,7 @@ final class InboxShell implements InboxPort, PeerTransport.Inbox {
 
     @Override
     public boolean deliver(int fromNode, ReplicaMessage.ToFollower message, PeerReplies replies, long nowNanos) {
-        Partition partition = world.replicas().find(message.partition());
+        Partition partition = dependencies.replicas().find(message.partition());
         if (partition == null) {
             return false;
         }
@@ -161,12 +160,12 @@ final class InboxShell implements InboxPort, PeerTransport.Inbox {
 
     @Override
     public long appliedMetadataIndex() {
-        return world.metadata().appliedIndex();
+        return dependencies.metadata().appliedIndex();
     }
 
     @Override
     public void metadataWanted(long index) {
-        world.metadata().wanted(index);
+        dependencies.metadata().wanted(index);
     }
 
     @Override

@@ -34,13 +34,13 @@ final class LinkShell implements PeerLinkPort, PeerTransport.Events {
 
     private static final Logger LOG = LoggerFactory.getLogger(LinkShell.class);
 
-    private static final long TELL_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+    private static final long NOTIFY_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
     /** A link that is up needs ticks only for its heartbeats. */
     private static final int TICKS_WHILE_UP = 5;
 
     private final int peer;
-    private final PushDependencies world;
+    private final PushDependencies dependencies;
     private final PushSettings settings;
     private final PeerTransport transport;
     private final PeerLink link;
@@ -49,7 +49,7 @@ final class LinkShell implements PeerLinkPort, PeerTransport.Events {
     private final Map<PeerStream, PeerTransport.Dialled> streams = new EnumMap<>(PeerStream.class);
     private final Set<PeerStream> written = EnumSet.noneOf(PeerStream.class); // since the last readiness check
     private String lastFailure = "";
-    private long toldNanos; // when the replicas were last notified of a response
+    private long notifiedNanos; // when the replicas were last notified of a response
     private boolean stopped;
     private volatile @Nullable Outage outage; // volatile: written by the loop, read by diagnostics
 
@@ -58,17 +58,17 @@ final class LinkShell implements PeerLinkPort, PeerTransport.Events {
     LinkShell(
             int peer,
             NodeIdentity self,
-            PushDependencies world,
+            PushDependencies dependencies,
             PushSettings settings,
             LinkSettings link,
             PeerTransport transport) {
         this.peer = peer;
-        this.world = world;
+        this.dependencies = dependencies;
         this.settings = settings;
         this.transport = transport;
         this.link = new PeerLink(self, peer, link, this);
         this.loop = transport.open("link to node " + peer, this::endOfTurn, this::failed);
-        this.toldNanos = loop.nowNanos() - TELL_NANOS;
+        this.notifiedNanos = loop.nowNanos() - NOTIFY_INTERVAL_NANOS;
     }
 
     // ---- any thread
@@ -80,8 +80,7 @@ final class LinkShell implements PeerLinkPort, PeerTransport.Events {
     private void tickAfter(long nanos) {
         loop.schedule(nanos, () -> {
             if (!stopped) {
-                tickAfter(settings.tickNanos()
-                        * (link.isUp() ? TICKS_WHILE_UP : 1)); // even if tick() throws
+                tickAfter(settings.tickNanos() * (link.isUp() ? TICKS_WHILE_UP : 1)); // even if tick() throws
                 link.tick(loop.nowNanos());
             }
         });
@@ -158,7 +157,7 @@ final class LinkShell implements PeerLinkPort, PeerTransport.Events {
     private void endOfTurn() {
         long now = loop.nowNanos();
         link.endOfTurn(now);
-        while (tellReadiness()) {
+        while (reportReadiness()) {
             link.endOfTurn(now);
         }
         deliveries.flush();
@@ -170,7 +169,7 @@ final class LinkShell implements PeerLinkPort, PeerTransport.Events {
     }
 
     /** Notifies the link of written streams that accept more, and returns whether there were any. The others call {@link #onReady} later. */
-    private boolean tellReadiness() {
+    private boolean reportReadiness() {
         boolean any = false;
         for (PeerStream kind : PeerStream.values()) {
             if (written.remove(kind)) {
@@ -221,7 +220,7 @@ final class LinkShell implements PeerLinkPort, PeerTransport.Events {
             frame.release();
             return;
         }
-        world.loops().counters().frameSent(batchCount(frame));
+        dependencies.loops().counters().frameSent(batchCount(frame));
         stream.write(frame);
         written.add(kind);
     }
@@ -252,7 +251,7 @@ final class LinkShell implements PeerLinkPort, PeerTransport.Events {
 
     @Override
     public void deliver(ReplicaMessage.ToLeader message) {
-        Partition partition = world.replicas().find(message.partition());
+        Partition partition = dependencies.replicas().find(message.partition());
         if (partition != null) {
             deliveries.answer(partition, peer, message);
         }
@@ -263,7 +262,7 @@ final class LinkShell implements PeerLinkPort, PeerTransport.Events {
         lastFailure = "";
         LOG.info("the replication link to node {} is up", peer);
         deliveries.flush();
-        world.loops().linkUp(peer);
+        dependencies.loops().linkUp(peer);
     }
 
     @Override
@@ -271,7 +270,7 @@ final class LinkShell implements PeerLinkPort, PeerTransport.Events {
         LOG.warn("the replication link to node {} is down: {}", peer, why);
         loop.schedule(settings.tickNanos(), () -> link.tick(loop.nowNanos())); // The regular tick may be much later.
         deliveries.flush();
-        world.loops().linkDown(peer);
+        dependencies.loops().linkDown(peer);
     }
 
     /** Notifies all leaders on this node at a limited rate, because under load this is called every few milliseconds. */
@@ -279,9 +278,9 @@ final class LinkShell implements PeerLinkPort, PeerTransport.Events {
     public void linkHeard() {
         deliveries.flush();
         long now = loop.nowNanos();
-        if (now - toldNanos >= TELL_NANOS) {
-            toldNanos = now;
-            world.loops().linkHeard(peer);
+        if (now - notifiedNanos >= NOTIFY_INTERVAL_NANOS) {
+            notifiedNanos = now;
+            dependencies.loops().linkHeard(peer);
         }
     }
 }

@@ -21,7 +21,7 @@ public final class NetworkLoop implements Loop {
 
     static final int CAPACITY = 64 * 1024;
     static final int TURN_EVENTS = 256;
-    static final long MOST_BUSY_NANOS = 1_000_000;
+    static final long MAX_BUSY_NANOS = 1_000_000;
     private static final int QUEUE_CHUNK = 64;
     private static final Logger LOG = LoggerFactory.getLogger(NetworkLoop.class);
 
@@ -134,7 +134,7 @@ public final class NetworkLoop implements Loop {
             return;
         }
         busyNanos += System.nanoTime() - nowNanos;
-        if (busyNanos >= MOST_BUSY_NANOS && !loop.isShuttingDown()) {
+        if (busyNanos >= MAX_BUSY_NANOS && !loop.isShuttingDown()) {
             busyNanos = 0;
             turnAfterSockets();
         } else {

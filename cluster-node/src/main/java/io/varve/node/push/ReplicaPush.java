@@ -32,7 +32,7 @@ public final class ReplicaPush implements PeerPort, AutoCloseable {
     private static final int JITTER_NANOS = 20_000_000;
 
     private final NodeIdentity self;
-    private final PushDependencies world;
+    private final PushDependencies dependencies;
     private final PushSettings settings;
     private final InSyncRequests inSync;
     private final PeerTransport transport;
@@ -44,34 +44,34 @@ public final class ReplicaPush implements PeerPort, AutoCloseable {
 
     public ReplicaPush(
             NodeIdentity self,
-            PushDependencies world,
+            PushDependencies dependencies,
             PushSettings settings,
             InSyncRequests inSync,
             PeerTransport transport) {
-        this(self, world, settings, inSync, transport, node -> unlikeOthers(settings.link()));
+        this(self, dependencies, settings, inSync, transport, node -> withJitter(settings.link()));
     }
 
     /** @param linkSettings for the link to each node */
     public ReplicaPush(
             NodeIdentity self,
-            PushDependencies world,
+            PushDependencies dependencies,
             PushSettings settings,
             InSyncRequests inSync,
             PeerTransport transport,
             IntFunction<LinkSettings> linkSettings) {
         this.self = self;
-        this.world = world;
+        this.dependencies = dependencies;
         this.settings = settings;
         this.inSync = inSync;
         this.transport = transport;
         this.linkSettings = linkSettings;
-        this.inbox = new InboxShell(self, world, settings, transport);
+        this.inbox = new InboxShell(self, dependencies, settings, transport);
         transport.serve(inbox);
         inbox.start();
     }
 
     /** Adds jitter, so that disconnected nodes do not all reconnect at the same time. */
-    private static LinkSettings unlikeOthers(LinkSettings link) {
+    private static LinkSettings withJitter(LinkSettings link) {
         long jitterNanos = ThreadLocalRandom.current().nextInt(JITTER_NANOS);
         return new LinkSettings(link.times().withJitterNanos(jitterNanos), link.limits());
     }
@@ -106,10 +106,10 @@ public final class ReplicaPush implements PeerPort, AutoCloseable {
     }
 
     private LinkShell newLink(int node) {
-        LinkShell made = new LinkShell(node, self, world, settings, linkSettings.apply(node), transport);
-        made.start();
-        made.registered(brokerEpoch);
-        return made;
+        LinkShell created = new LinkShell(node, self, dependencies, settings, linkSettings.apply(node), transport);
+        created.start();
+        created.registered(brokerEpoch);
+        return created;
     }
 
     /** Returns a snapshot of each link. */
@@ -154,7 +154,7 @@ public final class ReplicaPush implements PeerPort, AutoCloseable {
 
     @Override
     public void metadataWanted(LogId partition, int leaderEpoch) {
-        world.metadata().wanted(world.metadata().appliedIndex() + 1);
+        dependencies.metadata().wanted(dependencies.metadata().appliedIndex() + 1);
     }
 
     /** Closes all inbound and outbound streams. The partitions must be closed first. */

@@ -39,12 +39,12 @@ final class RequestFrames {
                 head.addMessages(message((ToFollower) message, batches));
             }
         } else if (frame instanceof PeerFrame.Pulse pulse) {
-            var said = io.varve.proto.internal.v1.Pulse.newBuilder().setSentNanos(pulse.sentNanos());
-            pulse.commits().forEach(commit -> said.addCommits(message(commit, batches)));
+            var encoded = io.varve.proto.internal.v1.Pulse.newBuilder().setSentNanos(pulse.sentNanos());
+            pulse.commits().forEach(commit -> encoded.addCommits(message(commit, batches)));
             if (pulse.paddingBytes() > 0) {
-                said.setPadding(ByteString.copyFrom(new byte[pulse.paddingBytes()]));
+                encoded.setPadding(ByteString.copyFrom(new byte[pulse.paddingBytes()]));
             }
-            head.setPulse(said);
+            head.setPulse(encoded);
         } else if (frame instanceof PeerFrame.Hello hello) {
             head.setHello(hello(hello));
         } else {

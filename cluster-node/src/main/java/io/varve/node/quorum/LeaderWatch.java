@@ -18,15 +18,15 @@ import java.util.stream.Collectors;
  */
 public final class LeaderWatch implements Runnable {
 
-    private static final Duration PATIENCE = Duration.ofSeconds(3);
+    private static final Duration WARN_AFTER = Duration.ofSeconds(3);
 
     private final IntSupplier leader;
     private final Supplier<List<VoterAddress>> voters;
     private final NodeHealth health;
     private final String component;
     private final LongSupplier clockNanos;
-    private long ledNanos;
-    private boolean told;
+    private long leaderSeenNanos;
+    private boolean warned;
 
     /**
      * @param leader the node that leads, 0 for none
@@ -44,7 +44,7 @@ public final class LeaderWatch implements Runnable {
         this.health = health;
         this.component = component;
         this.clockNanos = clockNanos;
-        this.ledNanos = clockNanos.getAsLong();
+        this.leaderSeenNanos = clockNanos.getAsLong();
     }
 
     /** Checks for a leader. It must be called about once a second. */
@@ -52,16 +52,16 @@ public final class LeaderWatch implements Runnable {
     public void run() {
         long now = clockNanos.getAsLong();
         if (leader.getAsInt() != 0) {
-            ledNanos = now;
-            if (told) {
+            leaderSeenNanos = now;
+            if (warned) {
                 health.clear(component);
-                told = false;
+                warned = false;
             }
             return;
         }
-        long seconds = TimeUnit.NANOSECONDS.toSeconds(now - ledNanos);
-        if (seconds >= PATIENCE.toSeconds()) {
-            told = true;
+        long seconds = TimeUnit.NANOSECONDS.toSeconds(now - leaderSeenNanos);
+        if (seconds >= WARN_AFTER.toSeconds()) {
+            warned = true;
             health.warn(
                     component,
                     "QUORUM_UNAVAILABLE",

@@ -30,7 +30,7 @@ public final class VoteGrpcService extends VoteServiceGrpc.VoteServiceImplBase {
     private final KnownVoters known;
     private final Supplier<@Nullable MetadataQuorum> own;
     private final Grant grant;
-    private final Executor turns;
+    private final Executor executor;
     private final VoterChanges changes;
 
     /** Makes this node a voter. */
@@ -43,20 +43,20 @@ public final class VoteGrpcService extends VoteServiceGrpc.VoteServiceImplBase {
 
     /**
      * @param own this node's voter, if it has one
-     * @param turns runs the starts and stops of this node's voter, one at a time
+     * @param executor runs the starts and stops of this node's voter, one at a time
      */
     public VoteGrpcService(
             String clusterId,
             KnownVoters known,
             Supplier<@Nullable MetadataQuorum> own,
             Grant grant,
-            Executor turns,
+            Executor executor,
             VoterChanges changes) {
         this.clusterId = clusterId;
         this.known = known;
         this.own = own;
         this.grant = grant;
-        this.turns = turns;
+        this.executor = executor;
         this.changes = changes;
     }
 
@@ -86,7 +86,7 @@ public final class VoteGrpcService extends VoteServiceGrpc.VoteServiceImplBase {
             return;
         }
         try {
-            turns.execute(() -> {
+            executor.execute(() -> {
                 try {
                     VoterSet.Voter voter = grant.give(VoterMessages.set(request.getVoters()));
                     observer.onNext(GrantVoteResponse.newBuilder()

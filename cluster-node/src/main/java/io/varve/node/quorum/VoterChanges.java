@@ -131,7 +131,7 @@ public final class VoterChanges {
                         "wait until it finishes; varve quorum status shows the current voters"));
             }
         }
-        return now.soon();
+        return now.resultOrProgress();
     }
 
     private static BrokerException failed(ErrorReason reason, String message, String hint) {
@@ -156,7 +156,7 @@ public final class VoterChanges {
             this.waitsFor = "the leader of the metadata quorum is checking the current voters";
         }
 
-        CompletableFuture<ChangeVotersResponse> soon() {
+        CompletableFuture<ChangeVotersResponse> resultOrProgress() {
             return answer.copy().orTimeout(ANSWER_MILLIS, TimeUnit.MILLISECONDS).exceptionally(failure -> {
                 if (failure instanceof TimeoutException) {
                     return response(false, waitsFor);

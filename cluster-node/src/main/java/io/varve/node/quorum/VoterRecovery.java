@@ -36,7 +36,7 @@ public final class VoterRecovery {
     private static final long PAUSE_MILLIS = 100;
 
     /** Changes nothing, but is an entry of the log that a majority must confirm. */
-    private static final MetadataCommand QUESTION = MetadataCommand.unfenced(new NoOp(0, 0));
+    private static final MetadataCommand NO_OP = MetadataCommand.unfenced(new NoOp(0, 0));
 
     /**
      * The state that the other voters have committed.
@@ -48,14 +48,14 @@ public final class VoterRecovery {
     private final int self;
     private final List<Integer> others;
     private final PeerChannels channels;
-    private final VoterStart asking;
+    private final VoterStart startCheck;
 
     /** @param others all voters but this one */
-    public VoterRecovery(int self, List<VoterAddress> others, PeerChannels channels, VoterStart asking) {
+    public VoterRecovery(int self, List<VoterAddress> others, PeerChannels channels, VoterStart startCheck) {
         this.self = self;
         this.others = others.stream().map(VoterAddress::nodeId).toList();
         this.channels = channels;
-        this.asking = asking;
+        this.startCheck = startCheck;
     }
 
     /**
@@ -93,9 +93,9 @@ public final class VoterRecovery {
 
     private Optional<ApplyReply> confirm(BooleanSupplier stopWanted) throws InterruptedException, IOException {
         try (Voters voters = new Voters(self, others, channels, null, ATTEMPT)) {
-            while (!stopWanted.getAsBoolean() && !asking.isNeeded()) {
+            while (!stopWanted.getAsBoolean() && !startCheck.isNeeded()) {
                 for (int other : others) {
-                    if (voters.execute(other, QUESTION).get() instanceof VoterAnswer.Given<ApplyReply> given) {
+                    if (voters.execute(other, NO_OP).get() instanceof VoterAnswer.Given<ApplyReply> given) {
                         LOG.info("node {} committed an entry without this voter: {}", other, given.value());
                         return Optional.of(given.value());
                     }

@@ -45,9 +45,9 @@ public final class VoterStart {
     private List<VoterAddress> others = List.of(); // guarded by this, like all fields below
     private final Map<Integer, VoterAddress> missing = new TreeMap<>();
     private final Map<Integer, Boolean> setBack = new TreeMap<>(); // as each voter last reported of itself
-    private long lastLife;
-    private long life;
-    private long laterLife;
+    private long lastIncarnation;
+    private long incarnation;
+    private long laterIncarnation;
 
     /** The result of the check. */
     public enum Outcome {
@@ -76,7 +76,7 @@ public final class VoterStart {
     public synchronized Outcome await(BooleanSupplier stopWanted, Consumer<List<VoterAddress>> waitingFor)
             throws InterruptedException, IOException {
         findOthers();
-        beginLife();
+        beginIncarnation();
         int needed = directory.notesNeeded();
         long graceMillis = GRACE_MILLIS;
         while (true) {
@@ -85,7 +85,7 @@ public final class VoterStart {
             }
             long asked = System.nanoTime();
             ask(graceMillis);
-            if (laterLife != VoterIncarnation.NONE) {
+            if (laterIncarnation != VoterIncarnation.NONE) {
                 return Outcome.SET_BACK;
             }
             if (others.size() - missing.size() < needed) {
@@ -94,7 +94,7 @@ public final class VoterStart {
                 graceMillis -= TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - asked) + PAUSE_MILLIS;
                 if (missing.isEmpty() || graceMillis <= 0) {
                     directory.markNoted();
-                    directory.admitLife(life);
+                    directory.admitLife(incarnation);
                     return Outcome.MAY_START;
                 }
             }
@@ -108,12 +108,12 @@ public final class VoterStart {
      */
     public synchronized boolean renew() throws InterruptedException, IOException {
         findOthers();
-        beginLife();
+        beginIncarnation();
         ask(CALL_MILLIS);
-        if (laterLife == VoterIncarnation.NONE && missing.size() < others.size()) {
-            directory.admitLife(life);
+        if (laterIncarnation == VoterIncarnation.NONE && missing.size() < others.size()) {
+            directory.admitLife(incarnation);
         }
-        return laterLife != VoterIncarnation.NONE;
+        return laterIncarnation != VoterIncarnation.NONE;
     }
 
     /**
@@ -150,21 +150,21 @@ public final class VoterStart {
         missing.clear();
     }
 
-    private void beginLife() throws IOException {
-        lastLife = directory.admittedLife();
-        life = directory.beginLife();
-        laterLife = directory.laterLife();
+    private void beginIncarnation() throws IOException {
+        lastIncarnation = directory.admittedLife();
+        incarnation = directory.beginLife();
+        laterIncarnation = directory.laterLife();
         others.forEach(other -> missing.put(other.nodeId(), other));
     }
 
     private void ask(long millis) throws InterruptedException, IOException {
-        NoteDiskRequest question = question();
+        NoteDiskRequest request = request();
         List<Future<NoteDiskResponse>> calls = new ArrayList<>();
         for (int other : missing.keySet()) {
             channels.channel(other, Use.CALLS)
                     .ifPresent(channel -> calls.add(VoterServiceGrpc.newFutureStub(channel)
                             .withDeadlineAfter(millis, TimeUnit.MILLISECONDS)
-                            .noteDisk(question)));
+                            .noteDisk(request)));
         }
         for (Future<NoteDiskResponse> call : calls) {
             try {
@@ -180,9 +180,9 @@ public final class VoterStart {
         switch (answer.getVerdict()) {
             case VERDICT_NOTED -> missing.remove(answer.getNodeId());
             case VERDICT_OLDER_COPY -> {
-                if (answer.getNotedLife() > laterLife) {
-                    laterLife = answer.getNotedLife();
-                    directory.noteLaterLife(laterLife);
+                if (answer.getNotedLife() > laterIncarnation) {
+                    laterIncarnation = answer.getNotedLife();
+                    directory.noteLaterLife(laterIncarnation);
                 }
             }
             case VERDICT_OTHER_DISK ->
@@ -218,7 +218,7 @@ public final class VoterStart {
                 "format all voters with the same --cluster-id and --initial-voters");
     }
 
-    private NoteDiskRequest question() {
+    private NoteDiskRequest request() {
         var format = directory.format();
         return NoteDiskRequest.newBuilder()
                 .setClusterId(Uuids.toText(format.identity().clusterId()))
@@ -226,8 +226,8 @@ public final class VoterStart {
                 .setDirectoryId(Uuids.toText(format.self().directoryId()))
                 .setDiskId(Uuids.toText(format.diskId()))
                 .addAllVoters(format.voters().stream().map(VoterId::toString).toList())
-                .setLastLife(lastLife)
-                .setLife(life)
+                .setLastLife(lastIncarnation)
+                .setLife(incarnation)
                 .setVotersKnown(directory.voters().index() + 1)
                 .build();
     }

@@ -53,10 +53,10 @@ public final class BrokerSession implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(BrokerSession.class);
     /** How soon a node notices that there is a controller to register with: it delays the node's start. */
-    private static final long LOOK_FOR_CONTROLLER_NANOS = 5_000_000;
+    private static final long CONTROLLER_POLL_NANOS = 5_000_000;
 
-    private static final String SIGNS_OF_LIFE = "sending heartbeats";
-    private static final int MAX_LOOKS = 40;
+    private static final String HEARTBEAT_TASK = "sending heartbeats";
+    private static final int MAX_POLLS = 40;
 
     private final TaskWatch watch;
     private final VoterPort voters;
@@ -69,7 +69,7 @@ public final class BrokerSession implements AutoCloseable {
     private long newestRegistration; // confined to the loop
     private final CompletableFuture<BrokerRef> registered = new CompletableFuture<>();
     private final CompletableFuture<Void> unfenced = new CompletableFuture<>();
-    private final CompletableFuture<Void> relieved = new CompletableFuture<>();
+    private final CompletableFuture<Void> mayStop = new CompletableFuture<>();
     private Supplier<Optional<LatencyReport>> latencies = Optional::empty; // confined to the loop
     private Supplier<OptionalLong> partitionLimit = OptionalLong::empty; // confined to the loop
     private LongConsumer onPartitionsRefused = bytes -> {}; // confined to the loop
@@ -121,7 +121,7 @@ public final class BrokerSession implements AutoCloseable {
         voters.onChanged(order -> loop.post(() -> lifecycle.voters(order)));
         voters.onBroken(voter -> post(core -> core.onUnreachable(voter, loop.nowNanos())));
         post(core -> core.onTick(loop.nowNanos()));
-        RepeatedTask.start(loop, SIGNS_OF_LIFE, membership.heartbeatInterval().dividedBy(5), watch, () -> {
+        RepeatedTask.start(loop, HEARTBEAT_TASK, membership.heartbeatInterval().dividedBy(5), watch, () -> {
             if (!closed) {
                 step(core -> core.onTick(loop.nowNanos()));
             }
@@ -193,7 +193,7 @@ public final class BrokerSession implements AutoCloseable {
      */
     public CompletableFuture<Void> leave() {
         post(core -> core.onShutdownWanted(loop.nowNanos()));
-        return relieved;
+        return mayStop;
     }
 
     /** Reports a failed write or flush of the data directory, so that the controller takes its replicas out of service (P36). */
@@ -232,7 +232,7 @@ public final class BrokerSession implements AutoCloseable {
                             send.heartbeat()
                                     .withMeasurements(owner.isDiskNearlyFull(), latencies.get())
                                     .withPartitionLimit(partitionLimit.get()))
-                    .thenAccept(answer -> heard(send, answer));
+                    .thenAccept(answer -> onHeartbeatResponse(send, answer));
         } else if (action instanceof WantMetadata want) {
             owner.metadataWanted(want.index());
         } else if (action instanceof Unfenced) {
@@ -247,21 +247,21 @@ public final class BrokerSession implements AutoCloseable {
             LOG.info("node {} has regained contact with the controller", registration.nodeId());
             owner.isolated(false);
         } else if (action instanceof FlushAndMark || action instanceof Exit) {
-            relieved.complete(null); // The caller of leave() flushes the logs and writes the marker.
+            mayStop.complete(null); // The caller of leave() flushes the logs and writes the marker.
         } else if (action instanceof Stop stop) {
-            relieved.complete(null);
+            mayStop.complete(null);
             registered.completeExceptionally(new MetadataRejection(stop.why(), Outcome.OUTCOME_NOT_APPLIED));
             owner.mustStop(stop.why());
         }
     }
 
     /** Sends the registration. If it is for this node's own voter, it first waits briefly, because that may be about to become the controller. */
-    private void register(Register register, int looks) {
+    private void register(Register register, int polls) {
         if (register.request() != newestRegistration) {
             return; // A newer request has replaced this one.
         }
-        if (register.to() == registration.nodeId() && !voters.isActiveHere() && looks < MAX_LOOKS) {
-            loop.schedule(LOOK_FOR_CONTROLLER_NANOS, () -> register(register, looks + 1));
+        if (register.to() == registration.nodeId() && !voters.isActiveHere() && polls < MAX_POLLS) {
+            loop.schedule(CONTROLLER_POLL_NANOS, () -> register(register, polls + 1));
             return;
         }
         var command = MetadataCommand.unfenced(registration).at(loop.nowMillis());
@@ -287,7 +287,7 @@ public final class BrokerSession implements AutoCloseable {
         }
     }
 
-    private void heard(SendHeartbeat send, VoterAnswer<HeartbeatReply> answer) {
+    private void onHeartbeatResponse(SendHeartbeat send, VoterAnswer<HeartbeatReply> answer) {
         if (answer instanceof VoterAnswer.Given<HeartbeatReply> given) {
             post(core -> {
                 answeredNanos = loop.nowNanos();

@@ -120,9 +120,7 @@ public final class Compactor {
                 hasAdvanced |= hosted.log().compactedEndOffset() > before;
             } catch (InterruptedException e) {
                 throw e;
-            } catch (
-                    Throwable
-                            e) { // Even an Error, as from a missing codec, must not stop the other logs.
+            } catch (Throwable e) { // Even an Error, as from a missing codec, must not stop the other logs.
                 String name = hosted.partition().name();
                 if (e instanceof LogException storage
                         && (storage.kind() == Kind.OUT_OF_RANGE || storage.kind() == Kind.CLOSED)) {
@@ -175,7 +173,7 @@ public final class Compactor {
             }
             // T18: a reader that has read aborted records just before this pass removed them still needs their ranges.
             hosted.partition().abortedRecordsRemoved(previousEndOffset);
-            tell(hosted, pass.report());
+            logReport(hosted, pass.report());
         }
     }
 
@@ -219,7 +217,7 @@ public final class Compactor {
         return answer.join();
     }
 
-    private static void tell(HostedPartition hosted, CompactionReport report) {
+    private static void logReport(HostedPartition hosted, CompactionReport report) {
         LOG.info(
                 "partition {}: compacted below offset {}: removed {} records, from {} bytes to {} bytes{}",
                 hosted.partition().name(),

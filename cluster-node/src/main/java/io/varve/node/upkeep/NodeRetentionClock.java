@@ -37,10 +37,10 @@ public final class NodeRetentionClock {
         this.file = dataDirectory.resolve(FILE);
         this.wallMillis = wallMillis;
         this.monotonicNanos = monotonicNanos;
-        this.clock = new RetentionClock(kept());
+        this.clock = new RetentionClock(load());
     }
 
-    private long kept() {
+    private long load() {
         try {
             Optional<ByteBuffer> content = SmallFile.read(files, file, MAGIC);
             if (content.isPresent() && content.get().remaining() == Long.BYTES) {
@@ -58,7 +58,7 @@ public final class NodeRetentionClock {
         long now = clock.read(wall, monotonicNanos.getAsLong());
         warn(wall, now);
         if (clock.ceilingMillis() != RetentionClock.UNKNOWN) {
-            keep(clock.ceilingMillis());
+            store(clock.ceilingMillis());
         }
         return now;
     }
@@ -80,7 +80,7 @@ public final class NodeRetentionClock {
         warned = late;
     }
 
-    private void keep(long millis) {
+    private void store(long millis) {
         try {
             SmallFile.replace(
                     files,

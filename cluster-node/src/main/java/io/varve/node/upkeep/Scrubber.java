@@ -46,7 +46,7 @@ public final class Scrubber {
     private long offset;
     private long lastStepBytes;
     private long lastStepEndNanos;
-    private boolean underWay;
+    private boolean inPass;
     private long passBegan;
     private long bytesBefore;
     private long damagedBefore;
@@ -79,7 +79,7 @@ public final class Scrubber {
         lastStepBytes = 0;
         boolean done = false;
         try {
-            long nanos = underWay ? next() : begin();
+            long nanos = inPass ? next() : begin();
             done = true;
             return Duration.ofNanos(nanos);
         } finally {
@@ -90,7 +90,7 @@ public final class Scrubber {
     }
 
     private long begin() throws LogException {
-        underWay = true;
+        inPass = true;
         passBegan = System.nanoTime();
         bytesBefore = bytes.sum();
         damagedBefore = damaged.sum();
@@ -140,7 +140,7 @@ public final class Scrubber {
     }
 
     private long end() {
-        underWay = false;
+        inPass = false;
         passes.increment();
         LOG.info(
                 "scrubbing: read {} MiB in {} s and found {} damaged logs; the next pass starts in {} s",

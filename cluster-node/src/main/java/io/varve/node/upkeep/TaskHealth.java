@@ -30,7 +30,7 @@ public final class TaskHealth implements TaskWatch {
             health.warn(
                     "task " + task,
                     REASON,
-                    "the periodic task '%s' failed and will be retried: %s".formatted(task, sentence(failure)));
+                    "the periodic task '%s' failed and will be retried: %s".formatted(task, describe(failure)));
         } else if (failing.remove(task)) {
             health.clear("task " + task);
         }
@@ -52,7 +52,7 @@ public final class TaskHealth implements TaskWatch {
     }
 
     /** Describes a failure. Varve's messages explain themselves, but other exceptions need their class name. */
-    private static String sentence(Throwable failure) {
+    private static String describe(Throwable failure) {
         String message = failure.getMessage();
         boolean ours = failure.getClass().getName().startsWith("io.varve.");
         return ours && message != null ? message : failure.toString();

@@ -51,7 +51,7 @@ class ControllerClientTest {
     }
 
     @Test
-    void shouldAskWhomTheNewestImageNames() throws Exception {
+    void shouldSendToTheControllerOfTheLatestImage() throws Exception {
         voters.then(v -> given(0));
         ControllerClient client = client(Duration.ofSeconds(10));
         metadata.controller(2, 7);
@@ -62,7 +62,7 @@ class ControllerClientTest {
     }
 
     @Test
-    void shouldAnswerOnlyWhenThisNodeHasWhatWasDone() throws Exception {
+    void shouldCompleteOnlyWhenTheLocalImageHasTheCommand() throws Exception {
         voters.then(v -> given(2));
         CompletableFuture<ApplyReply> answer = client(Duration.ofSeconds(10)).execute(PLAIN);
 
@@ -74,7 +74,7 @@ class ControllerClientTest {
     }
 
     @Test
-    void shouldAskAgainWhatCertainlyWasNotApplied() throws Exception {
+    void shouldRetryACommandThatWasCertainlyNotApplied() throws Exception {
         voters.then(v -> new VoterAnswer.Unreachable<>(false, "nobody listens")).then(v -> given(0));
 
         get(client(Duration.ofSeconds(10)).execute(PLAIN));
@@ -95,7 +95,7 @@ class ControllerClientTest {
     }
 
     @Test
-    void shouldRepeatWhatTheMachineAppliesOnce() throws Exception {
+    void shouldRetryACommandWithARequestId() throws Exception {
         voters.then(v -> new VoterAnswer.Unreachable<>(true, "the stream broke"))
                 .then(v -> given(0));
 
@@ -105,7 +105,7 @@ class ControllerClientTest {
     }
 
     @Test
-    void shouldSayAfterAWhileThatThereIsNoController() {
+    void shouldTimeOutWithoutAController() {
         voters.then(v -> notController(0));
 
         assertThatThrownBy(() -> get(client(Duration.ofMillis(100)).execute(NAMED)))
@@ -147,9 +147,9 @@ class ControllerClientTest {
         return answer;
     }
 
-    private ControllerClient client(Duration patience) {
+    private ControllerClient client(Duration timeout) {
         ControllerClient client =
-                ControllerClient.start(LoopThread.factory(), voters, metadata, patience, TaskWatch.NONE);
+                ControllerClient.start(LoopThread.factory(), voters, metadata, timeout, TaskWatch.NONE);
         opened.add(client);
         return client;
     }

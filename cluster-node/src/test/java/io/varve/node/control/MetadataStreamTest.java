@@ -34,7 +34,7 @@ class MetadataStreamTest {
     private final EventLoops loops = EventLoops.open("test", 1);
     private final FakeMetadata first = new FakeMetadata();
     private final FakeMetadata second = new FakeMetadata();
-    private final List<String> heard = new CopyOnWriteArrayList<>();
+    private final List<String> events = new CopyOnWriteArrayList<>();
     private FeedLoop firstFeed;
     private FeedLoop secondFeed;
     private PeerListener firstListener;
@@ -63,7 +63,7 @@ class MetadataStreamTest {
     }
 
     @Test
-    void shouldBringAWholeImageThenEachChangeAndGoOnAtAnotherVoter() throws InterruptedException {
+    void shouldDeliverAnImageThenDeltasAndFailOverToAnotherVoter() throws InterruptedException {
         both(1);
         both(2);
         try (MetadataStream stream = MetadataStream.start(
@@ -73,29 +73,29 @@ class MetadataStreamTest {
                 new MetadataDialler(channels),
                 FollowerSettings.DEFAULT,
                 TaskWatch.NONE,
-                heard::add)) {
+                events::add)) {
             stream.listen(new MetadataListener() {
                 @Override
                 public void onApplied(long index, long term, MetadataDelta delta, MetadataImage image) {
-                    heard.add("delta " + index);
+                    events.add("delta " + index);
                 }
 
                 @Override
                 public void onImageReset(MetadataImage image) {
-                    heard.add("image " + image.index());
+                    events.add("image " + image.index());
                 }
             });
             await().until(() -> stream.image().index() == 2);
             both(3);
-            await().until(() -> stream.image().index() == 3 && heard.contains("delta 3"));
+            await().until(() -> stream.image().index() == 3 && events.contains("delta 3"));
             assertThat(SnapshotCodec.crc(stream.image())).isEqualTo(SnapshotCodec.crc(first.image()));
-            assertThat(heard.get(heard.size() - 1)).isEqualTo("delta 3");
+            assertThat(events.get(events.size() - 1)).isEqualTo("delta 3");
 
             firstListener.close();
             second.controller(2, 4);
 
-            await().until(() -> stream.image().index() == 4 && heard.contains("delta 4"));
-            assertThat(heard.get(heard.size() - 1)).isEqualTo("delta 4");
+            await().until(() -> stream.image().index() == 4 && events.contains("delta 4"));
+            assertThat(events.get(events.size() - 1)).isEqualTo("delta 4");
         }
     }
 

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 
 class MetadataSwitchTest {
 
-    private final List<String> heard = new ArrayList<>();
+    private final List<String> events = new ArrayList<>();
     private final MetadataSwitch source = new MetadataSwitch();
 
     /** Appends entries until the log has this index. */
@@ -26,25 +26,25 @@ class MetadataSwitchTest {
         return new MetadataListener() {
             @Override
             public void onApplied(long index, long term, MetadataDelta delta, MetadataImage image) {
-                heard.add("applied " + index);
+                events.add("applied " + index);
             }
 
             @Override
             public void onImageReset(MetadataImage image) {
-                heard.add("reset " + image.index());
+                events.add("reset " + image.index());
             }
         };
     }
 
     @Test
-    void shouldChangeItsSourceOnlyWhenTheNextOneIsAsFar() {
+    void shouldSwitchOnlyWhenTheNextSourceHasCaughtUp() {
         var log = new FakeMetadata();
         var stream = new FakeMetadata();
         source.listen(listener());
-        source.follow(log, () -> heard.add("log taken"));
+        source.follow(log, () -> events.add("log taken"));
         apply(log, 2);
 
-        source.follow(stream, () -> heard.add("stream taken"));
+        source.follow(stream, () -> events.add("stream taken"));
         apply(stream, 1);
         apply(log, 3);
         assertThat(source.image().index()).isEqualTo(3);
@@ -52,7 +52,7 @@ class MetadataSwitchTest {
         apply(log, 4);
         apply(stream, 5);
 
-        assertThat(heard)
+        assertThat(events)
                 .containsExactly(
                         "reset 0",
                         "log taken",
@@ -67,16 +67,16 @@ class MetadataSwitchTest {
     }
 
     @Test
-    void shouldTellWhoComesLaterWhatThereIs() {
+    void shouldGiveALateListenerTheCurrentImage() {
         var log = new FakeMetadata();
         source.listen(listener());
-        assertThat(heard).isEmpty();
+        assertThat(events).isEmpty();
         apply(log, 7);
         source.follow(log, () -> {});
-        heard.clear();
+        events.clear();
 
         source.listen(listener());
 
-        assertThat(heard).containsExactly("reset 7");
+        assertThat(events).containsExactly("reset 7");
     }
 }

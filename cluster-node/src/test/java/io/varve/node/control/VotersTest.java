@@ -77,7 +77,7 @@ class VotersTest {
 
     private static final MetadataCommand COMMAND =
             MetadataCommand.unfenced(new AllocateProducerIds(new BrokerRef(1, 42)));
-    private static final BrokerHeartbeat SIGN = new BrokerHeartbeat(
+    private static final BrokerHeartbeat HEARTBEAT = new BrokerHeartbeat(
             new BrokerRef(1, 42),
             17,
             false,
@@ -91,14 +91,14 @@ class VotersTest {
 
     private final EventLoops loops = EventLoops.open("test", 1);
     private final ExecutorService dials = Executors.newCachedThreadPool();
-    private final Played controller = new Played();
+    private final FakeController controller = new FakeController();
     private final List<Integer> broken = new CopyOnWriteArrayList<>();
     private PeerListener listener;
     private PeerChannels channels;
     private Voters voters;
 
     /** A controller with fixed responses. */
-    private static final class Played extends ControllerServiceImplBase {
+    private static final class FakeController extends ControllerServiceImplBase {
 
         final List<BrokerHeartbeat> heartbeats = new CopyOnWriteArrayList<>();
         final CompletableFuture<String> ended = new CompletableFuture<>();
@@ -183,15 +183,15 @@ class VotersTest {
 
     @Test
     @Tag("slow")
-    void shouldSendSignsOfLifeOnOneStreamAndNoticeItsEndAtOnce() throws Exception {
+    void shouldSendHeartbeatsOnOneStreamAndNoticeItsEndAtOnce() throws Exception {
         listener.add(controller);
 
-        assertThat(get(voters.heartbeat(2, SIGN)))
+        assertThat(get(voters.heartbeat(2, HEARTBEAT)))
                 .isEqualTo(new VoterAnswer.Given<>(new HeartbeatReply(9, true, true)));
-        assertThat(get(voters.heartbeat(2, SIGN)))
+        assertThat(get(voters.heartbeat(2, HEARTBEAT)))
                 .isInstanceOfSatisfying(
                         VoterAnswer.Refused.class, r -> assertThat(r.hint()).isEqualTo(3));
-        assertThat(controller.heartbeats).containsExactly(SIGN, SIGN);
+        assertThat(controller.heartbeats).containsExactly(HEARTBEAT, HEARTBEAT);
 
         listener.close();
 
@@ -203,16 +203,16 @@ class VotersTest {
         ControllerLoop former = controllerOfNode2();
         ControllerGrpcService before = new ControllerGrpcService(former);
         listener.add(before);
-        assertThat(get(voters.heartbeat(2, SIGN))).isInstanceOf(VoterAnswer.Refused.class);
+        assertThat(get(voters.heartbeat(2, HEARTBEAT))).isInstanceOf(VoterAnswer.Refused.class);
 
         former.close();
         listener.remove(before);
         try (ControllerLoop again = controllerOfNode2()) {
             listener.add(new ControllerGrpcService(again));
 
-            assertThat(get(voters.heartbeat(2, SIGN))).isInstanceOf(VoterAnswer.Unreachable.class);
+            assertThat(get(voters.heartbeat(2, HEARTBEAT))).isInstanceOf(VoterAnswer.Unreachable.class);
             await().until(() -> broken.equals(List.of(2)));
-            assertThat(get(voters.heartbeat(2, SIGN))).isInstanceOf(VoterAnswer.Refused.class);
+            assertThat(get(voters.heartbeat(2, HEARTBEAT))).isInstanceOf(VoterAnswer.Refused.class);
         }
     }
 
@@ -220,14 +220,14 @@ class VotersTest {
     void shouldMoveUnansweredHeartbeatsToANewConnection() throws Exception {
         BlackHole hole = new BlackHole();
         listener.add(() -> ServerInterceptors.intercept(controller, hole));
-        try (Voters impatient =
+        try (Voters shortTimeout =
                 new Voters(1, () -> List.of(2), channels, () -> null, Duration.ofSeconds(10), Duration.ZERO)) {
-            impatient.onBroken(broken::add);
-            assertThat(get(impatient.heartbeat(2, SIGN))).isInstanceOf(VoterAnswer.Given.class);
+            shortTimeout.onBroken(broken::add);
+            assertThat(get(shortTimeout.heartbeat(2, HEARTBEAT))).isInstanceOf(VoterAnswer.Given.class);
             hole.swallowLastConnection();
-            var lost = impatient.heartbeat(2, SIGN);
+            var lost = shortTimeout.heartbeat(2, HEARTBEAT);
 
-            assertThat(get(impatient.heartbeat(2, SIGN))).isInstanceOf(VoterAnswer.Refused.class);
+            assertThat(get(shortTimeout.heartbeat(2, HEARTBEAT))).isInstanceOf(VoterAnswer.Refused.class);
             assertThat(get(lost)).isInstanceOf(VoterAnswer.Unreachable.class);
             assertThat(broken).isEmpty();
         }
@@ -241,9 +241,9 @@ class VotersTest {
         assertThat(get(voters.execute(2, COMMAND))).isInstanceOf(VoterAnswer.Given.class);
         hole.swallowLastConnection();
 
-        try (Voters impatient = new Voters(1, List.of(2), channels, null, Duration.ofSeconds(1))) {
+        try (Voters shortTimeout = new Voters(1, List.of(2), channels, null, Duration.ofSeconds(1))) {
             await().atMost(Duration.ofSeconds(30))
-                    .until(() -> get(impatient.execute(2, COMMAND)) instanceof VoterAnswer.Given);
+                    .until(() -> get(shortTimeout.execute(2, COMMAND)) instanceof VoterAnswer.Given);
         }
     }
 
@@ -279,7 +279,7 @@ class VotersTest {
                         LoopThread.factory(), log, 1, new UUID(0, 1), settings, silent, TaskWatch.NONE);
                 Voters connected = new Voters(1, List.of(2), channels, own, Duration.ofSeconds(10))) {
             connected.onBroken(broken::add);
-            get(connected.heartbeat(2, SIGN));
+            get(connected.heartbeat(2, HEARTBEAT));
             listener.close();
             await().until(() -> !broken.isEmpty());
 
@@ -334,7 +334,7 @@ class VotersTest {
     @Test
     void shouldLetTheControllerNoticeTheEndOfTheStream() throws Exception {
         listener.add(controller);
-        get(voters.heartbeat(2, SIGN));
+        get(voters.heartbeat(2, HEARTBEAT));
 
         voters.close();
 
@@ -342,7 +342,7 @@ class VotersTest {
     }
 
     @Test
-    void shouldTellAProcessThatIsGoneFromOneThatIsThere() throws Exception {
+    void shouldDistinguishADeadProcessFromALiveOne() throws Exception {
         NodeDialler dialler = new NodeDialler(1, channels, dials, Duration.ofSeconds(10));
         BrokerRef other = new BrokerRef(2, 8);
 
@@ -353,7 +353,7 @@ class VotersTest {
     }
 
     @Test
-    void shouldTakeAConnectionThatIsCutForAProcessThatIsGone() throws Exception {
+    void shouldReportAResetWhenAProxyClosesTheConnection() throws Exception {
         try (ServerSocket proxy = new ServerSocket(0, 1, InetAddress.getByName("127.0.0.1"))) {
             dials.execute(() -> {
                 try {
@@ -368,7 +368,7 @@ class VotersTest {
     }
 
     @Test
-    void shouldBringWhatAReplicaHas() throws Exception {
+    void shouldFetchTheReportOfAReplica() throws Exception {
         ReplicaAnswer has = new ReplicaAnswer.Report(new ReplicaReport(3, 100, 90));
         listener.add(new ReplicaGrpcService((epoch, id) -> switch ((int) epoch) {
             case 8 -> id.equals(REPLICA) ? has : new ReplicaAnswer.Unreachable();

@@ -46,7 +46,7 @@ class CompactionOfManyTest {
 
     /** A codec whose native code cannot be loaded throws an Error, which must not stop the compaction of other logs. */
     @Test
-    void shouldCompactEveryLogAgainAndAgainAndTellWhenOneThrowsAnError(@TempDir Path directory) throws Exception {
+    void shouldKeepCompactingEveryLogAndWarnWhenOneThrowsAnError(@TempDir Path directory) throws Exception {
 
         Path data = directory.resolve("data");
 

@@ -20,7 +20,7 @@ class ReplicaDeletionsTest {
 
     private final Deque<Runnable> disk = new ArrayDeque<>();
     private final List<String> done = new ArrayList<>();
-    private final ReplicaDeletions departures = new ReplicaDeletions(disk::add);
+    private final ReplicaDeletions deletions = new ReplicaDeletions(disk::add);
 
     private void drain() {
         for (Runnable task = disk.poll(); task != null; task = disk.poll()) {
@@ -29,52 +29,52 @@ class ReplicaDeletionsTest {
     }
 
     @Test
-    void shouldDeleteOneLifeAfterTheOther() {
+    void shouldRunTheDeletionsOfAReplicaInOrder() {
         CompletableFuture<Void> first = new CompletableFuture<>();
-        departures.begin(REPLICA, "t-3", first, () -> done.add("first"));
-        departures.begin(REPLICA, "t-3", CompletableFuture.completedFuture(null), () -> done.add("second"));
+        deletions.begin(REPLICA, "t-3", first, () -> done.add("first"));
+        deletions.begin(REPLICA, "t-3", CompletableFuture.completedFuture(null), () -> done.add("second"));
         drain();
-        assertThat(done).as("somebody still uses its files").isEmpty();
-        assertThat(departures.isOver(REPLICA)).isFalse();
+        assertThat(done).as("its files are still in use").isEmpty();
+        assertThat(deletions.mayRecreate(REPLICA)).isFalse();
         first.complete(null);
         drain();
         assertThat(done).containsExactly("first", "second");
-        assertThat(departures.isOver(REPLICA)).isTrue();
+        assertThat(deletions.mayRecreate(REPLICA)).isTrue();
     }
 
     @Test
     void shouldTryAgainWhenTheDiskWasFull() {
         boolean[] full = {true};
-        departures.begin(REPLICA, "t-3", CompletableFuture.completedFuture(null), () -> {
+        deletions.begin(REPLICA, "t-3", CompletableFuture.completedFuture(null), () -> {
             if (full[0]) {
                 throw new LogException(Kind.DISK_FULL, "no room for a word");
             }
             done.add("deleted");
         });
         drain();
-        departures.look();
+        deletions.retryFailed();
         drain();
-        assertThat(departures.isOver(REPLICA)).isFalse();
+        assertThat(deletions.mayRecreate(REPLICA)).isFalse();
         full[0] = false;
-        departures.look();
+        deletions.retryFailed();
         drain();
         assertThat(done).containsExactly("deleted");
-        assertThat(departures.areOver()).isTrue();
+        assertThat(deletions.isIdle()).isTrue();
     }
 
     @Test
-    void shouldNotTryAgainWhatTheDiskRefusesForGood() {
-        departures.begin(REPLICA, "t-3", CompletableFuture.completedFuture(null), () -> {
+    void shouldNotRetryAfterAPermanentDiskFailure() {
+        deletions.begin(REPLICA, "t-3", CompletableFuture.completedFuture(null), () -> {
             done.add("tried");
             throw new LogException(Kind.IO, "broken");
         });
         drain();
-        departures.look();
+        deletions.retryFailed();
         drain();
         assertThat(done).containsExactly("tried");
-        assertThat(departures.areOver()).isTrue();
-        assertThat(departures.isOver(REPLICA))
-                .as("may be made anew of the old files")
+        assertThat(deletions.isIdle()).isTrue();
+        assertThat(deletions.mayRecreate(REPLICA))
+                .as("may be recreated over the old files")
                 .isFalse();
     }
 }

@@ -84,7 +84,7 @@ class RoleTransitionsTest {
     }
 
     @Test
-    void shouldMakeTheLogsOfATopicWithOneFlush() {
+    void shouldCreateTheLogsOfATopicWithOneFlush() {
         createTopic();
 
         assertThat(directory.logs()).hasSize(PARTITIONS);
@@ -97,7 +97,7 @@ class RoleTransitionsTest {
         LogSettings untouched = LogSettings.DEFAULT;
         log(1).configure(untouched);
 
-        take(List.of(new PartitionRecord(TOPIC, partition(0).nextEpoch())));
+        apply(List.of(new PartitionRecord(TOPIC, partition(0).nextEpoch())));
 
         assertThat(log(1).settings()).isSameAs(untouched);
     }
@@ -106,7 +106,7 @@ class RoleTransitionsTest {
     void shouldGiveEveryPartitionTheNewConfigsOfItsTopic() {
         createTopic();
 
-        take(List.of(topic(Map.of("retention.bytes", "12345"))));
+        apply(List.of(topic(Map.of("retention.bytes", "12345"))));
 
         assertThat(directory.logs().values())
                 .hasSize(PARTITIONS)
@@ -118,11 +118,11 @@ class RoleTransitionsTest {
         createTopic();
         var configs = new HashMap<>(Map.of(
                 "local.retention.bytes", "20000000", "local.retention.ms", "5", "remote.retention.hold", "true"));
-        take(List.of(topic(configs)));
+        apply(List.of(topic(configs)));
         assertThat(log(0).settings()).as("they have no effect without tiering").isEqualTo(LogSettings.DEFAULT);
 
         configs.put("remote.storage.enable", "true");
-        take(List.of(topic(configs)));
+        apply(List.of(topic(configs)));
 
         assertThat(log(0).settings())
                 .isEqualTo(LogSettings.DEFAULT
@@ -140,12 +140,12 @@ class RoleTransitionsTest {
         var first = partition(0).next(partition(0).inSync(), new PartitionImage.Leadership(1, 2));
         var demoted =
                 new TopicMode(TopicMode.Kind.READ_ONLY, "", TopicMode.NO_ID, 1, 0, Optional.empty(), false, false);
-        take(List.of(new BrokerRecord(self()), topic(Map.of()), new PartitionRecord(TOPIC, first)));
+        apply(List.of(new BrokerRecord(self()), topic(Map.of()), new PartitionRecord(TOPIC, first)));
         Partition leader = table.find(TOPIC, 0).orElseThrow().partition();
         assertThat(leader.leaderState().join()).map(LeaderState::mode).hasValue(WriteMode.WRITABLE);
 
         var second = first.next(first.inSync(), new PartitionImage.Leadership(1, 3));
-        take(List.of(new TopicModeRecord(TOPIC, demoted), new PartitionRecord(TOPIC, second)));
+        apply(List.of(new TopicModeRecord(TOPIC, demoted), new PartitionRecord(TOPIC, second)));
 
         assertThat(leader.leaderState().join()).map(LeaderState::mode).hasValue(WriteMode.READ_ONLY);
     }
@@ -168,9 +168,9 @@ class RoleTransitionsTest {
         logger.addAppender(lines);
         try {
             var led = partition(0).next(partition(0).inSync(), new PartitionImage.Leadership(1, 2));
-            take(List.of(new BrokerRecord(self()), topic(Map.of()), new PartitionRecord(TOPIC, led)));
+            apply(List.of(new BrokerRecord(self()), topic(Map.of()), new PartitionRecord(TOPIC, led)));
             var alone = new PartitionImage.InSync(List.of(1), List.of(), List.of());
-            take(List.of(new PartitionRecord(TOPIC, led.next(alone, led.leadership()))));
+            apply(List.of(new PartitionRecord(TOPIC, led.next(alone, led.leadership()))));
         } finally {
             logger.detachAppender(lines);
             logger.setLevel(null);
@@ -188,7 +188,7 @@ class RoleTransitionsTest {
         var restore = new TopicRestore(new RemotePrefix(new UUID(4, 4), 0), phase);
         var unclean = partition(0).nextUnclean(partition(0).inSync(), new PartitionImage.Leadership(1, 2));
 
-        take(List.of(
+        apply(List.of(
                 new BrokerRecord(self()),
                 topic(Map.of("remote.storage.enable", "true")),
                 new MetadataRecord.TopicRemoteRecord(new RemotePrefix(TOPIC, 0), Optional.of(restore)),
@@ -218,7 +218,7 @@ class RoleTransitionsTest {
         for (int i = 0; i < PARTITIONS; i++) {
             records.add(new PartitionRecord(TOPIC, partition(i)));
         }
-        take(records);
+        apply(records);
     }
 
     private static TopicRecord topic(Map<String, String> configs) {
@@ -237,10 +237,10 @@ class RoleTransitionsTest {
                 -1);
     }
 
-    private void take(List<MetadataRecord> records) {
+    private void apply(List<MetadataRecord> records) {
         var delta = new MetadataDelta(image.index() + 1, 1, image.index(), records);
         image = image.plus(delta);
-        transitions.take(MetadataUpdate.of(delta, image), 0).join();
-        transitions.takenUp().join();
+        transitions.apply(MetadataUpdate.of(delta, image), 0).join();
+        transitions.loopsCaughtUp().join();
     }
 }

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 class NameLookupsTest {
 
     private static final String NAME = "varve-moving";
-    private static final int PATIENCE_SECONDS = 20;
+    private static final int TIMEOUT_SECONDS = 20;
 
     /** A JVM reads its DNS cache times only once, so this test starts a process with its own hosts file. */
     @Test
@@ -44,8 +44,8 @@ class NameLookupsTest {
                 .start();
         try {
             process.getOutputStream().close();
-            String said = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-            assertThat(said).contains("reached at its new address");
+            String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+            assertThat(output).contains("reached at its new address");
         } finally {
             process.destroyForcibly();
         }
@@ -71,14 +71,14 @@ class NameLookupsTest {
             before.close();
             PeerListener after = serving("127.0.0.2", port, loops);
             Files.writeString(hosts, "127.0.0.2 " + NAME + "\n");
-            long until = System.nanoTime() + TimeUnit.SECONDS.toNanos(PATIENCE_SECONDS);
+            long until = System.nanoTime() + TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS);
             while (System.nanoTime() < until) {
                 if (answers(channels)) {
                     System.out.println("reached at its new address, port " + after.port());
                     System.exit(0);
                 }
             }
-            System.out.println("not reached within " + PATIENCE_SECONDS + " s");
+            System.out.println("not reached within " + TIMEOUT_SECONDS + " s");
             System.exit(1);
         }
 

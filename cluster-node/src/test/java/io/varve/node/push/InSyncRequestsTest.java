@@ -59,7 +59,7 @@ class InSyncRequestsTest {
     }
 
     @Test
-    void shouldGatherTheNewestProposalOfEachPartitionWhileACommandIsUnderWay() throws Exception {
+    void shouldKeepTheLatestProposalOfEachPartitionWhileACommandIsInFlight() throws Exception {
         propose(0, 1, 7);
         propose(1, 1, 7);
         propose(2, 1, 7);
@@ -85,7 +85,7 @@ class InSyncRequestsTest {
     }
 
     @Test
-    void shouldSendARepetitionOfWhatNobodyAnswered() throws Exception {
+    void shouldResendARepeatedProposalAfterATimeout() throws Exception {
         propose(0, 1, 7);
         propose(0, 1, 7);
         assertThat(asked).hasSize(1);
@@ -111,7 +111,7 @@ class InSyncRequestsTest {
     }
 
     @Test
-    void shouldSendNoMoreThanFitsACommandAndBrokerEpochsApart() throws Exception {
+    void shouldSplitCommandsBySizeAndNodeEpoch() throws Exception {
         for (int i = 0; i <= 1_001; i++) {
             propose(i, 1, 7);
         }
@@ -128,7 +128,7 @@ class InSyncRequestsTest {
     }
 
     @Test
-    void shouldGoOnAfterAskingHasThrown() throws Exception {
+    void shouldContinueAfterSendingHasThrown() throws Exception {
         throwsOnce = true;
         propose(0, 1, 7);
 

@@ -51,7 +51,7 @@ class NetworkLoopTest {
             loop.post(() -> {});
         }
         loop.post(() -> happened.add("backlog"));
-        while (System.nanoTime() - loop.nowNanos() < NetworkLoop.MOST_BUSY_NANOS) {
+        while (System.nanoTime() - loop.nowNanos() < NetworkLoop.MAX_BUSY_NANOS) {
             Thread.onSpinWait();
         }
     }

@@ -20,7 +20,7 @@ import java.util.concurrent.locks.LockSupport;
 final class PushNetwork implements AutoCloseable {
 
     private final Map<Integer, HostPort> real = new ConcurrentHashMap<>();
-    private final Map<Integer, ServerSocket> doors = new ConcurrentHashMap<>();
+    private final Map<Integer, ServerSocket> proxies = new ConcurrentHashMap<>();
     private final Map<Integer, List<Socket>> open = new ConcurrentHashMap<>();
     private final Map<Integer, Boolean> held = new ConcurrentHashMap<>();
 
@@ -29,21 +29,21 @@ final class PushNetwork implements AutoCloseable {
     }
 
     Optional<HostPort> address(int node) {
-        ServerSocket door = doors.get(node);
-        return door == null
+        ServerSocket proxy = proxies.get(node);
+        return proxy == null
                 ? Optional.ofNullable(real.get(node))
-                : Optional.of(new HostPort("127.0.0.1", door.getLocalPort()));
+                : Optional.of(new HostPort("127.0.0.1", proxy.getLocalPort()));
     }
 
     /** Routes new connections to the node through a proxy. */
     void watch(int node) {
         try {
-            ServerSocket door = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
-            doors.put(node, door);
+            ServerSocket proxy = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
+            proxies.put(node, proxy);
             open.put(node, new CopyOnWriteArrayList<>());
             start(() -> {
                 while (true) {
-                    accept(node, door.accept());
+                    accept(node, proxy.accept());
                 }
             });
         } catch (IOException e) {
@@ -115,9 +115,9 @@ final class PushNetwork implements AutoCloseable {
 
     @Override
     public void close() {
-        doors.values().forEach(door -> {
+        proxies.values().forEach(proxy -> {
             try {
-                door.close();
+                proxy.close();
             } catch (IOException e) {
                 throw new IllegalStateException(e);
             }

@@ -50,7 +50,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("slow")
 class ReplicaPushTest {
 
-    private static final Duration PATIENCE = Duration.ofSeconds(20);
+    private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
     @TempDir
     Path disk;
@@ -63,7 +63,7 @@ class ReplicaPushTest {
     void shouldLeaveNoChunkOpen() {
         nodes.values().forEach(PushNode::close);
         network.close();
-        await().atMost(PATIENCE)
+        await().atMost(TIMEOUT)
                 .untilAsserted(
                         () -> assertThat(Chunk.openCount()).as("open chunks").isZero());
     }
@@ -78,13 +78,13 @@ class ReplicaPushTest {
         }
 
         assertThat(node(2).partition(0).status().positions().flushedEndOffset()).isEqualTo(100);
-        await().atMost(PATIENCE)
+        await().atMost(TIMEOUT)
                 .untilAsserted(
                         () -> assertThat(node(2).partition(0).highWatermark()).isEqualTo(100));
     }
 
     @Test
-    void shouldTellHowFarEachFollowerIs() {
+    void shouldReportTheProgressOfEachFollower() {
         start(1, 2);
         metadata.set(0, state(1, List.of(1, 2), List.of(1, 2), 2));
         get(append(1, 0, batch(7, 100)));
@@ -114,14 +114,14 @@ class ReplicaPushTest {
 
         start(2);
 
-        await().atMost(PATIENCE)
+        await().atMost(TIMEOUT)
                 .untilAsserted(() -> assertThat(metadata.state(0).isr()).containsExactlyInAnyOrder(1, 2));
         assertThat(node(2).partition(0).status().positions().logEndOffset()).isEqualTo(210);
         assertThat(get(append(1, 0, batch(1, 100)))).isInstanceOf(AppendResult.Appended.class);
     }
 
     @Test
-    void shouldDropAtFollowersWhatTheLeaderDrops() {
+    void shouldTrimFollowersWithTheirLeader() {
         start(1, 2);
         metadata.set(0, state(1, List.of(1, 2), List.of(1, 2), 2));
         for (int i = 0; i < 10; i++) {
@@ -131,20 +131,20 @@ class ReplicaPushTest {
         assertThat(get(node(1).partition(0).trim(7)))
                 .isEqualTo(new OffsetAnswer.Found(7, OffsetAnswer.NO_TIMESTAMP, 1));
 
-        await().atMost(PATIENCE)
+        await().atMost(TIMEOUT)
                 .untilAsserted(() -> assertThat(
                                 node(2).partition(0).status().positions().logStartOffset())
                         .isEqualTo(7));
         node(2).close();
         start(2);
-        await().atMost(PATIENCE)
+        await().atMost(TIMEOUT)
                 .untilAsserted(() -> assertThat(
                                 node(2).partition(0).status().positions().logStartOffset())
                         .isEqualTo(7));
     }
 
     @Test
-    void shouldTellAFollowerThatBeginsAnewOfProducersWhoseBatchesAreGone() { // P41
+    void shouldSendAResetFollowerTheProducersOfTrimmedBatches() { // P41
         start(1, 2);
         metadata.set(0, state(1, List.of(1, 2), List.of(1, 2), 1));
         get(append(1, 0, batch(2, 100)));
@@ -155,7 +155,7 @@ class ReplicaPushTest {
         get(node(1).partition(0).trim(8)); // inside of the last batch
 
         start(2);
-        await().atMost(PATIENCE).untilAsserted(() -> {
+        await().atMost(TIMEOUT).untilAsserted(() -> {
             assertThat(metadata.state(0).isr()).containsExactlyInAnyOrder(1, 2);
             // Followers trim their logs shortly after the leader.
             assertThat(node(2).partition(0).status().positions().logStartOffset())
@@ -194,7 +194,7 @@ class ReplicaPushTest {
         network.watch(3);
         start(1, 2, 3);
         metadata.set(0, state(1, List.of(1, 2, 3), List.of(1, 2), 2));
-        await().atMost(PATIENCE)
+        await().atMost(TIMEOUT)
                 .untilAsserted(() -> assertThat(metadata.state(0).isr()).hasSize(3));
         metadata.fence(Set.of(3)); // so that it cannot rejoin the ISR meanwhile
         metadata.set(0, without(metadata.state(0), 3));
@@ -209,7 +209,7 @@ class ReplicaPushTest {
         assertThat(most).as("bytes held for everybody").isLessThan(64L << 20);
         network.hold(3, false);
         metadata.fence(Set.of());
-        await().atMost(PATIENCE)
+        await().atMost(TIMEOUT)
                 .untilAsserted(() -> assertThat(metadata.state(0).isr()).hasSize(3));
         assertThat(node(3).partition(0).status().positions().logEndOffset()).isEqualTo(120);
     }
@@ -235,7 +235,7 @@ class ReplicaPushTest {
 
         assertThat(appended).isGreaterThan(40);
         int committed = appended;
-        await().atMost(PATIENCE).untilAsserted(() -> {
+        await().atMost(TIMEOUT).untilAsserted(() -> {
             for (PushNode node : nodes.values()) {
                 assertThat(node.partition(0).highWatermark())
                         .as("node " + node.id())
@@ -261,7 +261,7 @@ class ReplicaPushTest {
     }
 
     @Test
-    void shouldEndAStreamThatBringsDamage() throws Exception {
+    void shouldCloseAStreamWithACorruptFrame() throws Exception {
         start(1);
         metadata.set(0, state(1, List.of(1), List.of(1), 1));
         PushNode node = node(1);
@@ -286,7 +286,7 @@ class ReplicaPushTest {
 
             assertThat(peer.ended().getCode()).isEqualTo(Status.Code.DATA_LOSS);
         }
-        await().atMost(PATIENCE)
+        await().atMost(TIMEOUT)
                 .untilAsserted(() -> assertThat(get(node.push.inboundStreams()))
                         .as("streams")
                         .isZero());
@@ -308,7 +308,7 @@ class ReplicaPushTest {
         }
 
         results.forEach(result -> assertThat(get(result)).isInstanceOf(AppendResult.Appended.class));
-        await().atMost(PATIENCE).untilAsserted(() -> {
+        await().atMost(TIMEOUT).untilAsserted(() -> {
             for (PushNode node : nodes.values()) {
                 for (int i = 0; i < partitions; i++) {
                     assertThat(node.partition(i).highWatermark()).isEqualTo(20);
@@ -348,7 +348,7 @@ class ReplicaPushTest {
     private CompletableFuture<AppendResult> append(int node, int partition, Chunk chunk) {
         Partition leader = node(node).partition(partition);
         int epoch = metadata.state(partition).leaderEpoch();
-        await().pollInterval(Duration.ofMillis(1)).atMost(PATIENCE).until(() -> {
+        await().pollInterval(Duration.ofMillis(1)).atMost(TIMEOUT).until(() -> {
             PartitionStatus status = leader.status();
             return status.state() == Role.LEADING && status.leaderEpoch() == epoch;
         });
@@ -358,7 +358,7 @@ class ReplicaPushTest {
     static CompletableFuture<AppendResult> append(Partition partition, Chunk chunk) {
         CompletableFuture<AppendResult> result = new CompletableFuture<>();
         partition.append(new Append(
-                chunk, AckLevel.ALL, Append.ANY_EPOCH, System.nanoTime() + PATIENCE.toNanos(), result::complete));
+                chunk, AckLevel.ALL, Append.ANY_EPOCH, System.nanoTime() + TIMEOUT.toNanos(), result::complete));
         return result;
     }
 
@@ -389,7 +389,7 @@ class ReplicaPushTest {
 
     static <T> T get(CompletableFuture<T> future) {
         try {
-            return future.get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
+            return future.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
         } catch (Exception e) {
             throw new IllegalStateException(e);
         }

@@ -69,7 +69,7 @@ class RequestFramesTest {
 
     @ParameterizedTest
     @EnumSource(PeerStream.class)
-    void shouldCarryAGreeting(PeerStream kind) throws FrameDamage {
+    void shouldCarryAHandshake(PeerStream kind) throws FrameDamage {
         PeerFrame hello = new PeerFrame.Hello(
                 new UUID(1, 1), 4, 5, new UUID(6, 7), new ProtocolRange(1, 3), 9, kind, new PeerFrame.Target(2, 11));
 
@@ -166,7 +166,7 @@ class RequestFramesTest {
     }
 
     @Test
-    void shouldRefuseBatchesThatBelongToNobody() {
+    void shouldRefuseBatchesThatBelongToNoAppend() {
         ExchangeFrame sent = copied(twoAppends());
         ExchangeRequest head = sent.head().toBuilder().removeMessages(2).build();
 

@@ -22,17 +22,17 @@ class LeaderWatchTest {
             new QuorumConfig(List.of(new VoterAddress(1, new HostPort("h", 7173), new HostPort("h", 7172))));
     private final LeaderWatch watch = new LeaderWatch(leader::get, quorum::voters, health, "quorum", nowNanos::get);
 
-    private void look(int secondsLater) {
+    private void check(int secondsLater) {
         nowNanos.addAndGet(TimeUnit.SECONDS.toNanos(secondsLater));
         watch.run();
     }
 
     @Test
     void shouldWarnOfAQuorumWithoutLeaderThatLastsLongerThanAnElection() {
-        look(2);
+        check(2);
         assertThat(health.warnings()).isEmpty();
 
-        look(1);
+        check(1);
         assertThat(health.warnings()).singleElement().satisfies(w -> {
             assertThat(w.reason()).isEqualTo("QUORUM_UNAVAILABLE");
             assertThat(w.message()).contains("no leader for 3 s").contains("1@h:7173:7172");
@@ -42,13 +42,13 @@ class LeaderWatchTest {
 
     @Test
     void shouldBeSilentAgainOnceThereIsALeader() {
-        look(5);
+        check(5);
         leader.set(2);
-        look(1);
+        check(1);
         assertThat(health.warnings()).isEmpty();
 
         leader.set(0);
-        look(2);
+        check(2);
         assertThat(health.warnings()).isEmpty();
     }
 }

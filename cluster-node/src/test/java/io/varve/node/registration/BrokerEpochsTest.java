@@ -38,7 +38,7 @@ class BrokerEpochsTest {
     }
 
     @Test
-    void shouldTakeADamagedFileForNone() throws Exception {
+    void shouldTreatADamagedFileAsAbsent() throws Exception {
         assertThat(epochs().stored()).isZero();
         epochs().store(17);
         Path file = dir.resolve("broker-epoch");

@@ -61,7 +61,7 @@ class BrokerSessionTest {
     }
 
     @Test
-    void shouldSayWhyTheControllerWillNotHaveIt() {
+    void shouldReportWhyItsRegistrationWasRefused() {
         controller.refusal = Optional.of(ErrorReason.ERROR_REASON_DUPLICATE_BROKER_REGISTRATION);
         try (BrokerSession session = session()) {
             session.start();
@@ -74,7 +74,7 @@ class BrokerSessionTest {
     }
 
     @Test
-    void shouldTakePartOnceAnImageOfItsOwnEpochSaysSo() throws Exception {
+    void shouldBeUnfencedOnlyByAnImageWithItsOwnEpoch() throws Exception {
         try (BrokerSession session = registered()) {
 
             session.imageApplied(image(41, false));
@@ -88,7 +88,7 @@ class BrokerSessionTest {
     }
 
     @Test
-    void shouldEndWhenSomebodyElseRegisteredUnderItsId() throws Exception {
+    void shouldStopWhenAnotherProcessRegistersWithItsId() throws Exception {
         try (BrokerSession session = registered()) {
 
             session.imageApplied(image(43, true, new BrokerImage.Identity(new UUID(1, 1), new UUID(3, 3))));

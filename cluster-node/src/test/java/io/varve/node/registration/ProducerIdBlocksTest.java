@@ -50,7 +50,7 @@ class ProducerIdBlocksTest {
     }
 
     @Test
-    void shouldFailThoseWhoWaitAndAskAgainForTheNext() {
+    void shouldFailWaitingRequestsAndRetryForTheNextOne() {
         var failed = blocks.next();
         asked.get(0).completeExceptionally(new IllegalStateException("no controller"));
         assertThatThrownBy(failed::join).hasRootCauseMessage("no controller");

@@ -16,9 +16,9 @@ import org.junit.jupiter.api.Test;
 class DiskWatchTest {
 
     private final NodeHealth health = new NodeHealth();
-    private final List<Optional<String>> told = new ArrayList<>();
+    private final List<Optional<String>> notifications = new ArrayList<>();
     private final DiskWatch disk = new DiskWatch(
-            new DiskConfig(2000, 800, Duration.ofSeconds(1)), 7, Path.of("/var/lib/varve"), health, told::add);
+            new DiskConfig(2000, 800, Duration.ofSeconds(1)), 7, Path.of("/var/lib/varve"), health, notifications::add);
 
     @Test
     void shouldWarnBelowTheSoftAndRefuseBelowTheHardWatermark() {
@@ -32,7 +32,7 @@ class DiskWatchTest {
     }
 
     @Test
-    void shouldNameNodeDirectoryAndBytesToWhomItRefuses() {
+    void shouldNameTheNodeDirectoryAndFreeBytesInARefusal() {
         disk.update(799);
 
         assertThat(disk.refusal())
@@ -57,19 +57,19 @@ class DiskWatchTest {
     }
 
     @Test
-    void shouldTellReplicasOnceThatNothingMoreIsTakenAndOnceThatItIs() {
+    void shouldNotifyOnceWhenAppendsStopAndOnceWhenTheyResume() {
         disk.update(799);
         disk.update(700);
-        assertThat(told)
+        assertThat(notifications)
                 .singleElement()
                 .isEqualTo(Optional.of(health.warnings().get(0).message().replace("700", "799")));
 
         disk.update(5000);
-        assertThat(told).hasSize(2).endsWith(Optional.<String>empty());
+        assertThat(notifications).hasSize(2).endsWith(Optional.<String>empty());
     }
 
     @Test
-    void shouldSlowProducersDownTheMoreTheLessIsLeft() {
+    void shouldThrottleMoreAsFreeSpaceShrinks() {
         disk.update(2000);
         assertThat(disk.throttleMillis()).isZero();
         disk.update(1700);

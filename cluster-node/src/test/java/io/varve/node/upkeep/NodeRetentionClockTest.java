@@ -34,7 +34,7 @@ class NodeRetentionClockTest {
     }
 
     @Test
-    void shouldBelieveTheWallClockOnceWhenItsFileIsDamagedOrGone() throws IOException {
+    void shouldTrustTheWallClockOnceWhenItsFileIsDamagedOrMissing() throws IOException {
         process().read();
         wall += DAY;
         Path file = directory.resolve("retention-clock");
