@@ -12,7 +12,7 @@ import java.util.concurrent.CompletableFuture;
  * super user, and can be repeated. <i>Thread-safe.</i>
  */
 public interface AdminBackups {
-    /** What a prefix is to this cluster. */
+    /** How a prefix relates to this cluster. */
     enum State {
         /** It belongs to a tiered topic. */
         LIVE,

@@ -35,7 +35,7 @@ public final class ConsumerBuilder<K, V> {
     private boolean autoCommit;
     private Duration maxPollInterval = Duration.ofMinutes(5);
 
-    /** @param producers for what cannot be handled */
+    /** @param producers supplies the builder of a subscription's dead-letter producer */
     ConsumerBuilder(
             ClientContext context,
             Serde<K> keySerde,

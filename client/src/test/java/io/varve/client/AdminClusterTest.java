@@ -142,7 +142,7 @@ class AdminClusterTest extends NodeFixture {
     }
 
     @Test
-    @SuppressWarnings("deprecation") // what was released keeps working
+    @SuppressWarnings("deprecation") // Released methods must keep working.
     void shouldStillAnswerWithMessages() {
         assertThat(admin.describe().join().getHealthy()).isTrue();
         assertThat(admin.describeQuorum().join().getMembersCount()).isEqualTo(2);

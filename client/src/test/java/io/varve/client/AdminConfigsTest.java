@@ -82,7 +82,7 @@ class AdminConfigsTest extends NodeFixture {
     }
 
     @Test
-    @SuppressWarnings("deprecation") // what was released keeps working
+    @SuppressWarnings("deprecation") // Released methods must keep working.
     void shouldStillAnswerWithMessages() {
         assertThat(admin.describeTopics(List.of("t", "nope")).join().getTopicsCount())
                 .isEqualTo(2);

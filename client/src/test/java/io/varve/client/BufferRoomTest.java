@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** What a send does when the buffer memory is taken. */
+/** Tests sends when the buffer memory is exhausted. */
 @Timeout(50)
 @Tag("slow")
 class BufferRoomTest extends NodeFixture {

@@ -202,7 +202,7 @@ class ConsumerTest extends NodeFixture {
             log.addRaw(batch(codec, 1, "a".repeat(1_000), codec.name()));
         }
         byte[] control = batch(BatchCodec.NONE, 1, "marker");
-        // Attribute bit 5: a control batch; its CRC follows.
+        // Attribute bit 5 marks a control batch. The CRC must then be recomputed.
         control[io.varve.record.BatchHeader.SIZE_BYTES - 61 + 22] |= 0x20;
         ByteBuffer b = ByteBuffer.wrap(control);
         b.putInt(17, io.varve.record.BatchHeader.computeCrc(b, 0));

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** One node of three is silent or stale, and does nothing to send the client away. Node N leads partition N - 1. */
+/** One node of three is silent or stale, and neither redirects nor disconnects the client. Node N leads partition N - 1. */
 @Timeout(20)
 @Tag("slow")
 class FaultyNodeTest extends GroupFixture {

@@ -32,7 +32,7 @@ class GroupConsumerTest extends GroupFixture {
         super(2);
     }
 
-    /** Writes down what it hears. */
+    /** Records assigned (+), revoked (-) and lost (!) partitions. */
     private static final class Heard implements RebalanceListener {
         final List<String> all = new ArrayList<>();
 
@@ -90,7 +90,7 @@ class GroupConsumerTest extends GroupFixture {
             c2.subscribe(List.of("t"), second);
             pollUntil(c1, () -> first.all.contains("-t-1"));
             assertThat(first.all).containsExactly("+t-0", "+t-1", "-t-1");
-            // What the first one has handed out was committed before the second one could begin.
+            // The first consumer committed its polled records before the second one could start.
             pollUntil(c2, () -> second.all.contains("+t-1"));
             assertThat(c2.position(T1)).isEqualTo(2);
             assertThat(c1.assignment()).containsExactly(T0);

@@ -12,7 +12,7 @@ import java.util.concurrent.Callable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 
-/** A topic of two partitions, and a group that reads it; the last node looks after the group. */
+/** A topic of two partitions, and a group that reads it; the last node coordinates the group. */
 abstract class GroupFixture {
     static final Duration SHORT = Duration.ofMillis(20);
     static final TopicPartition T0 = TopicPartition.of("t", 0);
@@ -57,7 +57,7 @@ abstract class GroupFixture {
         }
     }
 
-    /** Polls until something is so; returns what was read on the way. */
+    /** Polls until the condition holds, and returns the values that were read. */
     static List<String> pollUntil(Consumer<String, String> consumer, Callable<Boolean> condition) {
         List<String> values = new ArrayList<>();
         await().atMost(Duration.ofSeconds(20))

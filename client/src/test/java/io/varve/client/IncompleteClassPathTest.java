@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A class that is not there when a thread of the client needs it, as with an older library beside the client. */
+/** Tests that a class that is missing on one of the client's threads, as with an outdated library, is reported to the application. */
 @Timeout(50)
 @Tag("slow")
 class IncompleteClassPathTest {
@@ -54,7 +54,7 @@ class IncompleteClassPathTest {
 
     private static String run(Class<? extends UnaryOperator<String>> what, String missing, FakeNode node)
             throws Exception {
-        Class.forName(missing); // or nothing would be missing
+        Class.forName(missing); // The class must exist, or hiding it would test nothing.
         try (Incomplete loader = new Incomplete(missing)) {
             @SuppressWarnings("unchecked")
             UnaryOperator<String> there = (UnaryOperator<String>)
@@ -67,7 +67,7 @@ class IncompleteClassPathTest {
         return e.getCause() + " " + e.hint().orElse("");
     }
 
-    /** Sends twice: what comes after the first failure fails as well. */
+    /** Sends twice, and checks that the second send fails like the first. */
     public static final class Sending implements UnaryOperator<String> {
         @Override
         public String apply(String address) {
@@ -102,7 +102,7 @@ class IncompleteClassPathTest {
         }
     }
 
-    /** Loads everything anew but for one class. */
+    /** Loads the class path in isolation, and hides one class. */
     private static final class Incomplete extends URLClassLoader {
         private final String missing;
 

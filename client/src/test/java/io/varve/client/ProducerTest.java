@@ -83,7 +83,7 @@ class ProducerTest extends NodeFixture {
             assertThat(node.required("t").log(1).values())
                     .isEqualTo(IntStream.range(0, 2_000).mapToObj(i -> "v" + i).toList());
             assertThat(p.metrics().recordsSent()).isEqualTo(2_000);
-            // A record's bytes are given back just after its callback, when the connection lets go of them.
+            // A record's memory is freed just after its callback, when the connection releases it.
             await().untilAsserted(() -> assertThat(p.metrics().bufferedBytes()).isZero());
         }
     }
@@ -166,7 +166,7 @@ class ProducerTest extends NodeFixture {
             assertThatThrownBy(() -> p.sendSync(ProducerRecord.of("t", "x".repeat(FakeNode.MAX_BATCH_BYTES))))
                     .isInstanceOf(RecordTooLargeException.class)
                     .hasMessageContaining("1048576");
-            // Larger than a batch usually is, but allowed.
+            // This record exceeds the batch size, but not the topic's limit.
             assertThat(p.sendSync(ProducerRecord.of("t", "x".repeat(200_000))).offset())
                     .isZero();
         }
@@ -176,14 +176,14 @@ class ProducerTest extends NodeFixture {
     void shouldReportWhyNothingWasStoredWhenTheDeadlinePasses() {
         node.createTopic("t", 1);
         node.onProduce(b -> Fault.DISK_FULL);
-        node.throttle(Duration.ofSeconds(3)); // no second attempt may be under way when the deadline passes
+        node.throttle(Duration.ofSeconds(3)); // No retry may be in flight when the deadline passes.
         try (Producer<String, String> p =
                 producer().deliveryTimeout(Duration.ofSeconds(1)).build()) {
             Throwable error = catchThrowable(() -> p.sendSync(ProducerRecord.of("t", "v")));
             assertThat(error).isInstanceOf(DiskFullException.class).hasMessageContaining("gave up after 1000 ms");
             assertThat(((VarveException) error).outcome()).isEqualTo(Outcome.NOT_APPLIED);
             node.onProduce(b -> Fault.NONE);
-            // The pause before the next attempt is longer than this producer has patience, and may end with it.
+            // The throttle outlasts the delivery timeout, so further sends may time out too.
             long until = System.nanoTime() + Duration.ofSeconds(20).toNanos();
             Throwable later = error;
             while (later != null && System.nanoTime() - until < 0) {
@@ -232,7 +232,7 @@ class ProducerTest extends NodeFixture {
                 p.send(ProducerRecord.of("right", "k" + i, "right " + i));
             }
             for (int i = 500; !somethingIsStored("left") || !somethingIsStored("right"); i++) {
-                // On a busy machine everything may have been late.
+                // On a busy machine, every send so far may have timed out.
                 p.send(ProducerRecord.of("left", "k" + i, "left " + i));
                 p.send(ProducerRecord.of("right", "k" + i, "right " + i));
                 p.flush();
@@ -371,7 +371,7 @@ class ProducerTest extends NodeFixture {
             p.send(ProducerRecord.of("t", "v"), (m, e) -> told.incrementAndGet());
         }
         assertThat(told).hasValue(1);
-        // An event loop says that it has ended from its own last lines: the thread is gone a moment later.
+        // An event loop reports its termination just before its thread exits.
         await().atMost(Duration.ofSeconds(5))
                 .untilAsserted(() -> assertThat(
                                 Thread.getAllStackTraces().keySet().stream().map(Thread::getName))

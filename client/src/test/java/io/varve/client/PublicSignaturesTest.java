@@ -21,7 +21,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** What the documentation of the package promises. */
+/** Checks that only deprecated methods expose internal or third-party types, as the package's documentation promises. */
 class PublicSignaturesTest {
     private static final List<String> PACKAGES = List.of("io.varve.client", "io.varve.client.errors");
     private static final Pattern QUALIFIED_NAME = Pattern.compile("\\w+(?:[.][\\w$]+)+");

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** What is refused for one record's sake. */
+/** Tests sends that fail because of a single record. */
 @Timeout(50)
 class RefusedRecordTest extends NodeFixture {
     RefusedRecordTest() {

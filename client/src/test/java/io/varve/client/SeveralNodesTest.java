@@ -249,7 +249,7 @@ class SeveralNodesTest {
                 }
             }
             cluster.elect("t", 0, 2);
-            // Node 1 refuses and names node 2; what lagging nodes say of the old leader changes nothing.
+            // Node 1 refuses and names node 2. Stale metadata from the lagging nodes must not undo that.
             p.sendSync(record(0, "b"));
             int seen = cluster.node(1).producesSeen;
             for (int i = 0; i < 20; i++) {

@@ -22,7 +22,7 @@ final class AccessTokens {
     private static final Logger LOG = LoggerFactory.getLogger(AccessTokens.class);
     private static final Backoff PAUSES = Backoff.upToMillis(5_000);
 
-    /** The shortest time from a token to the next request, whatever the nodes think of that token. */
+    /** The minimum time from receiving a token to requesting the next one, even if the nodes refuse it. */
     private static final long MIN_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     /** As in Kafka, a provider that has never responded is reported after this time, because its URL is probably wrong. */
@@ -49,7 +49,7 @@ final class AccessTokens {
 
     /**
      * @param subject begins the sentence that reports a failure
-     * @param scheduler runs a task after so many nanoseconds, on one thread that may block
+     * @param scheduler runs a task after a delay in nanoseconds, on one thread that may block
      * @param renewed is called when a token has replaced another
      */
     AccessTokens(
@@ -98,7 +98,7 @@ final class AccessTokens {
         return requestNow();
     }
 
-    /** A node refuses a token that this clock considers valid after the machine was suspended, or after its key was withdrawn. */
+    /** Replaces a token that a node refused before its expiry by this clock, for example after a suspend or the withdrawal of its key. */
     synchronized void refused(@Nullable String sent) {
         if (sent != null
                 && sent.equals(header)

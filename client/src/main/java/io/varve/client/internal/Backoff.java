@@ -1,24 +1,24 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.client.internal;
 
-/** Pauses between attempts: short first, doubled each time. <i>Immutable.</i> */
+/** Exponential backoff: the delay doubles after each failure, up to a maximum. <i>Immutable.</i> */
 public record Backoff(long firstNanos, long maxNanos) {
     private static final int MAX_DOUBLINGS = 20;
 
-    /** First 20 ms. */
+    /** Returns a backoff that starts at 20 ms. */
     public static Backoff upToMillis(int max) {
         return new Backoff(20_000_000, max * 1_000_000L);
     }
 
-    /** @param failures in a row */
+    /** Returns the delay after the given number of consecutive failures. */
     public long nanos(int failures) {
         return Math.min(firstNanos << Math.min(Math.max(failures - 1, 0), MAX_DOUBLINGS), maxNanos);
     }
 
     /**
-     * Up to a quarter less, so that many who failed together do not come back in step.
+     * Returns the delay reduced by a jitter of up to a quarter, so that clients that failed together do not retry together.
      *
-     * @param chance any number that others do not have, too
+     * @param chance any number that differs between clients
      */
     public long nanos(int failures, long chance) {
         long pause = nanos(failures);

@@ -4,10 +4,10 @@ package io.varve.client.internal;
 import java.time.Duration;
 
 /**
- * How long a send waits for room in the buffer. <i>Immutable.</i>
+ * How long a send blocks when the buffer memory is exhausted. <i>Immutable.</i>
  *
- * @param longest zero for not at all
- * @param inCallbacks whether it also waits on a thread of the client, where it holds up whom that thread has to tell
+ * @param longest the maximum wait; zero if a send never blocks
+ * @param inCallbacks whether a send also blocks on one of the client's threads, where it delays other callbacks
  */
 public record BufferWaitPolicy(Duration longest, boolean inCallbacks) {
     public static final BufferWaitPolicy NONE = new BufferWaitPolicy(Duration.ZERO, false);
@@ -16,7 +16,7 @@ public record BufferWaitPolicy(Duration longest, boolean inCallbacks) {
         Checks.range("maxBlock (ms)", longest.toMillis(), 0, 24 * 3_600_000L);
     }
 
-    /** Whether the current thread may wait at all. */
+    /** Returns whether the current thread may block. */
     public boolean mayWait() {
         return !longest.isZero() && (inCallbacks || !Daemons.isCurrentThread());
     }

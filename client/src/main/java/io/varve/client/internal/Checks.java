@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.client.internal;
 
-/** Checks of settings. */
+/** Validates settings. */
 final class Checks {
     private Checks() {}
 

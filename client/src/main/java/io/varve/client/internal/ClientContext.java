@@ -17,7 +17,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 
-/** What everything made from one client shares. <i>Thread-safe.</i> */
+/** The connections, metadata and threads that a client's producers, consumers and admin client share. <i>Thread-safe.</i> */
 public final class ClientContext implements AutoCloseable {
     private final ClientSettings settings;
     private final Connections connections;
@@ -74,17 +74,17 @@ public final class ClientContext implements AutoCloseable {
         return groupCoordinators.getOrDefault(group, 0);
     }
 
-    /** For user code that follows an answer. */
+    /** Returns the executor that runs the application's callbacks. */
     public ExecutorService callbacks() {
         return callbacks;
     }
 
-    /** A name for a thread of a part of this client. */
+    /** Returns a unique thread name for a component of this client. */
     public String threadName(String part) {
         return "varve-" + settings.clientId() + "-" + part + "-" + numbers.incrementAndGet();
     }
 
-    /** Closes the part along with the client. */
+    /** Registers a component that is to be closed with the client. */
     public void opened(AutoCloseable part) {
         throwIfClosed();
         open.add(part);
@@ -100,7 +100,7 @@ public final class ClientContext implements AutoCloseable {
         }
     }
 
-    /** The same answer on the thread for callbacks: it leaves the event loop before any code of the user's can run. */
+    /** Returns a future that completes on the callback thread, so that application code never runs on an event loop. */
     public <T> CompletableFuture<T> toUser(CompletableFuture<T> answer) {
         CompletableFuture<T> result = new CompletableFuture<>();
         answer.whenCompleteAsync(
@@ -115,12 +115,12 @@ public final class ClientContext implements AutoCloseable {
         return result;
     }
 
-    /** As {@link #toUser(CompletableFuture)}, of what the answer means; a conversion that throws fails it. */
+    /** Works like {@link #toUser(CompletableFuture)}, and converts the result. If the conversion throws, the future fails. */
     public <T, R> CompletableFuture<R> toUser(CompletableFuture<T> answer, Function<T, R> convert) {
         return toUser(answer.thenApply(convert));
     }
 
-    /** Waits for an answer that is bounded by a deadline of its own. */
+    /** Waits without a timeout, so the future must have a deadline of its own. */
     public static <T> T await(CompletableFuture<T> future) {
         try {
             return future.get();
@@ -131,19 +131,19 @@ public final class ClientContext implements AutoCloseable {
         }
     }
 
-    /** For whoever caught an InterruptedException: sets the thread's flag again. */
+    /** Restores the interrupt flag after an InterruptedException, and returns the exception to throw. */
     public static InterruptException interrupted() {
         return interrupted("waiting for a response");
     }
 
-    /** As {@link #interrupted()}, of something that did not happen. */
+    /** Works like {@link #interrupted()}, and names the interrupted activity in the message. */
     public static InterruptException interrupted(String doing) {
         Thread.currentThread().interrupt();
         return new InterruptException(
                 Errors.local(ErrorCode.CANCELLED, "INTERRUPTED", "interrupted while " + doing, ""));
     }
 
-    /** The failure of a future as it is to be thrown. */
+    /** Unwraps the failure of a future, and converts it to the exception that the application sees. */
     public static VarveException asVarveException(Throwable failure) {
         Throwable t = failure;
         while ((t instanceof CompletionException || t instanceof ExecutionException) && t.getCause() != null) {

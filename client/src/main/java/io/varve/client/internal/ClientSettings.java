@@ -7,35 +7,33 @@ import java.util.List;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A client's settings, checked. <i>Immutable.</i>
- */
+/** The validated settings of a client. <i>Immutable.</i> */
 public record ClientSettings(
         List<NodeAddress> bootstrap, String clientId, String rack, Duration requestTimeout, Access access) {
 
     /**
-     * How it gets in.
+     * The TLS and authentication settings.
      *
-     * @param trust whose certificates it believes; null for no TLS
-     * @param reloads whether the files of {@code trust} are read again
-     * @param login null for nobody in particular
+     * @param trust the trusted CAs and any client certificate; null for no TLS
+     * @param reloads whether the files of {@code trust} are reloaded periodically
+     * @param login null if the client sends no credentials
      */
     public record Access(
             @Nullable ClientTrust trust,
             boolean reloads,
             @Nullable Login login) {
 
-        /** Whether requests that any node could answer go to the bootstrap address, because other nodes need a delegated token. */
+        /** Returns whether requests that any node could answer go to the bootstrap address, because other nodes need a delegated token. */
         boolean onlyBootstrap() {
             return login != null && login.isOwner();
         }
     }
 
     /**
-     * Who it says it is.
+     * The credentials of the client.
      *
      * @param user empty for the owner of a node
-     * @param secret the password, or the owner's word; may read a file
+     * @param secret supplies the password, the client secret or the owner token; may read a file
      * @param tokens where {@code user}, as a client id, gets access tokens; null for a login at the nodes
      */
     public record Login(

@@ -21,11 +21,11 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Knows where nodes and topics are: asks whichever node answers, until the request timeout, and follows what two nodes tell
- * of the topics in use. Futures complete on event loops or on the timer: what follows must not block. <i>Thread-safe.</i>
+ * Locates nodes and partition leaders. It retries requests across nodes until the request timeout, and watches the metadata of the topics
+ * in use at two nodes. Futures complete on an event loop or the timer thread, so dependent stages must not block. <i>Thread-safe.</i>
  */
 public final class Cluster {
-    /** How long a topic may be missing before it counts as not there. */
+    /** How long an unknown topic is retried, because a new topic takes time to reach every node. */
     public static final Duration UNKNOWN_TOPIC_GRACE = Duration.ofSeconds(2);
 
     /** Without a watch, calls fetch a second node's metadata at most this often. */
@@ -47,9 +47,9 @@ public final class Cluster {
     private final List<News> listeners = new CopyOnWriteArrayList<>();
     private final Map<String, CompletableFuture<TopicMetadata>> refreshing = new ConcurrentHashMap<>();
     private final Set<CompletableFuture<?>> open = ConcurrentHashMap.newKeySet();
-    private volatile boolean closed; // volatile: set by whoever closes, read by everybody who asks
+    private volatile boolean closed; // volatile: written by the closing thread, read by all callers
 
-    /** Hears that topics are known differently. Called on any of the client's threads, and must only post. */
+    /** Receives the names of topics whose metadata has changed. It is called on any of the client's threads, and must only post a task. */
     public interface News {
         void changed(Set<String> topics);
     }
@@ -78,7 +78,7 @@ public final class Cluster {
         heardNanos = System.nanoTime();
     }
 
-    /** Tells of changes from now on, until {@link #forget}. */
+    /** Notifies the listener of metadata changes until {@link #forget} is called. */
     public void tell(News listener) {
         listeners.add(listener);
     }
@@ -87,33 +87,33 @@ public final class Cluster {
         listeners.remove(listener);
     }
 
-    /** Where a node listens; null if it is not known. */
+    /** Returns the advertised address of a node, or null if it is unknown. */
     public @Nullable NodeAddress address(int node) {
         return routes.address(node);
     }
 
-    /** The address to begin with when any node will do. */
+    /** Returns the preferred address for a request that any node can answer. */
     public NodeAddress anyone() {
         return choice.inOrder().get(0);
     }
 
-    /** Somebody could not be reached: others come first for a while. */
+    /** Records that an address was unreachable, so that others are preferred for a while. */
     public void silent(NodeAddress address) {
         choice.failed(address);
     }
 
-    /** What is known of a topic; null if nothing, or that it is not there. */
+    /** Returns the cached metadata of a topic, or null if there is none or the topic does not exist. */
     public @Nullable TopicMetadata known(String topic) {
         return routes.topic(topic);
     }
 
-    /** Follows a topic from now on: whoever listens hears of every new leader. */
+    /** Starts watching a topic, so that listeners are notified of leader changes. */
     public void follow(String topic) {
         watch.want(topic);
         standby.want(topic);
     }
 
-    /** Follows the nodes from now on, so that {@link Failovers} works before any topic is in use. */
+    /** Starts watching the nodes, so that {@link Failovers} works before any topic is in use. */
     public void followNodes() {
         if (!routes.areKnown()) {
             var unused = metadata(List.of()); // A watch alone would wait a second for a silent bootstrap address.
@@ -143,7 +143,7 @@ public final class Cluster {
         open.forEach(Cluster::fail);
     }
 
-    /** Fails the future when the client is closed, if it has no outcome by then: its next attempt would never come. */
+    /** Fails the future if it is incomplete when the client is closed, because its next attempt would never run. */
     public <T> CompletableFuture<T> untilClosed(CompletableFuture<T> future) {
         open.add(future);
         var unused = future.whenComplete((outcome, failure) -> open.remove(future));
@@ -158,7 +158,7 @@ public final class Cluster {
                 ErrorCode.CANCELLED, "CLIENT_CLOSED", "the client was closed before a response arrived", "")));
     }
 
-    /** Takes in what a node said; older news than what is known changes nothing. */
+    /** Merges metadata into the cache, ignoring stale entries, and notifies the listeners of changes. */
     void learn(ClusterMetadata answer) {
         heard();
         Set<String> changed = routes.learn(answer);
@@ -167,7 +167,7 @@ public final class Cluster {
         }
     }
 
-    /** Takes in who leads a partition instead, if the error says so. Returns whether that was news; listeners hear of it. */
+    /** Applies the leader hint of an error, if it has one. Returns whether the cache changed, in which case the listeners were notified. */
     public boolean learnFrom(ErrorDetails error) {
         Map<String, String> said = error.metadata();
         String topic = said.getOrDefault("topic", "");
@@ -189,7 +189,7 @@ public final class Cluster {
         return news;
     }
 
-    /** Asks for one topic's metadata; callers at the same time share the question. A missing topic carries an error. */
+    /** Fetches one topic's metadata. Concurrent callers share one request. The metadata of a missing topic carries an error. */
     public CompletableFuture<TopicMetadata> refresh(String topic) {
         CompletableFuture<TopicMetadata> mine = new CompletableFuture<>();
         CompletableFuture<TopicMetadata> earlier = refreshing.putIfAbsent(topic, mine);
@@ -210,7 +210,7 @@ public final class Cluster {
         return mine;
     }
 
-    /** The nodes and some topics, each with an error if it is not there, and each as it is known best. */
+    /** Fetches the nodes and the named topics. Each topic has the newest known metadata, or an error if it does not exist. */
     public CompletableFuture<ClusterMetadata> metadata(List<String> names) {
         GetMetadataRequest request =
                 GetMetadataRequest.newBuilder().addAllTopics(names).build();
@@ -220,7 +220,7 @@ public final class Cluster {
                     learn(answer);
                     ClusterMetadata.Builder best = answer.toBuilder();
                     for (int i = 0; i < answer.getTopicsCount(); i++) {
-                        // A node that lags does not know what others have told.
+                        // The cache may be newer than the response of a lagging node.
                         TopicMetadata known = known(answer.getTopics(i).getName());
                         if (known != null) {
                             best.setTopics(i, known);
@@ -231,15 +231,15 @@ public final class Cluster {
     }
 
     /**
-     * Asks one node after another, until one answers or the request timeout is over.
+     * Sends a request to successive nodes, until one answers or the request timeout expires.
      *
-     * @param repeatable whether asking again does no harm if the first question was answered but the answer was lost
+     * @param repeatable whether the request is idempotent, so that it can be retried after an unknown outcome
      */
     public <Q, R> CompletableFuture<R> askAny(MethodDescriptor<Q, R> method, Q question, boolean repeatable) {
         return askAny(method, question, repeatable, settings.requestTimeout());
     }
 
-    /** As {@link #askAny(MethodDescriptor, Object, boolean)}, with another timeout. */
+    /** Works like {@link #askAny(MethodDescriptor, Object, boolean)}, with another timeout. */
     public <Q, R> CompletableFuture<R> askAny(
             MethodDescriptor<Q, R> method, Q question, boolean repeatable, Duration timeout) {
         return askAny(method, question, repeatable ? Repeat.ANY_TIME : Repeat.IF_NOT_APPLIED, timeout);
@@ -261,11 +261,11 @@ public final class Cluster {
         if (repeat == Repeat.ANY_TIME) {
             return inquire(method, question, repeat, timeout);
         }
-        // A change cannot be taken back from a silent node, so a repeatable request first finds a node that answers.
+        // A change with an unknown outcome cannot be retried, so a metadata request first finds a responsive node.
         return metadata(List.of()).thenCompose(nodes -> inquire(method, question, repeat, timeout));
     }
 
-    /** The preferred node may be stale, and then only another one lists it as fenced. */
+    /** Fetches metadata from a second node. The preferred node may be stale, and then only another one lists it as fenced. */
     private void askSecondNode() {
         NodeAddress other = choice.otherThan(anyone());
         if (other != null) {

@@ -35,22 +35,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Connections to each address, made when first needed, and the threads that serve them. One is enough, but for a client with
- * dozens of consumers: a node takes so many calls on a connection, and the next one would wait for ever, since streams do not
- * end. <i>Thread-safe.</i>
+ * Opens connections on demand, and owns their threads. An address usually has one connection. A client with many streams opens more,
+ * because a node limits the concurrent calls of a connection, and a further call would wait indefinitely. <i>Thread-safe.</i>
  */
 public final class Connections implements AutoCloseable {
-    /** No topic takes larger batches; what a node sends at once is bounded by it. */
+    /** The largest batch that any topic accepts, which also bounds the size of a node's messages. */
     public static final int MAX_BATCH_BYTES = 64 << 20;
 
     private static final Metadata.Key<String> CLIENT_ID =
             Metadata.Key.of("x-client-id", Metadata.ASCII_STRING_MARSHALLER);
-    /** A machine that is gone answers nothing at all, and others may lead meanwhile. */
+    /** This is short, because a dead machine never refuses the connection, and its partitions may get new leaders meanwhile. */
     private static final Duration CONNECT_TIMEOUT = Duration.ofMillis(1_500);
 
     private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(2);
 
-    /** Of the 64 calls that a node takes; the others are for calls that end. */
+    /** A node accepts 64 concurrent calls per connection. The rest are reserved for unary calls. */
     private static final int STREAMS_PER_CONNECTION = 48;
 
     private static final long RENEWAL_SECONDS = 30;
@@ -63,10 +62,10 @@ public final class Connections implements AutoCloseable {
     private final Routes routes;
     private final EventLoops loops;
     private final Timer timer;
-    private final Timer tokenRequests; // They block. Its thread starts with the first one.
+    private final Timer tokenRequests; // Token requests block. The thread starts with the first one.
     private final @Nullable AccessTokens tokens;
     private final List<ManagedChannel> retired =
-            new ArrayList<>(); // guarded by channels; made by earlier files, and their streams go on
+            new ArrayList<>(); // guarded by channels; opened with earlier TLS files, and may still have streams
     private ChannelFactory factory; // guarded by channels
 
     private final Map<NodeAddress, List<Connection>> channels = new HashMap<>(); // guarded by itself
@@ -100,7 +99,7 @@ public final class Connections implements AutoCloseable {
                 this::renewStreams);
     }
 
-    /** A node ends a stream when its token expires, unless the connection has called WhoAmI with a later one. */
+    /** Presents the new token. A node ends a stream when its token expires, unless the connection has called WhoAmI with a later one. */
     private void renewStreams() {
         List<Connection> all;
         synchronized (channels) {
@@ -139,7 +138,7 @@ public final class Connections implements AutoCloseable {
         timer.after(FILES_LOOK.toNanos(), () -> lookLater(renewed(inUse)));
     }
 
-    /** A connection keeps the certificate that it began with, so new files need new connections. */
+    /** Reloads changed TLS files and retires all connections, because a connection keeps the certificate of its handshake. */
     private ClientTrust renewed(ClientTrust inUse) {
         Optional<ClientTrust> next = Optional.empty();
         try {
@@ -148,7 +147,7 @@ public final class Connections implements AutoCloseable {
             LOG.warn("{}; the client keeps using the previous TLS files", e.getMessage());
         }
         synchronized (channels) {
-            retired.forEach(ManagedChannel::shutdown); // only now: a call may have been about to begin on one
+            retired.forEach(ManagedChannel::shutdown); // Deferred, as a call may have been about to start on one.
             retired.removeIf(ManagedChannel::isTerminated);
             if (next.isPresent()) {
                 factory = factory(loops, next.get());
@@ -175,7 +174,7 @@ public final class Connections implements AutoCloseable {
         Connection connection = connection(address, stream);
         ManagedChannel channel = connection.channel;
         if (channel.getState(false) == ConnectivityState.TRANSIENT_FAILURE) {
-            // Whoever calls has waited already; gRPC's own pauses grow to minutes.
+            // The caller has already backed off, and gRPC's own backoff grows to minutes.
             channel.resetConnectBackoff();
         }
         CallLogin login = connection.login == null ? null : connection.login.get();
@@ -187,7 +186,7 @@ public final class Connections implements AutoCloseable {
         return call;
     }
 
-    /** One question, one answer. The future fails with what {@link Errors#of(Throwable, String)} makes of the failure. */
+    /** Makes a unary call. A failed status is converted by {@link Errors#of(Throwable, String)}. */
     public <Q, R> CompletableFuture<R> ask(
             NodeAddress address, MethodDescriptor<Q, R> method, Q question, long timeoutNanos) {
         Answer<R> answer = new Answer<>(method.getBareMethodName() + " at " + address);
@@ -341,7 +340,7 @@ public final class Connections implements AutoCloseable {
         public void onClose(Status status, Metadata trailers) {
             try {
                 end(status, trailers);
-            } catch (RuntimeException | Error e) { // else somebody would wait for ever
+            } catch (RuntimeException | Error e) { // Otherwise the future would never complete.
                 future.completeExceptionally(e);
             }
         }

@@ -7,9 +7,9 @@ import io.varve.client.Start;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A consumer's settings, checked. <i>Immutable.</i>
+ * The validated settings of a consumer. <i>Immutable.</i>
  *
- * @param group null for a consumer on its own
+ * @param group null for a consumer without a group
  */
 public record ConsumerSettings(
         Start start,

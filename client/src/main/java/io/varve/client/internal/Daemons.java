@@ -4,11 +4,11 @@ package io.varve.client.internal;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** Makes the client's threads: daemons with names. <i>Thread-safe.</i> */
+/** Creates the client's named daemon threads. <i>Thread-safe.</i> */
 public final class Daemons {
     private Daemons() {}
 
-    /** Threads called {@code name}, or {@code name-2} and so on should the first one be replaced. */
+    /** Returns a factory whose threads are called {@code name}, {@code name-2} and so on. */
     public static ThreadFactory named(String name) {
         AtomicInteger count = new AtomicInteger();
         return task -> {
@@ -17,7 +17,7 @@ public final class Daemons {
         };
     }
 
-    /** Whether a thread of some client runs this: user code in a callback, that is. */
+    /** Returns whether this class created the current thread, which for application code means that it runs in a callback. */
     public static boolean isCurrentThread() {
         return Thread.currentThread() instanceof Daemon;
     }

@@ -18,11 +18,11 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 
-/** Turns what nodes and connections say into {@link ErrorDetails}. <i>Thread-safe.</i> */
+/** Converts the errors of nodes and connections to {@link ErrorDetails}. <i>Thread-safe.</i> */
 public final class Errors {
     private Errors() {}
 
-    /** An error inside an answer. */
+    /** Converts an error that a response contains. */
     public static ErrorDetails of(Error error) {
         return new ErrorDetails(
                 code(ErrorReasons.grpcCode(error.getReason())),
@@ -38,7 +38,7 @@ public final class Errors {
     }
 
     /**
-     * A call that failed as a whole: the error that the node sent with the status, or what the status alone says.
+     * Converts the failure of a whole call, from the error in its trailers or else from its gRPC status.
      *
      * @param what the call and the address, as the subject of a sentence: {@code GetMetadata at localhost:7171}
      */
@@ -91,12 +91,12 @@ public final class Errors {
         };
     }
 
-    /** A connection that cannot be made or was lost. */
+    /** Returns the retriable error for a connection that could not be opened or was lost. */
     public static ErrorDetails network(String message, Outcome outcome) {
         return details(Status.Code.UNAVAILABLE, "NETWORK_EXCEPTION", message, true, outcome);
     }
 
-    /** The same failure, for a node that only this client cannot reach. */
+    /** Adds the diagnosis that this client cannot reach a node that the cluster considers alive. */
     static ErrorDetails unreachable(int node, NodeAddress address, ErrorDetails error) {
         Map<String, String> metadata = new HashMap<>(error.metadata());
         metadata.put("broker", Integer.toString(node));
@@ -120,9 +120,9 @@ public final class Errors {
     }
 
     /**
-     * Why a stream is over that the client did not end.
+     * Returns the error for a stream that ended although the client did not close it.
      *
-     * @param outcome of what was under way, if the node ended it without an error
+     * @param outcome the outcome of the requests in flight, if the node closed the stream without an error
      */
     public static ErrorDetails ended(Status status, Metadata trailers, String what, Outcome outcome) {
         return status.isOk()
@@ -130,7 +130,7 @@ public final class Errors {
                 : of(status.asRuntimeException(trailers), what);
     }
 
-    /** A condition that the client found by itself, before anything was sent. */
+    /** Returns a non-retriable error that the client itself detected, with the outcome NOT_APPLIED. */
     public static ErrorDetails local(ErrorCode code, String reason, String message, String hint) {
         return new ErrorDetails(code, reason, message, hint, false, Outcome.NOT_APPLIED, Map.of(), null);
     }

@@ -74,7 +74,7 @@ import io.varve.client.errors.UnsupportedVersionException;
 import java.util.Map;
 import java.util.function.Function;
 
-/** The exception class of each reason. <i>Thread-safe.</i> */
+/** Maps error reasons to exception classes. <i>Thread-safe.</i> */
 public final class Exceptions {
     private static final Map<String, Function<ErrorDetails, VarveException>> BY_REASON = Map.ofEntries(
             Map.entry("UNKNOWN_TOPIC_OR_PARTITION", UnknownTopicOrPartitionException::new),
@@ -154,7 +154,7 @@ public final class Exceptions {
 
     private Exceptions() {}
 
-    /** A new exception for the failure; of the common class if its reason is not known here. */
+    /** Creates the exception for a failure, or a plain {@link VarveException} if its reason has no subclass. */
     public static VarveException of(ErrorDetails details) {
         return BY_REASON.getOrDefault(details.reason(), VarveException::new).apply(details);
     }

@@ -32,7 +32,7 @@ public final class Failovers {
 
     /** Called on the client's timer thread, and must not block. */
     public interface Listener {
-        /** @param error the retriable failure of whatever is abandoned */
+        /** @param error the retriable error with which to fail abandoned calls */
         void fenced(NodeAddress address, ErrorDetails error);
     }
 
@@ -67,7 +67,7 @@ public final class Failovers {
         return error.metadata().containsKey(FENCED_ADDRESS);
     }
 
-    /** Takes a watch's message after the routes have. A node that is cut off lists itself before its roles have moved. */
+    /** Announces newly fenced nodes, after the routes are updated. Ignores the source: an isolated node lists itself before its roles move. */
     void learn(ClusterMetadata metadata, NodeAddress source) {
         announced.removeIf(node -> !routes.isFenced(node));
         for (NodeMetadata node : metadata.getNodesList()) {

@@ -7,16 +7,13 @@ import io.varve.client.Outcome;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Failures of the client itself, or of a library beside it. Made without gRPC and protobuf, which may be what is broken.
- * <i>Thread-safe.</i>
- */
+/** Describes failures of the client or its libraries. It uses neither gRPC nor protobuf, which may be the cause. <i>Thread-safe.</i> */
 public final class InternalErrors {
     private InternalErrors() {}
 
     /**
-     * @param what the subject of a sentence that goes on with "failed"
-     * @param outcome whether what was asked for may have been done all the same
+     * @param what the operation, which precedes "failed" in the message
+     * @param outcome whether the operation may have been applied
      */
     public static ErrorDetails of(Throwable cause, String what, Outcome outcome) {
         LinkageError linkage = linkage(cause);
@@ -35,7 +32,7 @@ public final class InternalErrors {
                 root);
     }
 
-    /** The first cause that says that classes do not fit together: another attempt fails in the same way. */
+    /** Returns the first LinkageError among the causes, or null if there is none. A retry would fail in the same way. */
     public static @Nullable LinkageError linkage(@Nullable Throwable failure) {
         int depth = 0;
         for (Throwable t = failure; t != null && depth < 16; t = t.getCause(), depth++) {

@@ -17,13 +17,13 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The libraries below the client, which an application may bring in other versions: an older one would fail somewhere in the
- * middle, on a thread of the client. Loads none of their classes by itself. <i>Thread-safe.</i>
+ * Checks the versions of the client's dependencies, which an application may override. An older version would otherwise fail later, on one
+ * of the client's threads. This class accesses them only by reflection. <i>Thread-safe.</i>
  */
 public final class Libraries {
     private static final String PROTOBUF = "protobuf-java";
 
-    /** Generated code refuses anything older than what it was made for. The compiler puts these numbers here. */
+    /** Generated code refuses a runtime older than the one it was generated for. The compiler inlines these constants. */
     private static final String PROTOBUF_OLDEST =
             RuntimeVersion.MAJOR + "." + RuntimeVersion.MINOR + "." + RuntimeVersion.PATCH;
 
@@ -44,7 +44,7 @@ public final class Libraries {
 
     private record Module(String name, String aClass, String oldest) {}
 
-    /** Set in a native image, which finds no classes by their names. */
+    /** A system property that is set in a native image, where classes cannot be looked up by name. */
     private static final String NATIVE_IMAGE = "org.graalvm.nativeimage.imagecode";
 
     /**
@@ -58,7 +58,7 @@ public final class Libraries {
         }
     }
 
-    /** @param found by module; empty text for a version that nobody knows, which counts as good */
+    /** @param found the version of each module; an empty version is unknown, and passes the check */
     static void check(Map<String, String> found) {
         List<String> wrong = new ArrayList<>();
         for (Module module : MODULES) {
@@ -84,7 +84,7 @@ public final class Libraries {
         }
     }
 
-    /** What is on the class path, in words. */
+    /** Returns the versions on the class path, for an error message. */
     static String found() {
         return versions().entrySet().stream()
                 .map(e -> e.getKey() + " " + (e.getValue().isEmpty() ? "of unknown version" : e.getValue()))
@@ -109,14 +109,14 @@ public final class Libraries {
                 return protobuf(found);
             }
             String version = found.getPackage().getImplementationVersion();
-            // Packed anew, without its manifest, or with an application's, which speaks of that.
+            // A repackaged library has no manifest, or one that states the application's version.
             return version == null || isPackedWithOthers(found) ? "" : version;
         } catch (ClassNotFoundException | LinkageError e) {
             return null;
         }
     }
 
-    /** Whether its jar has more than one of the modules in it. */
+    /** Returns whether the jar of a class contains more than one of the modules. */
     private static boolean isPackedWithOthers(Class<?> found) {
         URL home = home(found);
         return home != null
@@ -139,7 +139,7 @@ public final class Libraries {
         return source == null ? null : source.getLocation();
     }
 
-    /** Its manifest does not say; since 4.26 a class does. */
+    /** Returns protobuf's version. Its manifest lacks an implementation version, but RuntimeVersion has it since 4.26. */
     private static String protobuf(Class<?> message) {
         try {
             Class<?> runtime = Class.forName("com.google.protobuf.RuntimeVersion", true, message.getClassLoader());

@@ -21,7 +21,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 
-/** One login at one node. Its events come one after another, and not on an event loop: hashing a password takes its time. */
+/** One SCRAM exchange with one node. Its callbacks run sequentially and off the event loop, because hashing a password is slow. */
 final class LoginCall extends ClientCall.Listener<LoginResponse> {
 
     private static final long PATIENCE_SECONDS = 30;
@@ -40,7 +40,7 @@ final class LoginCall extends ClientCall.Listener<LoginResponse> {
                 CallOptions.DEFAULT.withExecutor(executor).withDeadlineAfter(PATIENCE_SECONDS, TimeUnit.SECONDS));
     }
 
-    /** The answer with the token; fails with a {@link io.grpc.StatusRuntimeException}. On the executor. */
+    /** Returns the response with the token, or fails with a {@link io.grpc.StatusRuntimeException}. Must be called on the executor. */
     CompletableFuture<LoginResponse> start() {
         call.start(this, new Metadata());
         call.request(2);
@@ -100,7 +100,7 @@ final class LoginCall extends ClientCall.Listener<LoginResponse> {
         }
     }
 
-    /** The calls that wait for it were not sent. */
+    /** Fails the login with the outcome NOT_APPLIED, because the calls that wait for it were not sent. */
     private void fail(ErrorReason reason, String why) {
         result.completeExceptionally(ErrorReasons.toStatus(ErrorReasons.error(
                 reason,

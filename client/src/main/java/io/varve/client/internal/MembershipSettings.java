@@ -4,9 +4,9 @@ package io.varve.client.internal;
 import java.time.Duration;
 
 /**
- * What a consumer is in its group. <i>Immutable.</i>
+ * The group settings of a consumer. <i>Immutable.</i>
  *
- * @param instanceId makes it a static member; empty for none
+ * @param instanceId the instance id of a static member; otherwise empty
  */
 public record MembershipSettings(String id, String instanceId, boolean autoCommit, Duration maxPollInterval) {
     public MembershipSettings {

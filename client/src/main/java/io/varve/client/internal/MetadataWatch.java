@@ -17,10 +17,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Follows what one node tells of the topics in use: new leaders are known here as soon as that node knows them. Moves to
- * another node when the stream breaks, when the node gives no sign of life, and when it stays behind what others have told.
+ * Streams the metadata of the topics in use from one node, so that the client learns of new leaders as soon as that node does. It switches
+ * to another node when the stream fails, heartbeats stop, or the node keeps lagging behind others.
  * A client has a primary and a standby watch at different nodes, because a node with stale metadata looks like an idle one.
- * <i>Confined to the client's timer thread</i>, but for {@link #want} and the calls' listeners, which only post to it.
+ * <i>Confined to the client's timer thread</i>, except for the thread-safe methods and the calls' listeners, which only post to it.
  */
 final class MetadataWatch {
     private static final Logger log = LoggerFactory.getLogger(MetadataWatch.class);
@@ -48,7 +48,7 @@ final class MetadataWatch {
     private final int heartbeatMs;
     private final Set<String> wanted = ConcurrentHashMap.newKeySet();
     private @Nullable Watch current;
-    /** Takes over from the current one once it has said something. */
+    /** Replaces the current stream when its first message arrives. */
     private @Nullable Watch next;
 
     private volatile boolean closed;
@@ -76,14 +76,14 @@ final class MetadataWatch {
         this.timer = timer;
     }
 
-    /** Adds a topic to what is followed. Any thread; cheap for one that is followed already. */
+    /** Adds a topic to the watch, which is cheap if it is already watched. <i>Thread-safe.</i> */
     void want(String topic) {
         if (wanted.add(topic)) {
             post(this::openSoon);
         }
     }
 
-    /** Follows the nodes, even without a topic. Any thread. */
+    /** Starts watching the nodes, even without a topic. <i>Thread-safe.</i> */
     void start() {
         post(() -> {
             if (!checking) {
@@ -92,7 +92,7 @@ final class MetadataWatch {
         });
     }
 
-    /** Any thread. */
+    /** Returns whether the watch has opened its first stream. <i>Thread-safe.</i> */
     boolean isActive() {
         return checking;
     }
@@ -116,7 +116,7 @@ final class MetadataWatch {
         return all.get(all.size() > 1 && all.get(0).equals(taken) ? 1 : 0);
     }
 
-    /** Opens nothing more; what is open ends with its connection. Any thread. */
+    /** Stops opening streams. An open stream ends with its connection. <i>Thread-safe.</i> */
     void close() {
         closed = true;
     }
@@ -131,12 +131,12 @@ final class MetadataWatch {
     private void open() {
         opening = false;
         if (!routes.areKnown() && looks < LOOKS_MAX) {
-            // Whoever wants a topic asks for it too. Without that answer all clients would follow the first address.
+            // Wait for the caller's metadata request, or all clients would watch the first bootstrap address.
             looks++;
             openAfter(GATHER_NANOS);
             return;
         }
-        // For another set of topics the same node does.
+        // Stay at the same node if only the set of topics has changed.
         NodeAddress address = current != null ? current.address : choose();
         if (address == null) {
             openAfter(OPENING_NANOS); // The cluster may grow.
@@ -151,7 +151,7 @@ final class MetadataWatch {
             checking = true;
             timer.after(CHECK_NANOS, () -> guarded(this::check));
         }
-        watch.open(); // should it fail, the check moves on
+        watch.open(); // If this throws, check() switches to another node.
     }
 
     private void heard(Watch watch, WatchMetadataResponse message) {
@@ -201,7 +201,7 @@ final class MetadataWatch {
         moveOn(watch);
     }
 
-    /** Leaves a node for another: at once while there are others to try, then with pauses that grow. */
+    /** Switches to another node: immediately while untried nodes remain, and then with backoff. */
     private void moveOn(Watch watch) {
         choice.failed(watch.address);
         watch.cancel();
@@ -223,9 +223,9 @@ final class MetadataWatch {
         }
     }
 
-    /** A node that stands still breaks no stream: only its silence tells. */
+    /** Detects missing heartbeats, because a frozen node does not close its streams. */
     private void check() {
-        timer.after(CHECK_NANOS, () -> guarded(this::check)); // first: whatever goes wrong below, it goes on
+        timer.after(CHECK_NANOS, () -> guarded(this::check)); // Rescheduled first, in case the rest throws.
         long now = System.nanoTime();
         Watch coming = next;
         if (coming != null && now - coming.heardNanos >= OPENING_NANOS) {
@@ -241,7 +241,7 @@ final class MetadataWatch {
             log.debug("received no heartbeat from {} for {} ms", open.address, silentMs);
             moveOn(open);
         } else if (!hasLeftAlias && cluster.otherWatch(this).current != null && routes.nodeAt(open.address) < 0) {
-            // A bootstrap address may lead to the other watch's node. It is left once, as it may be the only way in.
+            // A bootstrap address may lead to the other watch's node. Leave it only once: no other may be reachable.
             hasLeftAlias = true;
             moveOn(open);
         }
@@ -257,13 +257,13 @@ final class MetadataWatch {
                 task.run();
             }
         } catch (RuntimeException | Error e) {
-            if (!closed) { // else the connections went while it ran
+            if (!closed) { // A failure is expected if the connections were closed during the task.
                 log.error("the metadata watch failed", e);
             }
         }
     }
 
-    /** One call. */
+    /** One WatchMetadata stream. */
     private final class Watch extends ClientCall.Listener<WatchMetadataResponse> {
         private final NodeAddress address;
         private long heardNanos = System.nanoTime();

@@ -2,7 +2,7 @@
 package io.varve.client.internal;
 
 /**
- * Where a node listens. <i>Immutable.</i>
+ * The address of a node's listener. <i>Immutable.</i>
  *
  * @param host a name or an address, IPv6 without brackets
  */
@@ -10,7 +10,7 @@ public record NodeAddress(String host, int port) {
     /**
      * Reads {@code host:port} or {@code [v6]:port}.
      *
-     * @throws IllegalArgumentException for anything else, naming it
+     * @throws IllegalArgumentException if the text has another form
      */
     public static NodeAddress parse(String text) {
         String trimmed = text.trim();
@@ -32,7 +32,7 @@ public record NodeAddress(String host, int port) {
         return new NodeAddress(host, Integer.parseInt(port));
     }
 
-    /** Whether nobody else can read along on the way there. */
+    /** Returns whether this is a loopback address, whose traffic does not leave the machine. */
     public boolean isThisMachine() {
         return host.equals("localhost") || host.equals("::1") || host.matches("127(\\.\\d{1,3}){3}");
     }

@@ -11,8 +11,8 @@ import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which node to ask next, when any will do: the known nodes and the bootstrap addresses, from a place of this client's own
- * so that clients spread; those that failed lately come last. <i>Thread-safe.</i>
+ * Orders the known nodes and the bootstrap addresses for requests that any node can answer. Each client starts at a random node, which
+ * spreads the load. Addresses that failed recently come last. <i>Thread-safe.</i>
  */
 final class NodeChoice {
     private static final long GRUDGE_NANOS = 3_000_000_000L;
@@ -23,19 +23,19 @@ final class NodeChoice {
     private final Map<NodeAddress, Long> failedAt = new ConcurrentHashMap<>();
     private final int place = ThreadLocalRandom.current().nextInt(1 << 20);
 
-    /** Whose signs of life are heard; null for nobody's. */
+    /** The node from which the primary watch receives heartbeats; null if there is none. */
     private volatile @Nullable NodeAddress heard;
 
-    /** @param onlyBootstrap whether nobody else is asked */
+    /** @param onlyBootstrap whether to use only the bootstrap addresses */
     NodeChoice(List<NodeAddress> bootstrap, boolean onlyBootstrap, Routes routes) {
         this.bootstrap = bootstrap;
         this.onlyBootstrap = onlyBootstrap;
         this.routes = routes;
     }
 
-    /** All of them, the best first; at least one. */
+    /** Returns all addresses in order of preference. The list is never empty. */
     List<NodeAddress> inOrder() {
-        // Before anything is known: as the user wrote them.
+        // Until metadata arrives, the bootstrap addresses keep their configured order.
         Set<NodeAddress> all = new LinkedHashSet<>(onlyBootstrap ? List.of() : routes.addresses(place));
         all.addAll(bootstrap);
         NodeAddress alive = heard;
@@ -64,13 +64,13 @@ final class NodeChoice {
         return advertised.size() < 2 ? null : advertised.get(advertised.get(0).equals(taken) ? 1 : 0);
     }
 
-    /** The other nodes get a new chance, because they may only have been waiting for this one. */
+    /** Marks a fenced node as failed, and clears the failures of the others, which may only have been waiting for it. */
     void fenced(NodeAddress address) {
         failedAt.clear();
         failed(address);
     }
 
-    /** This one is followed, and seen to be alive: it is asked first. */
+    /** Prefers the node of the primary watch, which is known to be alive. */
     void heard(NodeAddress address) {
         heard = address;
         failedAt.remove(address);

@@ -11,8 +11,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The token for the calls of one channel. A call that finds none waits for a login. There is a new one after half of a token's life,
- * after a refusal, and for each new connection, behind which the node may have started again. <i>Thread-safe.</i>
+ * The token for the calls of one channel. A call that finds none waits for a login. The token is replaced after half of its lifetime,
+ * after a refusal, and for each new connection, because the node may have restarted. <i>Thread-safe.</i>
  */
 final class NodeLogin extends CallLogin {
 

@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
 public final class OffsetLookup {
     private static final Backoff PAUSES = Backoff.upToMillis(200);
 
-    /** A leader that stands still is replaced within about this time: then another one is to be asked. Later it grows. */
+    /** An unresponsive leader is replaced within about this time. Later attempts wait as long as the lookup has taken so far. */
     private static final long PATIENCE_NANOS = 2_000_000_000;
 
     private final Cluster cluster;
@@ -68,11 +68,11 @@ public final class OffsetLookup {
                 return;
             }
             VarveException error = ClientContext.asVarveException(failure);
-            // A topic that was just created takes a moment to be known everywhere; then it is really not there.
+            // A new topic takes a moment to reach every node. After the grace period, it is reported as missing.
             long patience = error.code() == ErrorCode.NOT_FOUND
                     ? Math.min(timeoutNanos, Cluster.UNKNOWN_TOPIC_GRACE.toNanos())
                     : timeoutNanos;
-            // The one who leads instead is known now, if the node said so: no need to wait.
+            // Retry without backoff if the error names the new leader.
             long pause = cluster.learnFrom(error.details())
                     ? 0
                     : Math.max(PAUSES.nanos(number), throttledUntilNanos.get() - System.nanoTime());

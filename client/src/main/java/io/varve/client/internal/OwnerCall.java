@@ -17,7 +17,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
-/** Asks the owner's node for a token that another node accepts. Its events come one after another. */
+/** Asks the owner's node for a token that another node accepts. Its callbacks run sequentially. */
 final class OwnerCall extends ClientCall.Listener<DelegateOwnerResponse> {
     private static final long TIMEOUT_SECONDS = 10;
 

@@ -5,7 +5,7 @@ import io.varve.client.Acks;
 import io.varve.client.Codec;
 import java.time.Duration;
 
-/** A producer's settings, checked. <i>Immutable.</i> */
+/** The validated settings of a producer. <i>Immutable.</i> */
 public record ProducerSettings(
         Acks acks,
         boolean idempotent,

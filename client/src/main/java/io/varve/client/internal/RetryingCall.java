@@ -16,10 +16,9 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One question to whichever node answers it, until the request timeout. A node that refuses is followed by the next one at
- * once, and by a pause when all have refused. If asking twice does no harm, a node that does not answer soon is not waited
- * for: the next one is asked beside it, and the first answer counts. An unknown topic is retried only for
- * {@link Cluster#UNKNOWN_TOPIC_GRACE}. <i>Thread-safe.</i>
+ * A unary call that is retried across nodes until the request timeout. After a retriable failure it tries the next node immediately, and it
+ * backs off when all have failed. An idempotent request is hedged: if a node is slow, the next one is tried in parallel, and the first
+ * response wins. An unknown topic is retried only for {@link Cluster#UNKNOWN_TOPIC_GRACE}. <i>Thread-safe.</i>
  */
 final class RetryingCall<Q, R> {
     private static final long PATIENCE_NANOS = 250_000_000;
@@ -107,7 +106,7 @@ final class RetryingCall<Q, R> {
         }
         try {
             ask(address);
-        } catch (RuntimeException | Error e) { // else nobody would ever complete the future
+        } catch (RuntimeException | Error e) { // Otherwise the future would never complete.
             future.completeExceptionally(e);
         }
     }
@@ -135,7 +134,7 @@ final class RetryingCall<Q, R> {
         }
     }
 
-    /** Has the next node asked beside one that is silent. */
+    /** Tries the next node in parallel if the attempt is still in flight. */
     private void grow(NodeAddress address, CompletableFuture<R> attempt) {
         synchronized (this) {
             if (future.isDone() || attempt.isDone()) {
@@ -161,7 +160,7 @@ final class RetryingCall<Q, R> {
             } else if (!contactLost) {
                 said = error;
             } else if (!error.reason().equals("REQUEST_TIMED_OUT") || !failures.containsKey(address)) {
-                // That time ran out in the last attempt says less than why the one before it failed.
+                // A timeout does not replace an earlier failure, which is more informative.
                 failures.put(address, error);
             }
             if (again && error.code() == ErrorCode.NOT_FOUND) {
@@ -183,7 +182,7 @@ final class RetryingCall<Q, R> {
         }
     }
 
-    /** A new topic is known everywhere by now. A change that is still in flight must be waited for, since it may succeed. */
+    /** Stops retrying an unknown topic. A change that is still in flight must be waited for, since it may succeed. */
     private synchronized void endGrace() {
         graceOver = true;
         if (said != null && said.code() == ErrorCode.NOT_FOUND && (repeatable || pending.isEmpty())) {
@@ -191,12 +190,12 @@ final class RetryingCall<Q, R> {
         }
     }
 
-    /** All have refused or are silent: a pause, then again. The caller holds the lock. */
+    /** Backs off before the next round, or gives up, after every node has been tried. The caller holds the lock. */
     private void pause() {
         if (pending.isEmpty()
                 && failures.keySet().containsAll(triedThisRound)
                 && failures.values().stream().allMatch(e -> e.reason().equals(TlsFailures.REASON))) {
-            // Nobody's certificate becomes another one while we wait.
+            // TLS failed at every node, and waiting will not fix that.
             future.completeExceptionally(
                     Exceptions.of(failures.values().iterator().next()));
             return;
@@ -225,7 +224,7 @@ final class RetryingCall<Q, R> {
         long ms = timeoutNanos / 1_000_000;
         ErrorDetails word = said;
         if (word != null) {
-            // A node that can be reached knows better than those that cannot.
+            // An error from a reachable node is more informative than connection failures.
             return word.withMessage(word.message() + "; gave up after " + ms + " ms");
         }
         ErrorDetails first = failures.values().iterator().next();

@@ -18,9 +18,8 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What was learned of nodes and topics, from whichever node. It never goes back: neither behind a partition's leader epoch
- * within one topic id, nor behind the metadata index at which a topic was created, deleted or created again.
- * <i>Thread-safe.</i>
+ * The metadata cache, merged from the responses of all nodes. It never reverts to an older leader epoch within one topic id, nor to a
+ * state from before the metadata index at which a topic was created, deleted or recreated. <i>Thread-safe.</i>
  */
 final class Routes {
     private final Map<String, Known> topics = new HashMap<>(); // guarded by this
@@ -31,14 +30,14 @@ final class Routes {
     private volatile Map<Integer, NodeMetadata> nodes = Map.of();
 
     /**
-     * A topic as it is known best.
+     * The newest known state of a topic.
      *
-     * @param topic null when it is not there
-     * @param index of the newest answer about it
+     * @param topic null if the topic does not exist
+     * @param index the metadata index of the newest response about the topic
      */
     private record Known(@Nullable TopicMetadata topic, long index) {}
 
-    /** The newest index that any node has told. */
+    /** Returns the highest metadata index that any node has reported. */
     long index() {
         return index;
     }
@@ -62,7 +61,7 @@ final class Routes {
                 .orElse(-1);
     }
 
-    /** Without a controller, even a dead node is not fenced. */
+    /** Returns whether the cluster considers a node alive. That needs a controller, without which even a dead node is not fenced. */
     synchronized boolean isAlive(int node) {
         return hasController && !isFenced(node);
     }
@@ -72,7 +71,7 @@ final class Routes {
         return known != null && known.getFenced();
     }
 
-    /** Where nodes listen, from a given place on, and behind those that take part those that are fenced. */
+    /** Returns the addresses of the unfenced nodes, rotated by the given distance, followed by those of the fenced nodes. */
     List<NodeAddress> addresses(int place) {
         List<NodeAddress> all = new ArrayList<>();
         List<NodeAddress> fenced = new ArrayList<>();
@@ -84,16 +83,16 @@ final class Routes {
         return all;
     }
 
-    /** Null if nothing was heard of it, or that it is not there. */
+    /** Returns the metadata of a topic, or null if there is none or the topic does not exist. */
     synchronized @Nullable TopicMetadata topic(String name) {
         Known known = topics.get(name);
         return known == null ? null : known.topic;
     }
 
-    /** Takes in an answer, and returns the names of the topics that are known differently now. */
+    /** Merges a response into the cache, and returns the names of the topics whose metadata has changed. */
     synchronized Set<String> learn(ClusterMetadata answer) {
         if (!answer.getClusterId().equals(clusterId)) {
-            // Another cluster listens there now: its numbers have nothing to do with the old ones.
+            // The address now belongs to another cluster, whose indexes and epochs are unrelated to the cached ones.
             clusterId = answer.getClusterId();
             topics.clear();
             index = 0;
@@ -135,7 +134,7 @@ final class Routes {
         return !merged.equals(old);
     }
 
-    /** The newer answer, but for partitions of which the older one has a later leader epoch: from a hint, that is. */
+    /** Returns the newer metadata, but keeps the partitions to which a leader hint gave a higher epoch in the older one. */
     private static TopicMetadata merge(TopicMetadata newer, TopicMetadata older) {
         Map<Integer, PartitionMetadata> others = new HashMap<>();
         older.getPartitionsList().forEach(p -> others.put(p.getPartition(), p));
@@ -150,9 +149,9 @@ final class Routes {
     }
 
     /**
-     * A node said who leads a partition instead of it. Returns whether that was news.
+     * Applies a leader hint from an error, and returns whether the partition's metadata has changed.
      *
-     * @param metadataIndex that the node has reached; 0 if it did not say
+     * @param metadataIndex the index that the responding node has reached; 0 if unknown
      */
     synchronized boolean hint(
             String name, String topicId, int partition, int leader, int leaderEpoch, long metadataIndex) {

@@ -5,7 +5,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
-/** The client's one thread for what has to happen later. Runs the client's own code only. <i>Thread-safe.</i> */
+/** A single thread for scheduled tasks. It never runs the application's callbacks. <i>Thread-safe.</i> */
 public final class Timer implements AutoCloseable {
     private final ScheduledThreadPoolExecutor executor;
 
@@ -15,12 +15,12 @@ public final class Timer implements AutoCloseable {
         executor.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
     }
 
-    /** Runs something after a pause; forgotten after close. */
+    /** Runs a task after a delay. Tasks are discarded once the timer is closed. */
     public void after(long nanos, Runnable task) {
         executor.schedule(task, nanos, TimeUnit.NANOSECONDS);
     }
 
-    /** Runs something soon; forgotten after close. */
+    /** Returns an executor for the timer's thread. Tasks are discarded once the timer is closed. */
     Executor now() {
         return executor;
     }

@@ -11,13 +11,13 @@ import io.varve.transport.UntrustedCertificateException;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Why a node and this client do not get to speak with each other: certificates, or one of both wants no TLS. Stateless. */
+/** Recognizes TLS failures: an untrusted certificate, or TLS on only one side of a connection. Stateless. */
 final class TlsFailures {
     static final String REASON = "TLS_FAILED";
 
     private TlsFailures() {}
 
-    /** Null if it is another kind of failure. Another node may do better, but the same one does not by itself. */
+    /** Returns null for other failures. The error is retriable only because another node may be configured differently. */
     static @Nullable ErrorDetails of(Status status, Throwable failure, String what) {
         if (TlsMismatch.isWantedThere(status)) {
             return failed(

@@ -34,7 +34,7 @@ public final class TopicViews {
                 topic.getMaxMessageBytes());
     }
 
-    /** A partition by its number; null if the topic has none. */
+    /** Returns the partition with the given number, or null if it does not exist. */
     public static @Nullable PartitionMetadata partition(TopicMetadata topic, int number) {
         for (PartitionMetadata p : topic.getPartitionsList()) {
             if (p.getPartition() == number) {

@@ -20,10 +20,7 @@ import java.util.UUID;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Some nodes that share topics: whatever the leader of a partition has stored, the next one has. All state, that of the
- * nodes too, is guarded by {@code this}.
- */
+/** Fake nodes that share their logs, so a new leader has every record. All state, including the nodes', is guarded by {@code this}. */
 public final class FakeCluster implements AutoCloseable {
     private final Map<Integer, FakeNode> nodes = new TreeMap<>();
     private final Map<Integer, Integer> ports = new TreeMap<>();
@@ -33,7 +30,7 @@ public final class FakeCluster implements AutoCloseable {
     private long index = 1;
     private int fenced;
 
-    /** What all topics allow, which may be more than the nodes accept. */
+    /** The {@code max.message.bytes} of all topics, which may be more than the nodes accept. */
     public volatile int maxMessageBytes = FakeNode.MAX_BATCH_BYTES;
 
     /** The one queue, whatever name a worker gives. */
@@ -48,7 +45,7 @@ public final class FakeCluster implements AutoCloseable {
         queue.dispatch();
     }
 
-    /** Nodes 1 to {@code count}. */
+    /** Starts nodes 1 to {@code count}. */
     public static FakeCluster start(int count) {
         FakeCluster cluster = new FakeCluster();
         for (int id = 1; id <= count; id++) {
@@ -86,12 +83,12 @@ public final class FakeCluster implements AutoCloseable {
         return node;
     }
 
-    /** All nodes, as bootstrap addresses. */
+    /** Returns the bootstrap addresses of all nodes. */
     public synchronized String addresses() {
         return nodes.values().stream().map(FakeNode::address).collect(Collectors.joining(","));
     }
 
-    /** Its partitions are led by nodes 1, 2, ... in turn. */
+    /** Creates a topic whose leaders are assigned round-robin. */
     public synchronized FakeTopic createTopic(String name, int partitions) {
         FakeTopic topic = new FakeTopic(name, partitions);
         List<Integer> ids = List.copyOf(nodes.keySet());
@@ -103,7 +100,7 @@ public final class FakeCluster implements AutoCloseable {
         return topic;
     }
 
-    /** Has a topic keep the last record of each key, or everything again. */
+    /** Sets whether the metadata lists a topic as compacted. */
     public synchronized void compact(String name, boolean compacted) {
         FakeTopic topic = topics.get(name);
         if (topic == null) {
@@ -165,7 +162,7 @@ public final class FakeCluster implements AutoCloseable {
         changed();
     }
 
-    /** Looks after the groups. */
+    /** Returns the group coordinator. */
     public FakeCoordinator coordinator() {
         return coordinator;
     }

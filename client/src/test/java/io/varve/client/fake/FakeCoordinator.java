@@ -21,7 +21,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** All groups of a fake cluster, whichever node looks after them. All state is guarded by the cluster. */
+/** All groups of a fake cluster, whichever node coordinates them. All state is guarded by the cluster. */
 public final class FakeCoordinator {
     private static final int HEARTBEAT_INTERVAL_MS = 50;
 
@@ -41,14 +41,14 @@ public final class FakeCoordinator {
 
     // ---- for tests ----
 
-    /** Made if it is not there. */
+    /** Returns a group, and creates it if it does not exist. */
     public FakeGroup group(String id) {
         synchronized (cluster) {
             return groups.computeIfAbsent(id, i -> new FakeGroup(i, HEARTBEAT_INTERVAL_MS, this::topics));
         }
     }
 
-    /** Another node looks after all groups from now on; 0 for none. */
+    /** Makes a node the coordinator of all groups; 0 for none. */
     public void moveTo(int newNode) {
         synchronized (cluster) {
             node = newNode;
@@ -56,7 +56,7 @@ public final class FakeCoordinator {
         }
     }
 
-    /** As {@link #moveTo}, but the old coordinator leaves its sessions open. */
+    /** Works like {@link #moveTo}, but the old coordinator leaves its sessions open. */
     public void moveSilentlyTo(int newNode) {
         synchronized (cluster) {
             node = newNode;
@@ -64,7 +64,7 @@ public final class FakeCoordinator {
         }
     }
 
-    /** Ends all sessions, as a node does that goes away; the groups forget nothing. */
+    /** Closes all sessions, as a stopping node does. The groups keep their state. */
     public void breakSessions() {
         synchronized (cluster) {
             List<StreamObserver<SessionResponse>> all = List.copyOf(sessions.values());
@@ -73,28 +73,28 @@ public final class FakeCoordinator {
         }
     }
 
-    /** Hears heartbeats from now on, and answers none, or goes on answering. */
+    /** Sets whether heartbeats are only recorded, and get no response. */
     public void silence(boolean value) {
         synchronized (cluster) {
             silent = value;
         }
     }
 
-    /** The next heartbeats end in these errors, one each. */
+    /** Fails the next heartbeats with these errors, one each. */
     public void refuse(ErrorReason... reasons) {
         synchronized (cluster) {
             refusals.addAll(List.of(reasons));
         }
     }
 
-    /** The next commits end in these errors, one each. */
+    /** Fails the next commits with these errors, one each. */
     public void refuseCommits(ErrorReason... reasons) {
         synchronized (cluster) {
             commitRefusals.addAll(List.of(reasons));
         }
     }
 
-    /** Forgets a member, which hears of it by its next heartbeat. */
+    /** Removes a member, whose next heartbeat then fails. */
     public void expel(String group, String memberId) {
         synchronized (cluster) {
             group(group).expel(memberId);
@@ -108,7 +108,7 @@ public final class FakeCoordinator {
         }
     }
 
-    /** Where the group has got to; -1 for nowhere. */
+    /** Returns the committed offset, or -1 if there is none. */
     public long committed(String group, TopicPartition partition) {
         synchronized (cluster) {
             CommittedOffset offset = group(group).offsets.get(partition);
@@ -130,14 +130,14 @@ public final class FakeCoordinator {
         }
     }
 
-    /** All that were heard so far. */
+    /** Returns all heartbeats received so far. */
     public List<HeartbeatRequest> heartbeats() {
         synchronized (cluster) {
             return List.copyOf(heartbeats);
         }
     }
 
-    /** All that were asked for so far. */
+    /** Returns all commit requests received so far. */
     public List<CommitOffsetsRequest> commits() {
         synchronized (cluster) {
             return List.copyOf(commits);
@@ -152,7 +152,7 @@ public final class FakeCoordinator {
                 .toList();
     }
 
-    /** Why a node does not answer for a group; null if it does. */
+    /** Returns the error of a node that is not the coordinator, or null if it is. */
     @Nullable
     Error refusal(int asked) {
         if (node == 0) {
@@ -207,7 +207,7 @@ public final class FakeCoordinator {
                 if (session != null) {
                     send(session, news);
                 } else {
-                    group.hasNotHeard(member); // by its next heartbeat then
+                    group.hasNotHeard(member); // The response to its next heartbeat carries the assignment.
                 }
             });
         }

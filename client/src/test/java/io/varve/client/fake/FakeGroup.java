@@ -25,8 +25,8 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a coordinator knows of one group. A partition belongs to one member, and goes to the next one when the former has told
- * that it is gone. Has neither clock nor thread. <i>Not thread-safe.</i>
+ * A coordinator's state for one group. A partition moves to another member only after its owner has reported its release. The class has
+ * neither a clock nor a thread. <i>Not thread-safe.</i>
  */
 public final class FakeGroup {
     private static final Long NOT_TOLD = Long.MAX_VALUE;
@@ -37,7 +37,7 @@ public final class FakeGroup {
     final Map<TopicPartition, CommittedOffset> offsets =
             new TreeMap<>((a, b) -> a.toString().compareTo(b.toString()));
 
-    /** A topic that there is to read. */
+    /** A topic to which members can subscribe. */
     public record Topic(String name, ByteString id, int partitions) {}
 
     private record Share(Topic topic, int partition) {
@@ -55,10 +55,10 @@ public final class FakeGroup {
         boolean told = true;
         Set<Share> given = new HashSet<>();
 
-        /** Of the last answer in the present session. */
+        /** The number of the last response in the current session. */
         long number;
 
-        /** What it may be reading, and the number of the answer that last told it so. */
+        /** The partitions that the member may be reading, each with the number of the last response that assigned it. */
         final Map<Share, Long> held = new LinkedHashMap<>();
 
         Member(HeartbeatRequest request) {
@@ -78,7 +78,7 @@ public final class FakeGroup {
         this.topics = topics;
     }
 
-    /** A member begins a new session: what it has not heard in an older one it never will. */
+    /** Starts a new session for a member. Responses of earlier sessions can no longer reach it. */
     public void opened(String memberId) {
         Member member = members.get(memberId);
         if (member != null) {
@@ -87,7 +87,7 @@ public final class FakeGroup {
         }
     }
 
-    /** A {@link HeartbeatResponse}, or the {@link Error} that ends the session. */
+    /** Returns a {@link HeartbeatResponse}, or the {@link Error} that ends the session. */
     public Object heartbeat(HeartbeatRequest request) {
         Member member = members.get(request.getMemberId());
         if (request.getMemberEpoch() < 0) {
@@ -157,7 +157,7 @@ public final class FakeGroup {
         return null;
     }
 
-    /** Something was said before an assignment was heard of: then it says nothing about the partitions in it. */
+    /** Frees the revoked partitions that the member no longer owns, unless it sent the heartbeat before it received their assignment. */
     private static void release(Member member, HeartbeatRequest request) {
         Set<String> owned = new HashSet<>();
         for (TopicPartitions topic : request.getOwned().getTopicsList()) {
@@ -171,7 +171,7 @@ public final class FakeGroup {
         });
     }
 
-    /** Gives out what is free, and asks back what is meant for others. */
+    /** Assigns free partitions, and revokes those whose target is another member. */
     public void share() {
         Map<Share, Member> readers = new LinkedHashMap<>();
         members.values().forEach(m -> m.held.keySet().forEach(s -> readers.put(s, m)));
@@ -198,14 +198,14 @@ public final class FakeGroup {
         });
     }
 
-    /** For members that have not heard their assignment yet. */
+    /** Returns a response for each member whose assignment has not been sent yet. */
     public Map<String, HeartbeatResponse> news() {
         Map<String, HeartbeatResponse> news = new LinkedHashMap<>();
         members.values().stream().filter(m -> !m.told && !m.away).forEach(m -> news.put(m.id, answer(m)));
         return news;
     }
 
-    /** An answer did not reach the member. */
+    /** Records that a response did not reach the member, so that its assignment is sent again. */
     void hasNotHeard(String memberId) {
         Member member = members.get(memberId);
         if (member != null) {
@@ -237,7 +237,7 @@ public final class FakeGroup {
         return answer.build();
     }
 
-    /** Null if the member may commit. */
+    /** Returns the error for a commit, or null if the member may commit. */
     @Nullable
     Error refusal(CommitOffsetsRequest request) {
         Member member = members.get(request.getMemberId());
@@ -251,7 +251,7 @@ public final class FakeGroup {
                 : null;
     }
 
-    /** Forgets a member, as after a silence. */
+    /** Removes a member, as after a session timeout. */
     public void expel(String memberId) {
         members.remove(memberId);
         share();
@@ -261,7 +261,7 @@ public final class FakeGroup {
         return members.values().stream().filter(m -> !m.away).map(m -> m.id).collect(Collectors.toSet());
     }
 
-    /** What each member may be reading. */
+    /** Returns the partitions that each member may be reading. */
     public Map<String, Set<TopicPartition>> held() {
         Map<String, Set<TopicPartition>> held = new TreeMap<>();
         members.values()
@@ -270,7 +270,7 @@ public final class FakeGroup {
         return held;
     }
 
-    /** Whether each member has what is meant for it, and has been told. */
+    /** Returns whether each member has been sent its assignment, and holds exactly those partitions. */
     public boolean isSettled() {
         return members.values().stream().allMatch(m -> m.told && m.held.keySet().equals(m.given));
     }

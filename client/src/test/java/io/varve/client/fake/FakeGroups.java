@@ -37,7 +37,7 @@ import io.varve.proto.v1.SessionRequest;
 import io.varve.proto.v1.SessionResponse;
 import java.util.Collection;
 
-/** The fake node's group service. Single calls are answered by any node, as if it had passed them on. */
+/** The fake node's group service. Any node answers unary calls, as if it had forwarded them to the coordinator. */
 final class FakeGroups extends GroupServiceGrpc.GroupServiceImplBase {
     private final FakeNode node;
     private final FakeCoordinator coordinator;
@@ -198,7 +198,7 @@ final class FakeGroups extends GroupServiceGrpc.GroupServiceImplBase {
         return node.required(partition.topic()).log(partition.partition()).endOffset() - offset.getOffset();
     }
 
-    /** Knows no other way than to an offset. */
+    /** Supports only resets to an explicit offset. */
     @Override
     public void resetOffsets(ResetOffsetsRequest request, StreamObserver<ResetOffsetsResponse> answer) {
         ResetOffsetsResponse.Builder response = ResetOffsetsResponse.newBuilder();

@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** One partition's batches, with the leader's check of sequences. <i>Guarded by the node's lock.</i> */
+/** One partition's batches, with the leader's check of sequences. <i>Guarded by the cluster's lock.</i> */
 public final class FakeLog {
     /** How many more subscriptions fail with KAFKA_STORAGE_ERROR. */
     public volatile int storageErrors;
@@ -27,7 +27,7 @@ public final class FakeLog {
     int leader = 1;
     int follower; // to which the leader redirects every consumer that has a rack; 0 for none
 
-    /** The base offset of the batch, or the error. */
+    /** Appends a batch, and returns its base offset or an error. */
     Object append(byte[] bytes) {
         ByteBuffer b = ByteBuffer.wrap(bytes);
         BatchCheck check = BatchCheck.check(b, 0, bytes.length, Integer.MAX_VALUE);
@@ -66,7 +66,7 @@ public final class FakeLog {
         return base;
     }
 
-    /** Adds a batch as it is, whatever it is, but for its base offset. */
+    /** Appends a batch without validation, and sets only its base offset and leader epoch. */
     public void addRaw(byte[] bytes) {
         ByteBuffer b = ByteBuffer.wrap(bytes);
         BatchHeader.assign(b, 0, endOffset, leaderEpoch);
@@ -74,7 +74,7 @@ public final class FakeLog {
         endOffset = BatchHeader.nextOffset(b, 0);
     }
 
-    /** Retention: everything before the offset is gone. */
+    /** Deletes the records before the offset, as retention does. */
     public void startAt(long offset) {
         startOffset = offset;
         batches.removeIf(b -> BatchHeader.lastOffset(ByteBuffer.wrap(b), 0) < offset);
@@ -88,13 +88,13 @@ public final class FakeLog {
         return endOffset;
     }
 
-    /** An unclean election: everything from the offset on, which begins a batch, is gone. */
+    /** Truncates the log, as an unclean election does. The offset must be a batch boundary. */
     public void truncateTo(long offset) {
         batches.removeIf(b -> BatchHeader.lastOffset(ByteBuffer.wrap(b), 0) >= offset);
         endOffset = offset;
     }
 
-    /** Where the records end that leaders up to this epoch appended; the maximum for epoch 0. */
+    /** Returns the end offset of the records up to this leader epoch, or {@code Long.MAX_VALUE} for epoch 0. */
     long endOfEpoch(int epoch) {
         long end = startOffset;
         for (byte[] b : batches) {
@@ -105,7 +105,7 @@ public final class FakeLog {
         return epoch == 0 ? Long.MAX_VALUE : end;
     }
 
-    /** The first batch that ends after the offset. */
+    /** Returns the first batch that ends after the offset, or null if there is none. */
     byte @Nullable [] batchAt(long offset) {
         for (byte[] b : batches) {
             if (BatchHeader.lastOffset(ByteBuffer.wrap(b), 0) >= offset) {
@@ -140,7 +140,7 @@ public final class FakeLog {
         return all;
     }
 
-    /** The values of all records, in order. */
+    /** Returns the values of all records, in order. */
     public List<String> values() {
         return records().stream()
                 .map(r -> StandardCharsets.UTF_8

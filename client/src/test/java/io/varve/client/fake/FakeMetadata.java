@@ -50,7 +50,7 @@ final class FakeMetadata extends MetadataServiceGrpc.MetadataServiceImplBase {
         new FakeWatch(node, request, (ServerCallStreamObserver<WatchMetadataResponse>) answer).start();
     }
 
-    /** What a node that knows all would say of some topics. */
+    /** Restricts the metadata to the named topics, with an error for each unknown one. */
     static ClusterMetadata some(ClusterMetadata all, List<String> names) {
         ClusterMetadata.Builder some = all.toBuilder().clearTopics();
         for (String name : names) {

@@ -40,18 +40,18 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** A node in memory, of a cluster of its own or of several. All state is guarded by its cluster. */
+/** An in-memory node of a {@link FakeCluster}. All state is guarded by the cluster. */
 public final class FakeNode implements AutoCloseable {
     public static final int MAX_BATCH_BYTES = 1 << 20;
 
-    /** What to do with a batch instead of the ordinary. */
+    /** A fault to inject for a produced batch. */
     public enum Fault {
         NONE,
         /** Refused with NOT_LEADER_OR_FOLLOWER. */
         NOT_LEADER,
         /** Refused with DISK_FULL. */
         DISK_FULL,
-        /** Refused with INVALID_TIMESTAMP, for a record of the time 77. */
+        /** Refused with INVALID_TIMESTAMP, for a record with the timestamp 77. */
         TIMESTAMP_77,
         /** Stored, and the stream is broken before the answer. */
         BREAK_AFTER,
@@ -88,7 +88,7 @@ public final class FakeNode implements AutoCloseable {
     /** The past epoch in which the node still answers subscriptions as the leader; 0 for none. */
     public volatile int deposedEpoch;
 
-    /** Node 1, alone. */
+    /** Starts a single-node cluster, and returns node 1. */
     public static FakeNode start() {
         return start(0);
     }
@@ -182,14 +182,14 @@ public final class FakeNode implements AutoCloseable {
         return cluster.topic(topicId);
     }
 
-    /** Takes connections and calls from now on, and answers nothing any more, as a stopped process does. */
+    /** Keeps accepting connections and calls but stops responding, like a paused process. */
     public void standStill() {
         synchronized (cluster) {
             still = true;
         }
     }
 
-    /** Answers questions about metadata from now on with what it knows now. */
+    /** Stops updating the node's metadata, which then becomes stale. */
     public void lag() {
         synchronized (cluster) {
             lagging = cluster.metadata();
@@ -211,31 +211,31 @@ public final class FakeNode implements AutoCloseable {
         }
     }
 
-    /** What the node knows. */
+    /** Returns the node's view of the metadata. */
     ClusterMetadata metadata() {
         synchronized (cluster) {
             return lagging == null ? cluster.metadata() : lagging;
         }
     }
 
-    /** With the cluster's lock. */
+    /** Updates the metadata watches. The caller holds the cluster's lock. */
     void metadataChanged() {
         List.copyOf(watchers).forEach(FakeWatch::send);
     }
 
-    /** With the cluster's lock. */
+    /** Ends the subscriptions to a partition that the node does not lead. The caller holds the cluster's lock. */
     void ledElsewhere(FakeTopic topic, int partition) {
         if (!still) {
             List.copyOf(subscribers).forEach(s -> s.ledElsewhere(topic, partition));
         }
     }
 
-    /** What refusals ask for before the next attempt. */
+    /** Sets the throttle time of the responses that refuse a batch. */
     public void throttle(Duration pause) {
         throttleMs = (int) pause.toMillis();
     }
 
-    /** Decides about each batch that arrives, on the event loop. */
+    /** Sets the function that chooses the fault for each batch. It runs on the event loop. */
     public void onProduce(Function<ProduceBatch, Fault> decision) {
         faults = decision;
     }
@@ -248,14 +248,14 @@ public final class FakeNode implements AutoCloseable {
         reply(answer, redrives.apply(request));
     }
 
-    /** Ends all Subscribe streams as a node does that goes away. */
+    /** Fails all Subscribe streams, as a stopping node does. */
     public void breakSubscriptions() {
         synchronized (cluster) {
             List.copyOf(subscribers).forEach(FakeSubscribe::breakOff);
         }
     }
 
-    /** Has subscribers sent what is new. */
+    /** Sends new batches to the subscribers. */
     public void push() {
         synchronized (cluster) {
             List.copyOf(subscribers).forEach(FakeSubscribe::push);

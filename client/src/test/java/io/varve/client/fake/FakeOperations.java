@@ -99,7 +99,7 @@ final class FakeOperations extends ClusterServiceGrpc.ClusterServiceImplBase {
         reply(answer, response.build());
     }
 
-    /** One partition a page. */
+    /** Returns one partition per page. */
     @Override
     public void listPartitions(ListPartitionsRequest request, StreamObserver<ListPartitionsResponse> answer) {
         ListPartitionsResponse.Builder response = ListPartitionsResponse.newBuilder();

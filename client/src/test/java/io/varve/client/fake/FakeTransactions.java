@@ -24,7 +24,7 @@ import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** The transaction coordinator of a fake cluster. It fences nobody and writes no markers. All state is guarded by the cluster. */
+/** The transaction coordinator of a fake cluster. It fences no producer and writes no markers. All state is guarded by the cluster. */
 public final class FakeTransactions extends TransactionServiceGrpc.TransactionServiceImplBase {
     private record Identity(long producerId, int epoch) {}
 

@@ -38,7 +38,7 @@ final class FakeWatch {
         }
     }
 
-    /** With the cluster's lock. */
+    /** Sends the metadata if it has changed. The caller holds the cluster's lock. */
     void send() {
         ClusterMetadata now = FakeMetadata.some(node.metadata(), request.getTopicsList());
         if (!node.still && !answers.isCancelled() && !now.equals(last)) {

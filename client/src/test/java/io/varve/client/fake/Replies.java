@@ -6,7 +6,7 @@ import io.varve.proto.ErrorReasons;
 import io.varve.proto.v1.Error;
 import io.varve.proto.v1.ErrorReason;
 
-/** What the services of the fake node have in common. */
+/** Helpers that the services of the fake node share. */
 final class Replies {
     private Replies() {}
 

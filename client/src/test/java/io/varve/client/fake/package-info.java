@@ -1,4 +1,4 @@
-/** A node in memory that speaks the public protocol over loopback, and misbehaves when told to. Tests only. */
+/** An in-memory node for tests, which serves the public protocol over loopback and can inject faults. */
 @NullMarked
 package io.varve.client.fake;
 

@@ -38,7 +38,7 @@ class LibrariesTest {
             "netty-buffer", "4.2.15.Final",
             "netty-codec-http2", "4.2.0.Final",
             "netty-common", "5.0",
-            "netty-transport", "", // packed anew: nobody knows
+            "netty-transport", "", // The version of a repackaged library is unknown.
             "protobuf-java", "5.0.0");
 
     @Test
@@ -61,7 +61,7 @@ class LibrariesTest {
                 .hasMessageNotContaining("netty-transport");
     }
 
-    /** As build tools pack an application: its manifest speaks for every package in the jar. */
+    /** In a fat jar, the application's manifest applies to every package. */
     @Test
     @Tag("slow")
     void shouldNotTakeAnApplicationsVersionForThatOfLibrariesPackedWithIt(@TempDir Path directory) throws Exception {

@@ -28,11 +28,11 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.Function;
 
-/** Messages of the wire as values of the public API. */
+/** Converts protobuf responses to the types of the public API. */
 final class Answers {
     private Answers() {}
 
-    /** The items of a batch answer, which must be as many as were asked for. */
+    /** Returns the items of a batch response, after checking that there is one for each requested item. */
     static <T> List<T> sized(List<T> items, int expected, String call) {
         if (items.size() != expected) {
             throw Exceptions.of(Errors.local(
@@ -44,7 +44,7 @@ final class Answers {
         return items;
     }
 
-    /** The only item of a batch answer; throws its error if it has one. */
+    /** Returns the only item of a batch response, or throws its error. */
     static <T> T single(List<T> items, Function<T, Optional<VarveException>> error) {
         T item = items.get(0);
         error.apply(item).ifPresent(Answers::raise);
@@ -138,17 +138,17 @@ final class Answers {
                         limits.getMaxPartitions()));
     }
 
-    /** -1 is what nodes say for a number that they do not know. */
+    /** Converts a number that nodes report as -1 if it is unknown. */
     static OptionalLong known(long number) {
         return number < 0 ? OptionalLong.empty() : OptionalLong.of(number);
     }
 
-    /** -1 is what nodes say for a time that they do not know. */
+    /** Converts a duration that nodes report as -1 if it is unknown. */
     static Optional<Duration> time(long milliseconds) {
         return milliseconds < 0 ? Optional.empty() : Optional.of(Duration.ofMillis(milliseconds));
     }
 
-    /** The constant of the same name behind the prefix; {@code UNKNOWN} for none, as a newer node may have more. */
+    /** Returns the constant with the same name after the prefix, or {@code UNKNOWN} for a value that only a newer node knows. */
     static <E extends Enum<E>> E constant(Class<E> type, String prefix, Enum<?> told) {
         for (E constant : type.getEnumConstants()) {
             if (told.name().equals(prefix + constant.name())) {

@@ -40,7 +40,7 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
 
-/** Messages of the cluster service as values of the public API. */
+/** Converts the responses of the cluster service to the types of the public API. */
 final class ClusterAnswers {
     private ClusterAnswers() {}
 

@@ -13,7 +13,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Messages of the config service as values of the public API. */
+/** Converts the responses of the config service to the types of the public API. */
 final class ConfigAnswers {
     private ConfigAnswers() {}
 
@@ -26,7 +26,7 @@ final class ConfigAnswers {
                 .toList();
     }
 
-    /** By name, in their order. */
+    /** Returns the values by name, in the order of the response. */
     static Map<String, ConfigValue> values(List<io.varve.proto.v1.ConfigValue> values) {
         Map<String, ConfigValue> byName = new LinkedHashMap<>();
         for (io.varve.proto.v1.ConfigValue value : values) {

@@ -27,7 +27,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** Messages of the group service as values of the public API. */
+/** Converts the responses of the group service to the types of the public API. */
 final class GroupAnswers {
     private GroupAnswers() {}
 

@@ -129,7 +129,7 @@ final class GrpcCluster implements AdminCluster {
         return electNamed(request);
     }
 
-    /** To a node no partition means every partition, which is not what somebody wants who names none. */
+    /** Sends no request for an empty list, which a node would treat as all partitions. */
     private CompletableFuture<List<ElectionResult>> electNamed(ElectLeadersRequest.Builder request) {
         return request.getPartitionsCount() == 0 ? CompletableFuture.completedFuture(List.of()) : elect(request);
     }

@@ -177,7 +177,7 @@ final class GrpcGroups implements AdminGroups {
                         .toList());
     }
 
-    /** To a node no member means all members, which is not what somebody wants who names none. */
+    /** Sends no request for an empty list, which a node would treat as all members. */
     @Override
     public CompletableFuture<List<ItemResult<String>>> removeMembers(String group, Collection<String> members) {
         return members.isEmpty() ? CompletableFuture.completedFuture(List.of()) : remove(group, members);

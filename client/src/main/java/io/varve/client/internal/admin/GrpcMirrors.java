@@ -179,7 +179,7 @@ final class GrpcMirrors implements AdminMirrors {
         return messages.call(getDemoteTopicsMethod(), request.build(), answer -> List.copyOf(answer.getTopicsList()));
     }
 
-    /** In a request, an empty name would select every link or every topic. */
+    /** Rejects an empty name, which in a request would select every link or every topic. */
     private static String required(String name, String what) {
         if (name.isEmpty()) {
             throw new IllegalArgumentException("the name of the " + what + " is empty");

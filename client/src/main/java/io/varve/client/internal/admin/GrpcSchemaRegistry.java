@@ -61,7 +61,7 @@ public final class GrpcSchemaRegistry implements SchemaRegistry {
                         .toList());
     }
 
-    /** Even a registration can be repeated (R5). The answer bypasses the callback thread, on which a serde may be waiting for it. */
+    /** Retries any request, even a registration (R5). The response bypasses the callback thread, on which a serde may be waiting for it. */
     private <Q, R> R call(MethodDescriptor<Q, R> method, Q request) {
         context.throwIfClosed();
         return ClientContext.await(context.cluster().askAny(method, request, true));

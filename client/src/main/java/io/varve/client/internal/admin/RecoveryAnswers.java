@@ -51,7 +51,7 @@ final class RecoveryAnswers {
                 state == RecoveryPlan.State.AVAILABLE ? Optional.of(log) : Optional.empty());
     }
 
-    /** A replica that the plan has no log of gets an end offset that matches none, so it is never elected unseen. */
+    /** Builds the request. A replica without a log in the plan gets the end offset -1, so an uninspected log is never elected. */
     static PartitionRecovery request(RecoveryPlan plan, int nodeId) {
         return PartitionRecovery.newBuilder()
                 .setTopic(plan.partition().topic())

@@ -61,18 +61,18 @@ public final class AdminMessages {
         return call(method, method.parseRequest(InputStream.nullInputStream()));
     }
 
-    /** The future completes on the client's callback thread, and fails with a {@link VarveException}. */
+    /** Calls the RPC. The future completes on the client's callback thread, and fails with a {@link VarveException}. */
     public <Q extends Message, R> CompletableFuture<R> call(MethodDescriptor<Q, R> method, Q request) {
         return toUser(send(method, request));
     }
 
-    /** As {@link #call(MethodDescriptor, Message)}, with a conversion that must not block. If it throws, the future fails. */
+    /** Works like {@link #call(MethodDescriptor, Message)}, with a conversion that must not block. If it throws, the future fails. */
     public <Q extends Message, R, T> CompletableFuture<T> call(
             MethodDescriptor<Q, R> method, Q request, Function<R, T> convert) {
         return toUser(send(method, request).thenApply(convert));
     }
 
-    /** The future completes on an event loop, so it must not reach the user's code. */
+    /** Calls the RPC. The future completes on an event loop, so it must not be passed to the application. */
     public <Q extends Message, R> CompletableFuture<R> send(MethodDescriptor<Q, R> method, Q request) {
         if (method.isIdempotent()) {
             // This flag is in the generated code. Other options need protobuf's descriptors, which are slow to load.

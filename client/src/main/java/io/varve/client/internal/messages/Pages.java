@@ -99,7 +99,7 @@ public final class Pages {
         });
     }
 
-    /** As {@link #mqttSessions(AdminMessages, String, int)}. */
+    /** Joins pages like {@link #mqttSessions(AdminMessages, String, int)}. */
     public static CompletableFuture<ListMqttRetainedResponse> mqttRetained(
             AdminMessages messages, String filter, int limit) {
         return mqttRetained(messages, filter, limit, ListMqttRetainedResponse.newBuilder());
@@ -121,7 +121,7 @@ public final class Pages {
         });
     }
 
-    /** Every page repeats the error of an unavailable shard. */
+    /** Returns the errors of shards that have none yet, because every page repeats the error of an unavailable shard. */
     private static List<Error> ofFurtherShards(List<Error> errors, List<Error> known) {
         Set<Map<String, String>> shards =
                 known.stream().map(Error::getMetadataMap).collect(Collectors.toSet());

@@ -6,7 +6,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import java.io.IOException;
 import org.apache.avro.Schema;
 
-/** Skips through a value before Avro reads it, because Avro may allocate what a length claims, and recurses as deeply as the value asks. */
+/** Validates a value's lengths and depth before Avro reads it, because Avro may allocate any declared length and does not limit recursion. */
 final class AvroLengths {
     private static final int MAX_DEPTH = 256;
     /** Nulls and records take no bytes, so the size of a value does not bound their number. */

@@ -10,7 +10,7 @@ import io.varve.client.internal.ClientContext;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.UnaryOperator;
 
-/** How the serdes use the registry. */
+/** Resolves subjects and schemas in the registry for the serdes. */
 public record Subjects(SchemaRegistry registry, UnaryOperator<String> subjectOfTopic, boolean autoRegister) {
     private static final long FAILURE_PAUSE_NANOS = 250_000_000;
 
@@ -22,7 +22,7 @@ public record Subjects(SchemaRegistry registry, UnaryOperator<String> subjectOfT
         return autoRegister ? registry.register(subject, schema) : registry.lookup(subject, schema);
     }
 
-    /** Only an id that the registry denies is the record's fault (R4). Any other failure would make a dead letter of every record. */
+    /** Fetches a schema. Only SCHEMA_NOT_FOUND is blamed on the record (R4); otherwise an outage would make every record a dead letter. */
     SchemaRegistry.Definition writerSchema(int id) {
         try {
             return registry.schema(id);

@@ -17,7 +17,7 @@ final class WireFormat {
 
     private WireFormat() {}
 
-    /** Returns a buffer with the header, and room for so many more bytes. */
+    /** Returns a buffer with the header, and room for the given number of further bytes. */
     static ByteBuffer begin(int id, int bytes) {
         return ByteBuffer.allocate(HEADER_BYTES + bytes).put((byte) 0).putInt(id);
     }
