@@ -38,7 +38,7 @@ class AdminClusterTest extends NodeFixture {
     }
 
     @Test
-    void shouldTellWhetherAllIsWellAndWhatIsWrong() {
+    void shouldReportHealthAndProblems() {
         assertThat(admin.describeHealth().join().isHealthy()).isTrue();
         node.cluster.elect("t", 1, 0);
         ClusterHealth health = admin.describeHealth().join();
@@ -97,7 +97,7 @@ class AdminClusterTest extends NodeFixture {
     }
 
     @Test
-    void shouldNotHideThatATopicToLookInIsNotThere() {
+    void shouldReportAnUnknownTopicInAPartitionQuery() {
         Listed<PartitionListing> partitions =
                 admin.findPartitions(PartitionQuery.ALL.ofTopics("t", "nope")).join();
         assertThat(partitions.found()).hasSize(2);
@@ -143,7 +143,7 @@ class AdminClusterTest extends NodeFixture {
 
     @Test
     @SuppressWarnings("deprecation") // Released methods must keep working.
-    void shouldStillAnswerWithMessages() {
+    void shouldKeepTheDeprecatedProtobufMethodsWorking() {
         assertThat(admin.describe().join().getHealthy()).isTrue();
         assertThat(admin.describeQuorum().join().getMembersCount()).isEqualTo(2);
         assertThat(admin.listNodes().join().getNodesCount()).isEqualTo(2);

@@ -68,7 +68,7 @@ class AdminConfigsTest extends NodeFixture {
     }
 
     @Test
-    void shouldDescribeANodeAndListWhatThereIsToSet() {
+    void shouldDescribeNodeConfigsAndListConfigKeys() {
         assertThat(admin.describeNodeConfigs(7).join())
                 .containsExactly(Map.entry(
                         "node.id",
@@ -83,7 +83,7 @@ class AdminConfigsTest extends NodeFixture {
 
     @Test
     @SuppressWarnings("deprecation") // Released methods must keep working.
-    void shouldStillAnswerWithMessages() {
+    void shouldKeepTheDeprecatedProtobufMethodsWorking() {
         assertThat(admin.describeTopics(List.of("t", "nope")).join().getTopicsCount())
                 .isEqualTo(2);
         assertThat(admin.alterTopics(AlterTopicConfigsRequest.getDefaultInstance())

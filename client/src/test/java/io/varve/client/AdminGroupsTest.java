@@ -44,7 +44,7 @@ class AdminGroupsTest {
     }
 
     @Test
-    void shouldKeepShowMoveAndForgetPositions() {
+    void shouldAlterDescribeResetAndDeleteCommittedOffsets() {
         OffsetAndMetadata beginning = new OffsetAndMetadata(0, 3, "note");
         assertThat(groups.alterOffsets("g", Map.of(T0, beginning)).join())
                 .containsExactly(new ItemResult<>(T0, Optional.empty()));
@@ -98,7 +98,7 @@ class AdminGroupsTest {
     }
 
     @Test
-    void shouldRemoveMembersThatThenJoinAnew() {
+    void shouldRemoveMembersThatThenRejoin() {
         try (Consumer<byte[], byte[]> consumer = client.consumer().group("g").build()) {
             consumer.subscribe(List.of("t"));
             await().until(() -> !cluster.coordinator().members("g").isEmpty());
@@ -125,7 +125,7 @@ class AdminGroupsTest {
     }
 
     @Test
-    void shouldRefuseWhatNoGroupCanBeAskedFor() {
+    void shouldRejectStartNoneAndTheUnknownState() {
         assertThatThrownBy(() -> groups.resetOffsets("g", Map.of(T0, Start.NONE)))
                 .isInstanceOf(IllegalArgumentException.class);
         assertThatThrownBy(() -> groups.list(Set.of(GroupState.UNKNOWN))).isInstanceOf(IllegalArgumentException.class);

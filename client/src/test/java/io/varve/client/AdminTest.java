@@ -112,7 +112,7 @@ class AdminTest extends NodeFixture {
     }
 
     @Test
-    void shouldRefuseAnAddressThatIsNone() {
+    void shouldRejectAMalformedAddress() {
         for (String bad : List.of("localhost", "localhost:", "a:0", "a:70000", "http://a:1", ":1", "a b:1", "")) {
             assertThatThrownBy(() -> VarveClient.builder().bootstrap(bad).build())
                     .isInstanceOf(IllegalArgumentException.class)

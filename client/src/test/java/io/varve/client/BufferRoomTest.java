@@ -67,7 +67,7 @@ class BufferRoomTest extends NodeFixture {
     }
 
     @Test
-    void shouldGatherOnMorePartitionsThanWholeBatchesFit() {
+    void shouldBatchForMorePartitionsThanFullBatchesFitInTheBuffer() {
         node.createTopic("t", 100);
         List<CompletableFuture<RecordMetadata>> futures = new ArrayList<>();
         try (Producer<String, String> p = producer()
@@ -124,15 +124,15 @@ class BufferRoomTest extends NodeFixture {
     }
 
     @Test
-    void shouldCountWhatCallbacksHaveNotHeardOf() throws Exception {
+    void shouldCountRecordsAsBufferedUntilTheirCallbacksRun() throws Exception {
         node.createTopic("t", 1);
         CountDownLatch begun = new CountDownLatch(1);
-        CountDownLatch goOn = new CountDownLatch(1);
+        CountDownLatch proceed = new CountDownLatch(1);
         try (Producer<String, String> p =
                 producer().onBufferFull(BufferFull.FAIL).build()) {
             p.send(RECORD, (stored, error) -> {
                 begun.countDown();
-                uninterrupted(goOn);
+                uninterrupted(proceed);
             });
             begun.await();
             int taken = 1;
@@ -141,22 +141,22 @@ class BufferRoomTest extends NodeFixture {
                 full = p.send(RECORD).isCompletedExceptionally();
                 assertThat(taken).isLessThan(4_000 / 100 * 2);
             }
-            goOn.countDown();
+            proceed.countDown();
             p.flush();
             assertThat(p.metrics().bufferedBytes()).isZero();
         }
     }
 
     @Test
-    void shouldFailAtOnceIfToldSoAndNameTheTimeIfItWaited() {
+    void shouldFailImmediatelyOrAfterMaxBlockAsConfigured() {
         node.createTopic("t", 1);
         node.onProduce(b -> Fault.DISK_FULL);
         try (Producer<String, String> failing =
                         producer().onBufferFull(BufferFull.FAIL).build();
-                Producer<String, String> patient =
+                Producer<String, String> blocking =
                         producer().maxBlock(Duration.ofMillis(200)).build()) {
             assertThat(fill(failing)).isInstanceOf(BufferExhaustedException.class);
-            assertThat(fill(patient))
+            assertThat(fill(blocking))
                     .isInstanceOf(BufferExhaustedException.class)
                     .hasMessageContaining("200 ms");
             node.onProduce(b -> Fault.NONE);

@@ -126,7 +126,7 @@ class ConsumerTest extends NodeFixture {
     }
 
     @Test
-    void shouldIgnoreWhatComesForAPositionThatWasLeft() {
+    void shouldDiscardBatchesRequestedBeforeASeek() {
         fill(0, 1_000, 10);
         try (Consumer<String, String> c = consumer().maxPollRecords(5).build()) {
             c.assign(List.of(T0));
@@ -160,7 +160,7 @@ class ConsumerTest extends NodeFixture {
     }
 
     @Test
-    void shouldGoOnWhereItStoodWhenTheStreamBreaks() {
+    void shouldResumeAtItsPositionWhenTheStreamBreaks() {
         fill(0, 2_000, 10);
         try (Consumer<String, String> c = consumer().prefetch(3_000).build()) {
             c.assign(List.of(T0));
@@ -219,7 +219,7 @@ class ConsumerTest extends NodeFixture {
     }
 
     @Test
-    void shouldStopAtADamagedBatchAndGoOnBehindIt() {
+    void shouldStopAtADamagedBatchUntilASeekSkipsIt() {
         FakeLog log = fill(0, 20, 10);
         byte[] damaged = batch(BatchCodec.NONE, 1, "x");
         damaged[damaged.length - 1] ^= 1;
@@ -299,7 +299,7 @@ class ConsumerTest extends NodeFixture {
     }
 
     @Test
-    void shouldSayWhatIsMissing() {
+    void shouldReportAMissingOffsetTopicOrPartition() {
         try (Consumer<String, String> c = consumer().startFrom(Start.NONE).build()) {
             c.assign(List.of(T0));
             assertThatThrownBy(() -> c.poll(LONG)).isInstanceOf(NoOffsetForPartitionException.class);
@@ -376,7 +376,7 @@ class ConsumerTest extends NodeFixture {
     }
 
     @Test
-    void shouldGoOnWhenTheNodeComesBack() {
+    void shouldResumeAfterTheNodeRestarts() {
         fill(0, 10, 5);
         try (Consumer<String, String> c = consumer().build()) {
             c.assign(List.of(T0));
@@ -392,12 +392,12 @@ class ConsumerTest extends NodeFixture {
     @Test
     void shouldNameTheAddressThatCannotBeReached() {
         node.close();
-        try (VarveClient lonely = VarveClient.builder()
+        try (VarveClient unconnected = VarveClient.builder()
                         .bootstrap(node.address())
                         .requestTimeout(Duration.ofMillis(500))
                         .build();
                 Consumer<byte[], byte[]> c =
-                        lonely.consumer().startFrom(Start.EARLIEST).build()) {
+                        unconnected.consumer().startFrom(Start.EARLIEST).build()) {
             c.assign(List.of(T0));
             assertThatThrownBy(() -> c.poll(LONG))
                     .isInstanceOf(NetworkException.class)

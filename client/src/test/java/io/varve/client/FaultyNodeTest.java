@@ -78,7 +78,7 @@ class FaultyNodeTest extends GroupFixture {
     void shouldKeepBufferMemoryForOtherLeadersAndSendKeylessRecordsThere() {
         try (var small = smallProducer().onBufferFull(BufferFull.FAIL).build()) {
             small.sendSync(record(0));
-            cluster.node(1).standStill();
+            cluster.node(1).freeze();
             CompletableFuture<RecordMetadata> last = small.send(record(0));
             while (!last.isDone()) {
                 last = small.send(record(0));
@@ -98,7 +98,7 @@ class FaultyNodeTest extends GroupFixture {
     void shouldBlockOnlyTheSendsToTheSilentLeaderUntilItIsReplaced() throws InterruptedException {
         try (var small = smallProducer().build()) {
             small.sendSync(record(0));
-            cluster.node(1).standStill();
+            cluster.node(1).freeze();
             Thread sender = new Thread(() -> small.sendAll(Collections.nCopies(100, record(0))));
             sender.start();
             await().until(() -> sender.getState() == Thread.State.TIMED_WAITING);
@@ -114,7 +114,7 @@ class FaultyNodeTest extends GroupFixture {
     @Test
     void shouldStartReadingFromOtherLeadersWhileOneIsSilent() {
         send(1, "a");
-        cluster.node(1).standStill();
+        cluster.node(1).freeze();
         try (Consumer<String, String> consumer = consumer().build()) {
             consumer.assign(List.of(T0, T1));
             assertThat(read(consumer, 1)).containsExactly("a");
@@ -128,7 +128,7 @@ class FaultyNodeTest extends GroupFixture {
             consumer.subscribe(List.of("t"));
             read(consumer, 1);
             var members = coordinator.members("g");
-            cluster.node(3).standStill();
+            cluster.node(3).freeze();
             coordinator.moveSilentlyTo(1);
             int seen = coordinator.heartbeats().size();
 
@@ -157,7 +157,7 @@ class FaultyNodeTest extends GroupFixture {
     @Test
     void shouldSendNoChangeToANodeThatHasJustBecomeSilent() {
         send(0, "a");
-        cluster.node(await().until(() -> watched(500), id -> id != 0)).standStill();
+        cluster.node(await().until(() -> watched(500), id -> id != 0)).freeze();
 
         ClientContext.await(client.admin().createTopic(NewTopic.of("new", 2, 1)));
 
@@ -166,7 +166,7 @@ class FaultyNodeTest extends GroupFixture {
 
     @Test
     void shouldAskNodesThatRefusedAgainWhileAnotherIsSilent() {
-        cluster.node(1).standStill();
+        cluster.node(1).freeze();
         cluster.node(2).close();
         cluster.node(3).close();
         try (VarveClient other = VarveClient.builder()
@@ -185,7 +185,7 @@ class FaultyNodeTest extends GroupFixture {
     void shouldKeepUsingAFencedNodeThatIsTheOnlyOneInReach() {
         cluster.fence(1);
         cluster.node(2).close();
-        cluster.node(3).standStill();
+        cluster.node(3).freeze();
         send(0, "a");
         try (Consumer<String, String> consumer = consumer().build()) {
             consumer.assign(List.of(T0));

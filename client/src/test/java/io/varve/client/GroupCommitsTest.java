@@ -57,7 +57,7 @@ class GroupCommitsTest extends GroupFixture {
     }
 
     @Test
-    void shouldTakeAsManyCommitsAsAProgramMakes() {
+    void shouldCoalescePendingCommits() {
         try (Consumer<String, String> c = consumer().build()) {
             c.subscribe(List.of("t"));
             pollUntil(c, () -> c.assignment().size() == 2);
@@ -75,7 +75,7 @@ class GroupCommitsTest extends GroupFixture {
     }
 
     @Test
-    void shouldKeepWhatWasStoredWhenAnotherPositionOfTheSameCommitIsRefused() {
+    void shouldKeepAStoredOffsetWhenAnotherOfTheSameCommitIsRefused() {
         try (Consumer<String, String> c = consumer().build()) {
             c.subscribe(List.of("t"));
             pollUntil(c, () -> c.assignment().size() == 2);
@@ -94,7 +94,7 @@ class GroupCommitsTest extends GroupFixture {
 
     @Test
     @Tag("slow")
-    void shouldNotCommitAgainAfterAPartitionWentToAnother() {
+    void shouldNotRetryACommitAfterLeavingTheGroup() {
         try (Consumer<String, String> c = consumer().build()) {
             c.subscribe(List.of("t"));
             send(0, "a");

@@ -33,7 +33,7 @@ class GroupConsumerTest extends GroupFixture {
     }
 
     /** Records assigned (+), revoked (-) and lost (!) partitions. */
-    private static final class Heard implements RebalanceListener {
+    private static final class RecordingListener implements RebalanceListener {
         final List<String> all = new ArrayList<>();
 
         @Override
@@ -53,7 +53,7 @@ class GroupConsumerTest extends GroupFixture {
     }
 
     @Test
-    void shouldGoOnWhereTheGroupHasGotTo() {
+    void shouldResumeAtTheCommittedOffset() {
         send(0, "a", "b", "c");
         try (Consumer<String, String> c = consumer().build()) {
             c.subscribe(List.of("t"));
@@ -77,11 +77,11 @@ class GroupConsumerTest extends GroupFixture {
     }
 
     @Test
-    void shouldShareOutPartitionsAndHandThemOver() {
+    void shouldRebalancePartitionsWhenMembersJoinAndLeave() {
         send(0, "a0", "a1");
         send(1, "b0", "b1");
-        Heard first = new Heard();
-        Heard second = new Heard();
+        RecordingListener first = new RecordingListener();
+        RecordingListener second = new RecordingListener();
         Consumer<String, String> c2;
         try (Consumer<String, String> c1 = consumer().autoCommit(true).build()) {
             c1.subscribe(List.of("t"), first);
@@ -104,10 +104,10 @@ class GroupConsumerTest extends GroupFixture {
 
     @Test
     void shouldLoseNothingWhenSessionsBreakAndCoordinatorsMove() {
-        Heard heard = new Heard();
+        RecordingListener listener = new RecordingListener();
         try (Consumer<String, String> c = consumer().build()) {
-            c.subscribe(List.of("t"), heard);
-            pollUntil(c, () -> heard.all.size() == 2);
+            c.subscribe(List.of("t"), listener);
+            pollUntil(c, () -> listener.all.size() == 2);
             String member = c.groupMetadata().memberId();
             coordinator.breakSessions();
             coordinator.moveTo(1);
@@ -122,12 +122,12 @@ class GroupConsumerTest extends GroupFixture {
             assertThat(read(c, 1)).containsExactly("x");
             c.commit();
             assertThat(c.groupMetadata().memberId()).isEqualTo(member);
-            assertThat(heard.all).containsExactly("+t-0", "+t-1");
+            assertThat(listener.all).containsExactly("+t-0", "+t-1");
         }
     }
 
     @Test
-    void shouldGiveSignsOfLifeWithoutPolls() {
+    void shouldSendHeartbeatsWithoutPolls() {
         try (Consumer<String, String> c = consumer().build()) {
             c.subscribe(List.of("t"));
             int before = coordinator.heartbeats().size();
@@ -137,28 +137,28 @@ class GroupConsumerTest extends GroupFixture {
     }
 
     @Test
-    void shouldLeaveWhenNobodyPollsAndSaySoAtTheNextPoll() {
-        Heard heard = new Heard();
+    void shouldLeaveAfterMaxPollIntervalAndReportLostPartitionsAtTheNextPoll() {
+        RecordingListener listener = new RecordingListener();
         try (Consumer<String, String> c =
                 consumer().maxPollInterval(Duration.ofMillis(700)).build()) {
-            c.subscribe(List.of("t"), heard);
-            pollUntil(c, () -> heard.all.size() == 2);
+            c.subscribe(List.of("t"), listener);
+            pollUntil(c, () -> listener.all.size() == 2);
             await().until(() -> coordinator.members("g").isEmpty());
             assertThatThrownBy(c::commit)
                     .isInstanceOf(UnknownMemberIdException.class)
                     .hasMessageContaining("maxPollInterval is 700 ms");
-            pollUntil(c, () -> heard.all.size() == 6);
-            assertThat(heard.all).containsExactly("+t-0", "+t-1", "!t-0", "!t-1", "+t-0", "+t-1");
+            pollUntil(c, () -> listener.all.size() == 6);
+            assertThat(listener.all).containsExactly("+t-0", "+t-1", "!t-0", "!t-1", "+t-0", "+t-1");
             c.commit();
         }
     }
 
     @Test
-    void shouldJoinAnewAfterItWasThrownOut() {
+    void shouldRejoinAfterItWasRemoved() {
         send(0, "a", "b");
-        Heard heard = new Heard();
+        RecordingListener listener = new RecordingListener();
         try (Consumer<String, String> c = consumer().autoCommit(true).build()) {
-            c.subscribe(List.of("t"), heard);
+            c.subscribe(List.of("t"), listener);
             read(c, 2);
             String member = c.groupMetadata().memberId();
             coordinator.expel("g", member);
@@ -167,18 +167,18 @@ class GroupConsumerTest extends GroupFixture {
                     .isInstanceOf(UnknownMemberIdException.class)
                     .hasMessageContaining("group g: no offsets were committed");
             assertThat(coordinator.committed("g", T0)).isNotEqualTo(2);
-            pollUntil(c, () -> heard.all.size() == 6);
-            assertThat(heard.all).containsExactly("+t-0", "+t-1", "!t-0", "!t-1", "+t-0", "+t-1");
+            pollUntil(c, () -> listener.all.size() == 6);
+            assertThat(listener.all).containsExactly("+t-0", "+t-1", "!t-0", "!t-1", "+t-0", "+t-1");
             assertThat(c.groupMetadata().memberId()).isNotEqualTo(member);
         }
     }
 
     @Test
     @Tag("slow")
-    void shouldReadOnWhileCommitsOfWhatWentAwayAreHeldUp() {
+    void shouldKeepReadingWhileTheCommitOfARevokedPartitionIsRetried() {
         send(0, "a");
         send(1, "b");
-        Heard first = new Heard();
+        RecordingListener first = new RecordingListener();
         try (Consumer<String, String> c1 = consumer().autoCommit(true).build();
                 Consumer<String, String> c2 = consumer().build()) {
             c1.subscribe(List.of("t"), first);
@@ -212,7 +212,7 @@ class GroupConsumerTest extends GroupFixture {
     }
 
     @Test
-    void shouldThrowWhatKeepsItOutOfTheGroup() {
+    void shouldThrowTheErrorThatPreventsJoining() {
         try (Consumer<String, String> c = consumer().group("").build()) {
             c.subscribe(List.of("t"));
             for (int i = 0; i < 2; i++) {
@@ -230,7 +230,7 @@ class GroupConsumerTest extends GroupFixture {
     }
 
     @Test
-    void shouldKeepTheNameOfAStaticMemberForOneAtATime() {
+    void shouldAllowOneMemberPerInstanceId() {
         Consumer<String, String> c1 = consumer().instanceId("pod-1").build();
         c1.subscribe(List.of("t"));
         pollUntil(c1, () -> c1.assignment().size() == 2);
@@ -254,17 +254,17 @@ class GroupConsumerTest extends GroupFixture {
     }
 
     @Test
-    void shouldFollowTopicsThatComeAndSubscriptionsThatChange() {
-        Heard heard = new Heard();
+    void shouldFollowNewTopicsAndSubscriptionChanges() {
+        RecordingListener listener = new RecordingListener();
         try (Consumer<String, String> c = consumer().build()) {
-            c.subscribe(List.of("new"), heard);
+            c.subscribe(List.of("new"), listener);
             pollUntil(c, () -> !coordinator.members("g").isEmpty());
             cluster.createTopic("new", 1);
             pollUntil(c, () -> c.assignment().equals(Set.of(TopicPartition.of("new", 0))));
-            c.subscribe(List.of("t"), heard);
+            c.subscribe(List.of("t"), listener);
             pollUntil(c, () -> c.assignment().equals(Set.of(T0, T1)));
             c.unsubscribe();
-            assertThat(heard.all).containsExactly("+new-0", "-new-0", "+t-0", "+t-1", "-t-0", "-t-1");
+            assertThat(listener.all).containsExactly("+new-0", "-new-0", "+t-0", "+t-1", "-t-0", "-t-1");
             await().until(() -> coordinator.members("g").isEmpty());
             c.assign(List.of(T0));
             assertThatThrownBy(() -> c.subscribe(List.of("t")))
@@ -301,7 +301,7 @@ class GroupConsumerTest extends GroupFixture {
     }
 
     @Test
-    void shouldCommitWhatWasHandedOutBeforeAPoll() {
+    void shouldAutoCommitTheRecordsOfEarlierPolls() {
         send(0, "a", "b");
         try (Consumer<String, String> c =
                 consumer().autoCommit(true).maxPollRecords(1).build()) {
@@ -314,7 +314,7 @@ class GroupConsumerTest extends GroupFixture {
 
     @Test
     @Tag("slow")
-    void shouldRepeatAnAutomaticCommitThatFailedThoughNothingMoves() {
+    void shouldRetryAFailedAutoCommitWithoutNewRecords() {
         send(0, "a");
         try (Consumer<String, String> c = consumer().autoCommit(true).build()) {
             c.subscribe(List.of("t"));
@@ -326,7 +326,7 @@ class GroupConsumerTest extends GroupFixture {
     }
 
     @Test
-    void shouldSayWhatAGroupIsNeededFor() {
+    void shouldRequireAGroupToSubscribeOrCommit() {
         try (Consumer<String, String> c =
                 client.consumer(Serde.string(), Serde.string()).build()) {
             assertThatThrownBy(() -> c.subscribe(List.of("t")))
@@ -337,7 +337,7 @@ class GroupConsumerTest extends GroupFixture {
     }
 
     @Test
-    void shouldCloseInTimeWhenNobodyAnswers() {
+    void shouldCloseInTimeWhenTheClusterIsDown() {
         Consumer<String, String> c = consumer().autoCommit(true).build();
         c.subscribe(List.of("t"));
         pollUntil(c, () -> c.assignment().size() == 2);
@@ -351,11 +351,11 @@ class GroupConsumerTest extends GroupFixture {
     void shouldNameTheAddressThatCannotBeReached() {
         String address = cluster.node(1).address();
         cluster.close();
-        try (VarveClient lonely = VarveClient.builder()
+        try (VarveClient unconnected = VarveClient.builder()
                         .bootstrap(address)
                         .requestTimeout(Duration.ofMillis(300))
                         .build();
-                Consumer<byte[], byte[]> c = lonely.consumer().group("g").build()) {
+                Consumer<byte[], byte[]> c = unconnected.consumer().group("g").build()) {
             c.subscribe(List.of("t"));
             assertThatThrownBy(() -> c.poll(Duration.ofSeconds(20)))
                     .isInstanceOf(NetworkException.class)

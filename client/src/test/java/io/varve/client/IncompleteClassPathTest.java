@@ -63,7 +63,7 @@ class IncompleteClassPathTest {
         }
     }
 
-    private static String told(VarveException e) {
+    private static String describe(VarveException e) {
         return e.getCause() + " " + e.hint().orElse("");
     }
 
@@ -83,7 +83,7 @@ class IncompleteClassPathTest {
             try {
                 return "stored " + producer.sendSync(ProducerRecord.of("t", new byte[1]));
             } catch (VarveException e) {
-                return told(e);
+                return describe(e);
             }
         }
     }
@@ -97,7 +97,7 @@ class IncompleteClassPathTest {
                 consumer.assign(List.of(new TopicPartition("t", 0)));
                 return "read " + consumer.poll(Duration.ofSeconds(40)).count();
             } catch (VarveException e) {
-                return told(e);
+                return describe(e);
             }
         }
     }

@@ -74,7 +74,7 @@ class ListenTest extends GroupFixture {
     }
 
     @Test
-    void shouldCommitNothingBehindARecordThatIsNotDone() {
+    void shouldNotCommitPastAnUnfinishedRecord() {
         send(0, 0, 5);
         CountDownLatch second = new CountDownLatch(1);
         AtomicInteger others = new AtomicInteger();
@@ -98,7 +98,7 @@ class ListenTest extends GroupFixture {
     }
 
     @Test
-    void shouldRepeatACommitThatFailedThoughNothingMoves() {
+    void shouldRetryAFailedCommitWithoutNewRecords() {
         send(0, 0, 1);
         coordinator.refuseCommits(ErrorReason.ERROR_REASON_INVALID_REQUEST);
         try (Subscription s = consumer().listen("t", r -> {}, SOON)) {
@@ -108,7 +108,7 @@ class ListenTest extends GroupFixture {
     }
 
     @Test
-    void shouldHaveBoundedlyManyRecordsInFlight() {
+    void shouldLimitTheRecordsInFlight() {
         send(0, 0, 300);
         Semaphore leave = new Semaphore(0);
         try (Subscription s = consumer().maxPollRecords(20).listen("t", r -> leave.acquire(), SOON)) {
@@ -122,7 +122,7 @@ class ListenTest extends GroupFixture {
     }
 
     @Test
-    void shouldTryAgainAndThenStoreARecordWithItsOriginAndItsError() {
+    void shouldRetryAndThenDeadLetterARecordWithItsOriginAndError() {
         cluster.createTopic("t.dlq", 1);
         producer.sendSync(
                 ProducerRecord.of("t", "k", "bad").partition(1).timestamp(77).header("h", "x"));
@@ -211,7 +211,7 @@ class ListenTest extends GroupFixture {
     }
 
     @Test
-    void shouldPauseDrainAndGoOn() {
+    void shouldPauseDrainAndResume() {
         send(0, 0, 100);
         AtomicInteger seen = new AtomicInteger();
         Listen rarely = Listen.concurrency(2).commitEvery(Duration.ofHours(1));
@@ -231,7 +231,7 @@ class ListenTest extends GroupFixture {
     }
 
     @Test
-    void shouldFinishARecordBeforeItsPartitionGoesToAnother() {
+    void shouldFinishARecordBeforeItsPartitionIsReassigned() {
         send(1, 0, 3);
         CountDownLatch begun = new CountDownLatch(1);
         CountDownLatch finish = new CountDownLatch(1);
@@ -280,7 +280,7 @@ class ListenTest extends GroupFixture {
     }
 
     @Test
-    void shouldTellWhatKeepsItFromReading() {
+    void shouldReportAMissingOrInvalidGroup() {
         assertThatThrownBy(() -> client.consumer().listen("t", r -> {})).hasMessageContaining("set group");
         Subscription s = client.consumer().group("").listen("t", r -> {});
         assertThatThrownBy(() -> s.ended().join()).hasCauseInstanceOf(InvalidGroupIdException.class);

@@ -31,7 +31,7 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(30)
 class ProducerTest extends NodeFixture {
     @Test
-    void shouldStoreWhatIsSentAndSayWhere() {
+    void shouldStoreRecordsAndReturnTheirMetadata() {
         node.createTopic("t", 1);
         try (Producer<String, String> p = producer().build()) {
             RecordMetadata first = p.sendSync(ProducerRecord.of("t", "k", "a"));
@@ -60,9 +60,9 @@ class ProducerTest extends NodeFixture {
     }
 
     @Test
-    void shouldTellManyInOrderOnOneThreadOfItsOwn() {
+    void shouldRunCallbacksInOrderOnOneDedicatedThread() {
         node.createTopic("t", 3);
-        List<Integer> told = new CopyOnWriteArrayList<>();
+        List<Integer> completed = new CopyOnWriteArrayList<>();
         List<String> threads = new CopyOnWriteArrayList<>();
         try (Producer<String, String> p = producer().batchSize(200).build()) {
             for (int i = 0; i < 2_000; i++) {
@@ -73,12 +73,12 @@ class ProducerTest extends NodeFixture {
                             .isNotNull()
                             .extracting(RecordMetadata::offset)
                             .isEqualTo((long) n);
-                    told.add(n);
+                    completed.add(n);
                     threads.add(Thread.currentThread().getName());
                 });
             }
             p.flush();
-            assertThat(told).hasSize(2_000).isSorted();
+            assertThat(completed).hasSize(2_000).isSorted();
             assertThat(threads.stream().distinct()).hasSize(1).allMatch(n -> n.contains("callbacks"));
             assertThat(node.required("t").log(1).values())
                     .isEqualTo(IntStream.range(0, 2_000).mapToObj(i -> "v" + i).toList());
@@ -141,7 +141,7 @@ class ProducerTest extends NodeFixture {
     }
 
     @Test
-    void shouldFailForATopicThatIsNotThere() {
+    void shouldFailForAnUnknownTopic() {
         try (Producer<String, String> p = producer().build()) {
             assertThatThrownBy(() -> p.sendSync(ProducerRecord.of("nope", "v")))
                     .isInstanceOf(UnknownTopicOrPartitionException.class)
@@ -195,7 +195,7 @@ class ProducerTest extends NodeFixture {
     }
 
     @Test
-    void shouldReportAnUnknownFateAsSuchAndKeepItsBytesUntilTheStreamEnds() {
+    void shouldReportAnIndeterminateOutcomeAndKeepItsBytesUntilTheStreamEnds() {
         node.createTopic("t", 1);
         node.onProduce(b -> Fault.SILENT);
         try (Producer<String, String> p =
@@ -211,7 +211,7 @@ class ProducerTest extends NodeFixture {
     }
 
     @Test
-    void shouldNeverSendBytesOfOneTopicToAnotherWhenDeadlinesPassUnderWay() {
+    void shouldNeverSendBytesOfOneTopicToAnotherWhenBatchesExpireInFlight() {
         node.createTopic("left", 2);
         node.createTopic("right", 2);
         Random random = new Random(7);
@@ -255,7 +255,7 @@ class ProducerTest extends NodeFixture {
     }
 
     @Test
-    void shouldFailOrWaitWhenBufferMemoryIsTaken() {
+    void shouldFailOrBlockWhenBufferMemoryIsExhausted() {
         node.createTopic("t", 1);
         node.onProduce(b -> Fault.DISK_FULL);
         try (Producer<String, String> p = producer()
@@ -308,7 +308,7 @@ class ProducerTest extends NodeFixture {
     }
 
     @Test
-    void shouldHaveDeliveredEverythingWhenItIsClosedThoughNobodyAcknowledges() {
+    void shouldDeliverEverythingBeforeClosingWithAcksNone() {
         node.createTopic("t", 1);
         for (int round = 1; round <= 20; round++) {
             try (Producer<String, String> p = producer().acks(Acks.NONE).build()) {
@@ -321,7 +321,7 @@ class ProducerTest extends NodeFixture {
     }
 
     @Test
-    void shouldGoOnAcrossATopicThatIsDeletedAndCreatedAgain() {
+    void shouldKeepProducingToARecreatedTopic() {
         node.createTopic("t", 1);
         try (Producer<String, String> p = producer().build()) {
             p.sendSync(ProducerRecord.of("t", "old"));
@@ -363,14 +363,14 @@ class ProducerTest extends NodeFixture {
     @Test
     void shouldLeaveNoThreadBehind() {
         node.createTopic("t", 1);
-        AtomicInteger told = new AtomicInteger();
+        AtomicInteger completed = new AtomicInteger();
         try (VarveClient c =
                 VarveClient.builder().bootstrap(node.address()).clientId("gone").build()) {
             Producer<String, String> p =
                     c.producer(Serde.string(), Serde.string()).build();
-            p.send(ProducerRecord.of("t", "v"), (m, e) -> told.incrementAndGet());
+            p.send(ProducerRecord.of("t", "v"), (m, e) -> completed.incrementAndGet());
         }
-        assertThat(told).hasValue(1);
+        assertThat(completed).hasValue(1);
         // An event loop reports its termination just before its thread exits.
         await().atMost(Duration.ofSeconds(5))
                 .untilAsserted(() -> assertThat(

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 class PublicSignaturesTest {
     private static final List<String> PACKAGES = List.of("io.varve.client", "io.varve.client.errors");
     private static final Pattern QUALIFIED_NAME = Pattern.compile("\\w+(?:[.][\\w$]+)+");
-    private static final Pattern FOR_EVERYBODY = Pattern.compile("java[.].+|io[.]varve[.]client[.](errors[.])?[A-Z].+");
+    private static final Pattern ALLOWED_TYPES = Pattern.compile("java[.].+|io[.]varve[.]client[.](errors[.])?[A-Z].+");
 
     @Test
     void shouldShowNoTypesButJavasAndItsOwnExceptInDeprecatedMethods() throws Exception {
@@ -37,7 +37,7 @@ class PublicSignaturesTest {
                         .matcher(signature)
                         .results()
                         .map(MatchResult::group)
-                        .anyMatch(name -> !FOR_EVERYBODY.matcher(name).matches()))
+                        .anyMatch(name -> !ALLOWED_TYPES.matcher(name).matches()))
                 .toList();
         assertThat(offenders).isEmpty();
     }

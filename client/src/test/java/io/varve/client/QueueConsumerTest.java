@@ -245,7 +245,7 @@ class QueueConsumerTest extends GroupFixture {
         try (QueueConsumer<String, String> consumer =
                 worker().prefetchRecords(0).build()) {
             List<Delivery<String, String>> deliveries = consumer.receive(10, LONG);
-            cluster.node(2).standStill();
+            cluster.node(2).freeze();
             CompletableFuture<Void> accepted = deliveries.get(0).ack();
             cluster.elect("t", 1, 1);
 
@@ -315,7 +315,7 @@ class QueueConsumerTest extends GroupFixture {
     }
 
     @Test
-    void shouldEndWithTheSentenceOfAFailureThatWouldRecur() {
+    void shouldEndWithTheMessageOfAPermanentFailure() {
         cluster.queue.refusal = ErrorReasons.error(ErrorReason.ERROR_REASON_GROUP_AUTHORIZATION_FAILED, "ann may not");
 
         assertThatThrownBy(() -> worker().listen("t", delivery -> {}).ended().join())
@@ -392,7 +392,7 @@ class QueueConsumerTest extends GroupFixture {
                 .build()) {
             compressing.sendSync(ProducerRecord.of("t", "k", "v".repeat(10_000)));
         }
-        Path said = directory.resolve("said");
+        Path output = directory.resolve("said");
         Process process = new ProcessBuilder(
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                         "-XX:TieredStopAtLevel=1",
@@ -402,7 +402,7 @@ class QueueConsumerTest extends GroupFixture {
                         Main.class.getName(),
                         cluster.node(1).address())
                 .redirectErrorStream(true)
-                .redirectOutput(said.toFile())
+                .redirectOutput(output.toFile())
                 .start();
         try {
             assertThat(process.waitFor()).isOne();
@@ -410,7 +410,7 @@ class QueueConsumerTest extends GroupFixture {
             process.destroyForcibly();
         }
 
-        assertThat(said).content().contains("reading offset 0 of t-", "zstd cannot be used in this process");
+        assertThat(output).content().contains("reading offset 0 of t-", "zstd cannot be used in this process");
         assertThat(count(entry -> entry.isDone || entry.failures > 0)).isZero();
     }
 

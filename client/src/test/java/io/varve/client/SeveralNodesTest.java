@@ -105,8 +105,8 @@ class SeveralNodesTest {
     }
 
     @Test
-    void shouldChangeThingsThoughTheFirstNodeStandsStill() {
-        cluster.node(1).standStill();
+    void shouldCreateATopicWhileTheFirstNodeIsFrozen() {
+        cluster.node(1).freeze();
 
         client.admin()
                 .createTopic(NewTopic.of("made", 1))
@@ -117,7 +117,7 @@ class SeveralNodesTest {
     }
 
     @Test
-    void shouldFailWhatWaitsForItsNextAttemptWhenTheClientIsClosed() {
+    void shouldFailPendingRetriesWhenTheClientIsClosed() {
         VarveClient alone = client("127.0.0.1:1");
         CompletableFuture<?> asked = alone.admin().describeCluster();
 
@@ -138,7 +138,7 @@ class SeveralNodesTest {
     }
 
     @Test
-    void shouldGoOnAtTheNextLeaderInOrderWithoutLossOrDuplicate() {
+    void shouldProduceInOrderAcrossLeaderChangesWithoutLossOrDuplicates() {
         cluster.createTopic("t", 1);
         List<CompletableFuture<RecordMetadata>> sent = new ArrayList<>();
         try (Producer<String, String> p =
@@ -178,13 +178,13 @@ class SeveralNodesTest {
     }
 
     @Test
-    void shouldLeaveALeaderThatStandsStillAsSoonAsThereIsAnother() {
+    void shouldLeaveAFrozenLeaderAsSoonAsAnotherIsElected() {
         cluster.createTopic("t", 3);
         try (Producer<String, String> p = producer()) {
             for (int i = 0; i < 3; i++) {
                 p.sendSync(record(i, "a"));
             }
-            cluster.node(1).standStill();
+            cluster.node(1).freeze();
             CompletableFuture<RecordMetadata> waits = p.send(record(0, "b"));
             p.sendSync(record(1, "b"));
             p.sendSync(record(2, "b"));
@@ -199,19 +199,19 @@ class SeveralNodesTest {
     }
 
     @Test
-    void shouldFollowAnotherNodeWhenTheOneFollowedStandsStill() {
+    void shouldWatchAnotherNodeWhenTheWatchedOneFreezes() {
         cluster.createTopic("t", 3);
         try (Producer<String, String> p = producer()) {
             p.sendSync(record(0, "a"));
             await().atMost(LONG).until(() -> watched() != 0);
             int first = watched();
-            cluster.node(first).standStill();
+            cluster.node(first).freeze();
             awaitWatchOfAnotherThan(first);
         }
     }
 
     @Test
-    void shouldFollowAnotherNodeWhenTheOneFollowedLagsBehind() {
+    void shouldWatchAnotherNodeWhenTheWatchedOneLags() {
         cluster.createTopic("t", 3);
         try (Producer<String, String> p = producer()) {
             p.sendSync(record(0, "a"));
@@ -262,7 +262,7 @@ class SeveralNodesTest {
     }
 
     @Test
-    void shouldReadOnAtTheNextLeaderWithoutLossOrDuplicate() {
+    void shouldConsumeAcrossLeaderChangesWithoutLossOrDuplicates() {
         cluster.createTopic("t", 1);
         try (Producer<String, String> p = producer();
                 Consumer<String, String> c = consumer().prefetch(300).build()) {
@@ -308,7 +308,7 @@ class SeveralNodesTest {
     }
 
     @Test
-    void shouldReadOnWhenTheLeaderIsKilledOrStandsStill() {
+    void shouldKeepConsumingWhenTheLeaderIsKilledOrFrozen() {
         cluster.createTopic("t", 1);
         try (Producer<String, String> p = producer();
                 Consumer<String, String> c = consumer().build()) {
@@ -319,7 +319,7 @@ class SeveralNodesTest {
             cluster.elect("t", 0, 2);
             p.sendSync(record(0, "v1"));
             assertThat(read(c, 1)).containsExactly("v1");
-            cluster.node(2).standStill();
+            cluster.node(2).freeze();
             cluster.elect("t", 0, 3);
             p.sendSync(record(0, "v2"));
             assertThat(read(c, 1)).containsExactly("v2");
@@ -327,7 +327,7 @@ class SeveralNodesTest {
     }
 
     @Test
-    void shouldSayThatRecordsThatWereReadAreGone() {
+    void shouldReportTheTruncationOfConsumedRecords() {
         FakeCluster.FakeTopic topic = cluster.createTopic("t", 1);
         try (Producer<String, String> p = producer();
                 Consumer<String, String> strict =
@@ -357,7 +357,7 @@ class SeveralNodesTest {
     }
 
     @Test
-    void shouldTellATopicThatWasCreatedAgainFromTheOldOne() {
+    void shouldDetectARecreatedTopic() {
         cluster.createTopic("t", 1);
         try (Producer<String, String> p = producer();
                 Consumer<String, String> strict =

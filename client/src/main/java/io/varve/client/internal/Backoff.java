@@ -18,11 +18,11 @@ public record Backoff(long firstNanos, long maxNanos) {
     /**
      * Returns the delay reduced by a jitter of up to a quarter, so that clients that failed together do not retry together.
      *
-     * @param chance any number that differs between clients
+     * @param seed any number that differs between clients
      */
-    public long nanos(int failures, long chance) {
+    public long nanos(int failures, long seed) {
         long pause = nanos(failures);
-        long mixed = (chance ^ chance >>> 17) * 0x9E3779B97F4A7C15L >>> 1;
+        long mixed = (seed ^ seed >>> 17) * 0x9E3779B97F4A7C15L >>> 1;
         return pause - mixed % (pause / 4);
     }
 }

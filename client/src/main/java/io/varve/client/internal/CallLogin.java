@@ -22,7 +22,7 @@ abstract class CallLogin extends CallCredentials {
     abstract void refused();
 
     @Override
-    public void applyRequestMetadata(RequestInfo request, Executor ofGrpc, MetadataApplier call) {
+    public void applyRequestMetadata(RequestInfo request, Executor executor, MetadataApplier call) {
         var unused = header(request).whenComplete((value, failure) -> {
             if (failure == null) {
                 Metadata headers = new Metadata();
@@ -44,10 +44,10 @@ abstract class CallLogin extends CallCredentials {
                     return;
                 }
                 refused();
-                Throwable said = Objects.requireNonNullElse(status.getCause(), status.asRuntimeException(trailers));
+                Throwable failure = Objects.requireNonNullElse(status.getCause(), status.asRuntimeException(trailers));
                 super.onClose(
-                        Status.fromThrowable(said),
-                        Objects.requireNonNullElse(Status.trailersFromThrowable(said), trailers));
+                        Status.fromThrowable(failure),
+                        Objects.requireNonNullElse(Status.trailersFromThrowable(failure), trailers));
             }
         };
     }

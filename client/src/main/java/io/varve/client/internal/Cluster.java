@@ -42,7 +42,7 @@ public final class Cluster {
     private final MetadataWatch watch;
     private final MetadataWatch standby;
     private final Failovers failovers;
-    private volatile long heardNanos; // volatile: written by the threads that receive metadata
+    private volatile long lastMetadataNanos; // volatile: written by the threads that receive metadata
     private volatile long comparedNanos = System.nanoTime(); // volatile: callers race, which costs one more request
     private final List<News> listeners = new CopyOnWriteArrayList<>();
     private final Map<String, CompletableFuture<TopicMetadata>> refreshing = new ConcurrentHashMap<>();
@@ -74,8 +74,8 @@ public final class Cluster {
     }
 
     /** Notes that a node has sent or confirmed its metadata. */
-    void heard() {
-        heardNanos = System.nanoTime();
+    void metadataReceived() {
+        lastMetadataNanos = System.nanoTime();
     }
 
     /** Notifies the listener of metadata changes until {@link #forget} is called. */
@@ -129,7 +129,7 @@ public final class Cluster {
                 || !(error.reason().equals("NETWORK_EXCEPTION")
                         || error.reason().equals("REQUEST_TIMED_OUT"))
                 || !routes.isAlive(node)
-                || System.nanoTime() - heardNanos > EVIDENCE_NANOS
+                || System.nanoTime() - lastMetadataNanos > EVIDENCE_NANOS
                 || !connections.reachesOnlyOthers(address)) {
             return error;
         }
@@ -160,7 +160,7 @@ public final class Cluster {
 
     /** Merges metadata into the cache, ignoring stale entries, and notifies the listeners of changes. */
     void learn(ClusterMetadata answer) {
-        heard();
+        metadataReceived();
         Set<String> changed = routes.learn(answer);
         if (!changed.isEmpty()) {
             listeners.forEach(listener -> listener.changed(changed));
@@ -169,24 +169,24 @@ public final class Cluster {
 
     /** Applies the leader hint of an error, if it has one. Returns whether the cache changed, in which case the listeners were notified. */
     public boolean learnFrom(ErrorDetails error) {
-        Map<String, String> said = error.metadata();
-        String topic = said.getOrDefault("topic", "");
-        boolean news;
+        Map<String, String> fields = error.metadata();
+        String topic = fields.getOrDefault("topic", "");
+        boolean changed;
         try {
-            news = routes.hint(
+            changed = routes.hint(
                     topic,
-                    said.getOrDefault("topicId", ""),
-                    Integer.parseInt(said.getOrDefault("partition", "-1")),
-                    Integer.parseInt(said.getOrDefault("leader", "0")),
-                    Integer.parseInt(said.getOrDefault("leaderEpoch", "0")),
-                    Long.parseLong(said.getOrDefault("metadataIndex", "0")));
+                    fields.getOrDefault("topicId", ""),
+                    Integer.parseInt(fields.getOrDefault("partition", "-1")),
+                    Integer.parseInt(fields.getOrDefault("leader", "0")),
+                    Integer.parseInt(fields.getOrDefault("leaderEpoch", "0")),
+                    Long.parseLong(fields.getOrDefault("metadataIndex", "0")));
         } catch (NumberFormatException e) {
             return false;
         }
-        if (news) {
+        if (changed) {
             listeners.forEach(listener -> listener.changed(Set.of(topic)));
         }
-        return news;
+        return changed;
     }
 
     /** Fetches one topic's metadata. Concurrent callers share one request. The metadata of a missing topic carries an error. */
@@ -235,34 +235,34 @@ public final class Cluster {
      *
      * @param repeatable whether the request is idempotent, so that it can be retried after an unknown outcome
      */
-    public <Q, R> CompletableFuture<R> askAny(MethodDescriptor<Q, R> method, Q question, boolean repeatable) {
-        return askAny(method, question, repeatable, settings.requestTimeout());
+    public <Q, R> CompletableFuture<R> askAny(MethodDescriptor<Q, R> method, Q request, boolean repeatable) {
+        return askAny(method, request, repeatable, settings.requestTimeout());
     }
 
     /** Works like {@link #askAny(MethodDescriptor, Object, boolean)}, with another timeout. */
     public <Q, R> CompletableFuture<R> askAny(
-            MethodDescriptor<Q, R> method, Q question, boolean repeatable, Duration timeout) {
-        return askAny(method, question, repeatable ? Repeat.ANY_TIME : Repeat.IF_NOT_APPLIED, timeout);
+            MethodDescriptor<Q, R> method, Q request, boolean repeatable, Duration timeout) {
+        return askAny(method, request, repeatable ? Repeat.ANY_TIME : Repeat.IF_NOT_APPLIED, timeout);
     }
 
     /** Asks one node at a time, but stops waiting for one that is fenced. The caller retries after an unknown outcome. */
-    public <Q, R> CompletableFuture<R> askAnyUntilFenced(MethodDescriptor<Q, R> method, Q question) {
+    public <Q, R> CompletableFuture<R> askAnyUntilFenced(MethodDescriptor<Q, R> method, Q request) {
         followNodes();
-        return askAny(method, question, Repeat.BY_CALLER, settings.requestTimeout());
+        return askAny(method, request, Repeat.BY_CALLER, settings.requestTimeout());
     }
 
     private <Q, R> CompletableFuture<R> askAny(
-            MethodDescriptor<Q, R> method, Q question, Repeat repeat, Duration timeout) {
+            MethodDescriptor<Q, R> method, Q request, Repeat repeat, Duration timeout) {
         long now = System.nanoTime();
         if (!watch.isActive() && now - comparedNanos >= RECHECK_NANOS) {
             comparedNanos = now;
             askSecondNode();
         }
         if (repeat == Repeat.ANY_TIME) {
-            return inquire(method, question, repeat, timeout);
+            return callWithRetries(method, request, repeat, timeout);
         }
         // A change with an unknown outcome cannot be retried, so a metadata request first finds a responsive node.
-        return metadata(List.of()).thenCompose(nodes -> inquire(method, question, repeat, timeout));
+        return metadata(List.of()).thenCompose(nodes -> callWithRetries(method, request, repeat, timeout));
     }
 
     /** Fetches metadata from a second node. The preferred node may be stale, and then only another one lists it as fenced. */
@@ -276,22 +276,22 @@ public final class Cluster {
         }
     }
 
-    private <Q, R> CompletableFuture<R> inquire(
-            MethodDescriptor<Q, R> method, Q question, Repeat repeat, Duration timeout) {
+    private <Q, R> CompletableFuture<R> callWithRetries(
+            MethodDescriptor<Q, R> method, Q request, Repeat repeat, Duration timeout) {
         return untilClosed(
-                new RetryingCall<>(connections, choice, failovers, timer, method, question, repeat, timeout.toNanos())
+                new RetryingCall<>(connections, choice, failovers, timer, method, request, repeat, timeout.toNanos())
                         .start());
     }
 
     /** Asks a given node once, and stops waiting if it is fenced. */
-    public <Q, R> CompletableFuture<R> ask(int node, MethodDescriptor<Q, R> method, Q question, long timeoutNanos) {
+    public <Q, R> CompletableFuture<R> ask(int node, MethodDescriptor<Q, R> method, Q request, long timeoutNanos) {
         NodeAddress address = address(node);
         if (address == null) {
             return CompletableFuture.failedFuture(
                     Exceptions.of(Errors.network("node " + node + " has no known address", Outcome.NOT_APPLIED)));
         }
         return failovers
-                .guard(connections.ask(address, method, question, timeoutNanos), address::equals)
+                .guard(connections.ask(address, method, request, timeoutNanos), address::equals)
                 .exceptionally(failure -> {
                     throw Exceptions.of(explain(
                             node, ClientContext.asVarveException(failure).details()));

@@ -53,7 +53,7 @@ public final class Connections implements AutoCloseable {
     private static final int STREAMS_PER_CONNECTION = 48;
 
     private static final long RENEWAL_SECONDS = 30;
-    private static final Duration FILES_LOOK = Duration.ofSeconds(10);
+    private static final Duration TLS_RELOAD_INTERVAL = Duration.ofSeconds(10);
     private static final Logger LOG = LoggerFactory.getLogger(Connections.class);
 
     private final String clientId;
@@ -82,7 +82,7 @@ public final class Connections implements AutoCloseable {
         this.tokenRequests = new Timer("varve-" + clientId + "-tokens");
         this.tokens = tokens(access.login());
         if (access.trust() != null && access.reloads()) {
-            lookLater(access.trust());
+            scheduleTlsReload(access.trust());
         }
     }
 
@@ -134,8 +134,8 @@ public final class Connections implements AutoCloseable {
                 trust);
     }
 
-    private void lookLater(ClientTrust inUse) {
-        timer.after(FILES_LOOK.toNanos(), () -> lookLater(renewed(inUse)));
+    private void scheduleTlsReload(ClientTrust inUse) {
+        timer.after(TLS_RELOAD_INTERVAL.toNanos(), () -> scheduleTlsReload(renewed(inUse)));
     }
 
     /** Reloads changed TLS files and retires all connections, because a connection keeps the certificate of its handshake. */
@@ -188,13 +188,13 @@ public final class Connections implements AutoCloseable {
 
     /** Makes a unary call. A failed status is converted by {@link Errors#of(Throwable, String)}. */
     public <Q, R> CompletableFuture<R> ask(
-            NodeAddress address, MethodDescriptor<Q, R> method, Q question, long timeoutNanos) {
+            NodeAddress address, MethodDescriptor<Q, R> method, Q request, long timeoutNanos) {
         Answer<R> answer = new Answer<>(method.getBareMethodName() + " at " + address);
         try {
             ClientCall<Q, R> call = start(
                     address, method, CallOptions.DEFAULT.withDeadlineAfter(timeoutNanos, TimeUnit.NANOSECONDS), answer);
             call.request(2);
-            call.sendMessage(question);
+            call.sendMessage(request);
             call.halfClose();
             var unused = answer.future.whenComplete((value, failure) -> {
                 if (failure instanceof VarveException known && Failovers.caused(known.details())) {

@@ -58,34 +58,36 @@ public final class Errors {
         if (tls != null) {
             return tls;
         }
-        String said = CallFailure.text(failure);
+        String description = CallFailure.text(failure);
         // gRPC reports a write to a connection that has just closed as UNKNOWN.
         boolean isClosed = status.getCode() == Status.Code.UNKNOWN
                 && CallFailure.find(failure, ClosedChannelException.class) != null;
         return switch (isClosed ? Status.Code.UNAVAILABLE : status.getCode()) {
             case UNAVAILABLE, CANCELLED, ABORTED ->
-                network(what + " failed: " + said, neverSent(failure) ? Outcome.NOT_APPLIED : Outcome.INDETERMINATE);
+                network(
+                        what + " failed: " + description,
+                        neverSent(failure) ? Outcome.NOT_APPLIED : Outcome.INDETERMINATE);
             case DEADLINE_EXCEEDED ->
                 details(status.getCode(), "REQUEST_TIMED_OUT", what + " timed out", true, Outcome.INDETERMINATE);
             case UNIMPLEMENTED ->
                 details(
                         status.getCode(),
                         "UNSUPPORTED_VERSION",
-                        what + " is not supported by this node: " + said,
+                        what + " is not supported by this node: " + description,
                         false,
                         Outcome.NOT_APPLIED);
             case RESOURCE_EXHAUSTED ->
                 details(
                         status.getCode(),
                         "THROTTLING_QUOTA_EXCEEDED",
-                        what + " failed: " + said,
+                        what + " failed: " + description,
                         true,
                         Outcome.INDETERMINATE);
             default ->
                 details(
                         status.getCode(),
                         "UNKNOWN_SERVER_ERROR",
-                        what + " failed: " + said,
+                        what + " failed: " + description,
                         false,
                         Outcome.INDETERMINATE);
         };

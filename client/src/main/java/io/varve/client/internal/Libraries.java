@@ -118,23 +118,23 @@ public final class Libraries {
 
     /** Returns whether the jar of a class contains more than one of the modules. */
     private static boolean isPackedWithOthers(Class<?> found) {
-        URL home = home(found);
-        return home != null
+        URL location = location(found);
+        return location != null
                 && MODULES.stream()
-                                .filter(module -> home.toString().equals(String.valueOf(homeOf(module))))
+                                .filter(module -> location.toString().equals(String.valueOf(locationOf(module))))
                                 .count()
                         > 1;
     }
 
-    private static @Nullable URL homeOf(Module module) {
+    private static @Nullable URL locationOf(Module module) {
         try {
-            return home(Class.forName(module.aClass, false, Libraries.class.getClassLoader()));
+            return location(Class.forName(module.aClass, false, Libraries.class.getClassLoader()));
         } catch (ClassNotFoundException | LinkageError e) {
             return null;
         }
     }
 
-    private static @Nullable URL home(Class<?> found) {
+    private static @Nullable URL location(Class<?> found) {
         CodeSource source = found.getProtectionDomain().getCodeSource();
         return source == null ? null : source.getLocation();
     }

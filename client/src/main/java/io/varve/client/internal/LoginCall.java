@@ -24,7 +24,7 @@ import java.util.concurrent.TimeUnit;
 /** One SCRAM exchange with one node. Its callbacks run sequentially and off the event loop, because hashing a password is slow. */
 final class LoginCall extends ClientCall.Listener<LoginResponse> {
 
-    private static final long PATIENCE_SECONDS = 30;
+    private static final long TIMEOUT_SECONDS = 30;
 
     private final ClientSettings.Login login;
     private final ScramClient scram;
@@ -37,7 +37,7 @@ final class LoginCall extends ClientCall.Listener<LoginResponse> {
         this.scram = new ScramClient(login.user(), UUID.randomUUID().toString());
         this.call = channel.newCall(
                 LoginServiceGrpc.getLoginMethod(),
-                CallOptions.DEFAULT.withExecutor(executor).withDeadlineAfter(PATIENCE_SECONDS, TimeUnit.SECONDS));
+                CallOptions.DEFAULT.withExecutor(executor).withDeadlineAfter(TIMEOUT_SECONDS, TimeUnit.SECONDS));
     }
 
     /** Returns the response with the token, or fails with a {@link io.grpc.StatusRuntimeException}. Must be called on the executor. */

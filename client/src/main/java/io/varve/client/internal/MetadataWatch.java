@@ -36,7 +36,7 @@ final class MetadataWatch {
     private static final long LAG_NANOS = 1_000_000_000;
     private static final long CHECK_NANOS = 250_000_000;
     private static final long GATHER_NANOS = 5_000_000;
-    private static final int LOOKS_MAX = 40;
+    private static final int DEFERRALS_MAX = 40;
     private static final Backoff PAUSES = Backoff.upToMillis(1000);
 
     private final Cluster cluster;
@@ -55,7 +55,7 @@ final class MetadataWatch {
     private boolean opening;
     private volatile boolean checking; // volatile: for isActive
     private int failures;
-    private int looks;
+    private int deferrals;
     private long behindSinceNanos;
     private boolean behind;
     private boolean hasLeftAlias;
@@ -130,9 +130,9 @@ final class MetadataWatch {
 
     private void open() {
         opening = false;
-        if (!routes.areKnown() && looks < LOOKS_MAX) {
+        if (!routes.areKnown() && deferrals < DEFERRALS_MAX) {
             // Wait for the caller's metadata request, or all clients would watch the first bootstrap address.
-            looks++;
+            deferrals++;
             openAfter(GATHER_NANOS);
             return;
         }
@@ -154,7 +154,7 @@ final class MetadataWatch {
         watch.open(); // If this throws, check() switches to another node.
     }
 
-    private void heard(Watch watch, WatchMetadataResponse message) {
+    private void received(Watch watch, WatchMetadataResponse message) {
         if (watch == next) {
             if (current != null) {
                 current.cancel();
@@ -164,14 +164,14 @@ final class MetadataWatch {
             failures = 0;
             behind = false;
             if (!isStandby) {
-                choice.heard(watch.address);
+                choice.prefer(watch.address);
             }
         }
         if (watch != current) {
             return;
         }
-        watch.heardNanos = System.nanoTime();
-        cluster.heard();
+        watch.lastMessageNanos = System.nanoTime();
+        cluster.metadataReceived();
         if (message.hasMetadata()) {
             cluster.learn(message.getMetadata());
             cluster.failovers().learn(message.getMetadata(), watch.address);
@@ -179,17 +179,17 @@ final class MetadataWatch {
         watch.request();
         boolean isBehind = message.getMetadataIndex() < routes.index();
         if (isBehind && !behind) {
-            behindSinceNanos = watch.heardNanos;
+            behindSinceNanos = watch.lastMessageNanos;
         }
         behind = isBehind;
-        if (behind && watch.heardNanos - behindSinceNanos >= LAG_NANOS) {
+        if (behind && watch.lastMessageNanos - behindSinceNanos >= LAG_NANOS) {
             behind = false;
             log.debug(
                     "the node at {} is at metadata index {}, but other nodes are at {}",
                     watch.address,
                     message.getMetadataIndex(),
                     routes.index());
-            moveOn(watch);
+            switchNode(watch);
         }
     }
 
@@ -198,11 +198,11 @@ final class MetadataWatch {
             return;
         }
         log.debug("the metadata stream from {} ended: {}", watch.address, status);
-        moveOn(watch);
+        switchNode(watch);
     }
 
     /** Switches to another node: immediately while untried nodes remain, and then with backoff. */
-    private void moveOn(Watch watch) {
+    private void switchNode(Watch watch) {
         choice.failed(watch.address);
         watch.cancel();
         if (watch == current) {
@@ -228,22 +228,22 @@ final class MetadataWatch {
         timer.after(CHECK_NANOS, () -> guarded(this::check)); // Rescheduled first, in case the rest throws.
         long now = System.nanoTime();
         Watch coming = next;
-        if (coming != null && now - coming.heardNanos >= OPENING_NANOS) {
+        if (coming != null && now - coming.lastMessageNanos >= OPENING_NANOS) {
             log.debug("received no metadata from {} within {} ms", coming.address, OPENING_NANOS / 1_000_000);
-            moveOn(coming);
+            switchNode(coming);
         }
         Watch open = current;
         if (open == null) {
             return;
         }
-        long silentMs = (now - open.heardNanos) / 1_000_000;
+        long silentMs = (now - open.lastMessageNanos) / 1_000_000;
         if (silentMs >= heartbeatMs + HEARTBEAT_GRACE_MS) {
             log.debug("received no heartbeat from {} for {} ms", open.address, silentMs);
-            moveOn(open);
+            switchNode(open);
         } else if (!hasLeftAlias && cluster.otherWatch(this).current != null && routes.nodeAt(open.address) < 0) {
             // A bootstrap address may lead to the other watch's node. Leave it only once: no other may be reachable.
             hasLeftAlias = true;
-            moveOn(open);
+            switchNode(open);
         }
     }
 
@@ -266,7 +266,7 @@ final class MetadataWatch {
     /** One WatchMetadata stream. */
     private final class Watch extends ClientCall.Listener<WatchMetadataResponse> {
         private final NodeAddress address;
-        private long heardNanos = System.nanoTime();
+        private long lastMessageNanos = System.nanoTime();
         private @Nullable ClientCall<WatchMetadataRequest, WatchMetadataResponse> call;
 
         Watch(NodeAddress address) {
@@ -299,7 +299,7 @@ final class MetadataWatch {
 
         @Override
         public void onMessage(WatchMetadataResponse message) {
-            post(() -> heard(this, message));
+            post(() -> received(this, message));
         }
 
         @Override

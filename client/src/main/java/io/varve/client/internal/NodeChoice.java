@@ -15,16 +15,16 @@ import org.jspecify.annotations.Nullable;
  * spreads the load. Addresses that failed recently come last. <i>Thread-safe.</i>
  */
 final class NodeChoice {
-    private static final long GRUDGE_NANOS = 3_000_000_000L;
+    private static final long FAILURE_PENALTY_NANOS = 3_000_000_000L;
 
     private final List<NodeAddress> bootstrap;
     private final boolean onlyBootstrap;
     private final Routes routes;
     private final Map<NodeAddress, Long> failedAt = new ConcurrentHashMap<>();
-    private final int place = ThreadLocalRandom.current().nextInt(1 << 20);
+    private final int rotation = ThreadLocalRandom.current().nextInt(1 << 20);
 
     /** The node from which the primary watch receives heartbeats; null if there is none. */
-    private volatile @Nullable NodeAddress heard;
+    private volatile @Nullable NodeAddress preferred;
 
     /** @param onlyBootstrap whether to use only the bootstrap addresses */
     NodeChoice(List<NodeAddress> bootstrap, boolean onlyBootstrap, Routes routes) {
@@ -36,9 +36,9 @@ final class NodeChoice {
     /** Returns all addresses in order of preference. The list is never empty. */
     List<NodeAddress> inOrder() {
         // Until metadata arrives, the bootstrap addresses keep their configured order.
-        Set<NodeAddress> all = new LinkedHashSet<>(onlyBootstrap ? List.of() : routes.addresses(place));
+        Set<NodeAddress> all = new LinkedHashSet<>(onlyBootstrap ? List.of() : routes.addresses(rotation));
         all.addAll(bootstrap);
-        NodeAddress alive = heard;
+        NodeAddress alive = preferred;
         if (alive != null && !routes.isFenced(routes.nodeAt(alive)) && all.remove(alive)) {
             Set<NodeAddress> others = all;
             all = new LinkedHashSet<>();
@@ -50,7 +50,7 @@ final class NodeChoice {
         List<NodeAddress> bad = new ArrayList<>();
         for (NodeAddress address : all) {
             Long failed = failedAt.get(address);
-            (failed == null || now - failed > GRUDGE_NANOS ? good : bad).add(address);
+            (failed == null || now - failed > FAILURE_PENALTY_NANOS ? good : bad).add(address);
         }
         good.addAll(bad);
         return good;
@@ -60,7 +60,7 @@ final class NodeChoice {
     @Nullable
     NodeAddress otherThan(@Nullable NodeAddress taken) {
         List<NodeAddress> advertised = new ArrayList<>(inOrder());
-        advertised.retainAll(routes.addresses(place));
+        advertised.retainAll(routes.addresses(rotation));
         return advertised.size() < 2 ? null : advertised.get(advertised.get(0).equals(taken) ? 1 : 0);
     }
 
@@ -71,14 +71,14 @@ final class NodeChoice {
     }
 
     /** Prefers the node of the primary watch, which is known to be alive. */
-    void heard(NodeAddress address) {
-        heard = address;
+    void prefer(NodeAddress address) {
+        preferred = address;
         failedAt.remove(address);
     }
 
     void failed(NodeAddress address) {
-        if (address.equals(heard)) {
-            heard = null;
+        if (address.equals(preferred)) {
+            preferred = null;
         }
         failedAt.put(address, System.nanoTime());
     }

@@ -48,7 +48,7 @@ final class NodeLogin extends CallLogin {
     }
 
     private synchronized CompletableFuture<Token> token(@Nullable SocketAddress now) {
-        if (token == null || !Objects.equals(now, connection) || isUsedUp(token)) {
+        if (token == null || !Objects.equals(now, connection) || needsRenewal(token)) {
             connection = now;
             begunNanos = System.nanoTime();
             token = CompletableFuture.completedFuture(logIn).thenComposeAsync(Supplier::get, executor);
@@ -56,7 +56,7 @@ final class NodeLogin extends CallLogin {
         return token;
     }
 
-    private boolean isUsedUp(CompletableFuture<Token> one) {
+    private boolean needsRenewal(CompletableFuture<Token> one) {
         return one.isDone()
                 && (one.isCompletedExceptionally()
                         || System.nanoTime() - begunNanos

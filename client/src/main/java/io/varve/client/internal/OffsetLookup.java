@@ -30,7 +30,7 @@ public final class OffsetLookup {
     private static final Backoff PAUSES = Backoff.upToMillis(200);
 
     /** An unresponsive leader is replaced within about this time. Later attempts wait as long as the lookup has taken so far. */
-    private static final long PATIENCE_NANOS = 2_000_000_000;
+    private static final long MIN_ATTEMPT_TIMEOUT_NANOS = 2_000_000_000;
 
     private final Cluster cluster;
     private final Timer timer;
@@ -48,9 +48,9 @@ public final class OffsetLookup {
     /** Fails if any position cannot be resolved within the request timeout. Completes on any thread of the client. */
     public CompletableFuture<Map<TopicPartition, ListedOffset>> find(Map<TopicPartition, Start> positions) {
         CompletableFuture<Map<TopicPartition, ListedOffset>> result = cluster.untilClosed(new CompletableFuture<>());
-        long held = throttledUntilNanos.get() - System.nanoTime();
-        if (held > 0) {
-            timer.after(held, () -> attempt(positions, System.nanoTime(), 1, result));
+        long throttleNanos = throttledUntilNanos.get() - System.nanoTime();
+        if (throttleNanos > 0) {
+            timer.after(throttleNanos, () -> attempt(positions, System.nanoTime(), 1, result));
             return result;
         }
         attempt(positions, System.nanoTime(), 1, result);
@@ -69,14 +69,14 @@ public final class OffsetLookup {
             }
             VarveException error = ClientContext.asVarveException(failure);
             // A new topic takes a moment to reach every node. After the grace period, it is reported as missing.
-            long patience = error.code() == ErrorCode.NOT_FOUND
+            long retryLimitNanos = error.code() == ErrorCode.NOT_FOUND
                     ? Math.min(timeoutNanos, Cluster.UNKNOWN_TOPIC_GRACE.toNanos())
                     : timeoutNanos;
             // Retry without backoff if the error names the new leader.
             long pause = cluster.learnFrom(error.details())
                     ? 0
                     : Math.max(PAUSES.nanos(number), throttledUntilNanos.get() - System.nanoTime());
-            if (error.isRetriable() && System.nanoTime() + pause - startNanos < patience) {
+            if (error.isRetriable() && System.nanoTime() + pause - startNanos < retryLimitNanos) {
                 timer.after(pause, () -> attempt(positions, startNanos, number + 1, result));
             } else {
                 result.completeExceptionally(error);
@@ -132,7 +132,7 @@ public final class OffsetLookup {
                         leader,
                         ConsumeServiceGrpc.getListOffsetsMethod(),
                         request.build(),
-                        Math.min(timeoutNanos, Math.max(PATIENCE_NANOS, System.nanoTime() - startNanos)))
+                        Math.min(timeoutNanos, Math.max(MIN_ATTEMPT_TIMEOUT_NANOS, System.nanoTime() - startNanos)))
                 .thenApply(answer -> {
                     if (answer.getThrottleMs() > 0) {
                         throttledUntilNanos.set(System.nanoTime() + answer.getThrottleMs() * 1_000_000L);

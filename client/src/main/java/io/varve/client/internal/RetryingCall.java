@@ -21,9 +21,10 @@ import org.jspecify.annotations.Nullable;
  * response wins. An unknown topic is retried only for {@link Cluster#UNKNOWN_TOPIC_GRACE}. <i>Thread-safe.</i>
  */
 final class RetryingCall<Q, R> {
-    private static final long PATIENCE_NANOS = 250_000_000;
+    private static final long HEDGE_DELAY_NANOS = 250_000_000;
     private static final Backoff PAUSES = Backoff.upToMillis(250);
-    private static final Set<String> CONTACT = Set.of("NETWORK_EXCEPTION", "REQUEST_TIMED_OUT", TlsFailures.REASON);
+    private static final Set<String> CONNECTION_ERRORS =
+            Set.of("NETWORK_EXCEPTION", "REQUEST_TIMED_OUT", TlsFailures.REASON);
 
     /** When a request may be sent again. */
     enum Repeat {
@@ -39,7 +40,7 @@ final class RetryingCall<Q, R> {
     private final NodeChoice choice;
     private final Timer timer;
     private final MethodDescriptor<Q, R> method;
-    private final Q question;
+    private final Q request;
     private final Repeat repeat;
     private final boolean repeatable;
     private final long timeoutNanos;
@@ -50,7 +51,7 @@ final class RetryingCall<Q, R> {
     private final Set<NodeAddress> triedThisRound = new HashSet<>();
     private final Set<NodeAddress> pending = new HashSet<>();
     private final Map<NodeAddress, ErrorDetails> failures = new LinkedHashMap<>();
-    private @Nullable ErrorDetails said;
+    private @Nullable ErrorDetails lastNodeError;
     private int rounds = 1;
     private boolean paused;
     private boolean graceBegan;
@@ -62,14 +63,14 @@ final class RetryingCall<Q, R> {
             Failovers failovers,
             Timer timer,
             MethodDescriptor<Q, R> method,
-            Q question,
+            Q request,
             Repeat repeat,
             long timeoutNanos) {
         this.connections = connections;
         this.choice = choice;
         this.timer = timer;
         this.method = method;
-        this.question = question;
+        this.request = request;
         this.failovers = failovers;
         this.repeat = repeat;
         this.repeatable = repeat == Repeat.ANY_TIME;
@@ -115,7 +116,7 @@ final class RetryingCall<Q, R> {
         long left = Math.max(1_000_000, deadlineNanos - System.nanoTime());
         // A healthy node may have forwarded the request to the fenced one.
         CompletableFuture<R> attempt = failovers.guard(
-                connections.ask(address, method, question, left),
+                connections.ask(address, method, request, left),
                 fenced -> repeatable || (repeat == Repeat.BY_CALLER && fenced.equals(address)));
         attempt.whenComplete((answer, failure) -> {
             try {
@@ -130,12 +131,12 @@ final class RetryingCall<Q, R> {
             }
         });
         if (repeatable) {
-            timer.after(PATIENCE_NANOS, () -> grow(address, attempt));
+            timer.after(HEDGE_DELAY_NANOS, () -> hedge(address, attempt));
         }
     }
 
     /** Tries the next node in parallel if the attempt is still in flight. */
-    private void grow(NodeAddress address, CompletableFuture<R> attempt) {
+    private void hedge(NodeAddress address, CompletableFuture<R> attempt) {
         synchronized (this) {
             if (future.isDone() || attempt.isDone()) {
                 return;
@@ -147,7 +148,7 @@ final class RetryingCall<Q, R> {
     }
 
     private void failed(NodeAddress address, ErrorDetails error) {
-        boolean contactLost = CONTACT.contains(error.reason());
+        boolean contactLost = CONNECTION_ERRORS.contains(error.reason());
         if (contactLost && !Failovers.caused(error)) {
             choice.failed(address);
         }
@@ -158,7 +159,7 @@ final class RetryingCall<Q, R> {
                 triedThisRound.remove(address);
                 rounds = 1;
             } else if (!contactLost) {
-                said = error;
+                lastNodeError = error;
             } else if (!error.reason().equals("REQUEST_TIMED_OUT") || !failures.containsKey(address)) {
                 // A timeout does not replace an earlier failure, which is more informative.
                 failures.put(address, error);
@@ -170,9 +171,9 @@ final class RetryingCall<Q, R> {
                     timer.after(Cluster.UNKNOWN_TOPIC_GRACE.toNanos(), this::endGrace);
                 }
             }
-            if (!again && contactLost && said != null) {
+            if (!again && contactLost && lastNodeError != null) {
                 // The lost connection decides the outcome, but the earlier refusal explains more.
-                error = error.withMessage(said.message() + "; then " + error.message());
+                error = error.withMessage(lastNodeError.message() + "; then " + error.message());
             }
         }
         if (!again) {
@@ -185,8 +186,8 @@ final class RetryingCall<Q, R> {
     /** Stops retrying an unknown topic. A change that is still in flight must be waited for, since it may succeed. */
     private synchronized void endGrace() {
         graceOver = true;
-        if (said != null && said.code() == ErrorCode.NOT_FOUND && (repeatable || pending.isEmpty())) {
-            future.completeExceptionally(Exceptions.of(said));
+        if (lastNodeError != null && lastNodeError.code() == ErrorCode.NOT_FOUND && (repeatable || pending.isEmpty())) {
+            future.completeExceptionally(Exceptions.of(lastNodeError));
         }
     }
 
@@ -203,7 +204,7 @@ final class RetryingCall<Q, R> {
         long pause = PAUSES.nanos(rounds, ThreadLocalRandom.current().nextLong());
         if (System.nanoTime() + pause >= deadlineNanos) {
             if (pending.isEmpty()) {
-                future.completeExceptionally(Exceptions.of(givenUp()));
+                future.completeExceptionally(Exceptions.of(finalError()));
             }
             return;
         }
@@ -220,12 +221,12 @@ final class RetryingCall<Q, R> {
         next();
     }
 
-    private ErrorDetails givenUp() {
+    private ErrorDetails finalError() {
         long ms = timeoutNanos / 1_000_000;
-        ErrorDetails word = said;
-        if (word != null) {
+        ErrorDetails nodeError = lastNodeError;
+        if (nodeError != null) {
             // An error from a reachable node is more informative than connection failures.
-            return word.withMessage(word.message() + "; gave up after " + ms + " ms");
+            return nodeError.withMessage(nodeError.message() + "; gave up after " + ms + " ms");
         }
         ErrorDetails first = failures.values().iterator().next();
         boolean applied = failures.values().stream().anyMatch(e -> e.outcome() != Outcome.NOT_APPLIED);

@@ -72,12 +72,12 @@ final class Routes {
     }
 
     /** Returns the addresses of the unfenced nodes, rotated by the given distance, followed by those of the fenced nodes. */
-    List<NodeAddress> addresses(int place) {
+    List<NodeAddress> addresses(int rotation) {
         List<NodeAddress> all = new ArrayList<>();
         List<NodeAddress> fenced = new ArrayList<>();
         nodes.values().forEach(n -> (n.getFenced() ? fenced : all).add(addressOf(n)));
         if (!all.isEmpty()) {
-            Collections.rotate(all, -(place % all.size()));
+            Collections.rotate(all, -(rotation % all.size()));
         }
         all.addAll(fenced);
         return all;

@@ -109,15 +109,17 @@ public record TokenEndpoint(URI url, String scope) {
 
     private static Token token(int status, Map<String, String> response) throws Failure {
         if (status != 200) {
-            String said = (response.getOrDefault("error", "") + " " + response.getOrDefault("error_description", ""))
+            String description = (response.getOrDefault("error", "") + " "
+                            + response.getOrDefault("error_description", ""))
                     .replaceAll("\\p{C}", " ")
                     .strip();
             // Only an OAuth error is the provider's own decision. A proxy in front of it responds with any status.
             throw new Failure(
                     "the provider responded with status " + status
-                            + (said.isEmpty()
+                            + (description.isEmpty()
                                     ? ""
-                                    : " (" + said.substring(0, Math.min(said.length(), MAX_QUOTED_CHARS)) + ")"),
+                                    : " (" + description.substring(0, Math.min(description.length(), MAX_QUOTED_CHARS))
+                                            + ")"),
                     status >= 500 || status == 429 || !(status == 401 || response.containsKey("error")));
         }
         String token = response.getOrDefault("access_token", "");

@@ -169,7 +169,7 @@ public final class FakeCluster implements AutoCloseable {
 
     private void changed() {
         index++;
-        coordinator.tellNews();
+        coordinator.pushAssignments();
         nodes.values().forEach(FakeNode::metadataChanged);
     }
 

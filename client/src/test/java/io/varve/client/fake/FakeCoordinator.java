@@ -98,7 +98,7 @@ public final class FakeCoordinator {
     public void expel(String group, String memberId) {
         synchronized (cluster) {
             group(group).expel(memberId);
-            tellNews();
+            pushAssignments();
         }
     }
 
@@ -154,11 +154,11 @@ public final class FakeCoordinator {
 
     /** Returns the error of a node that is not the coordinator, or null if it is. */
     @Nullable
-    Error refusal(int asked) {
+    Error refusal(int receiver) {
         if (node == 0) {
             return ErrorReasons.error(ErrorReason.ERROR_REASON_COORDINATOR_NOT_AVAILABLE, "there is no coordinator");
         }
-        return asked == node
+        return receiver == node
                 ? null
                 : ErrorReasons.error(ErrorReason.ERROR_REASON_NOT_COORDINATOR, "node " + node + " is").toBuilder()
                         .putMetadata("coordinator", Integer.toString(node))
@@ -170,12 +170,12 @@ public final class FakeCoordinator {
         return commitRefusals.isEmpty() ? null : ErrorReasons.error(commitRefusals.remove(0), "as the test wants");
     }
 
-    void heartbeat(int asked, HeartbeatRequest request, StreamObserver<SessionResponse> session) {
+    void heartbeat(int receiver, HeartbeatRequest request, StreamObserver<SessionResponse> session) {
         heartbeats.add(request);
         if (silent) {
             return;
         }
-        Error refusal = refusal(asked);
+        Error refusal = refusal(receiver);
         if (refusal == null && !refusals.isEmpty()) {
             refusal = ErrorReasons.error(refusals.remove(0), "as the test wants");
         }
@@ -192,22 +192,22 @@ public final class FakeCoordinator {
             }
             send(session, (HeartbeatResponse) answer);
         }
-        tellNews();
+        pushAssignments();
     }
 
     void ended(StreamObserver<SessionResponse> session) {
         sessions.values().remove(session);
     }
 
-    void tellNews() {
+    void pushAssignments() {
         for (FakeGroup group : groups.values()) {
             group.share();
-            group.news().forEach((member, news) -> {
+            group.news().forEach((member, response) -> {
                 StreamObserver<SessionResponse> session = sessions.get(member);
                 if (session != null) {
-                    send(session, news);
+                    send(session, response);
                 } else {
-                    group.hasNotHeard(member); // The response to its next heartbeat carries the assignment.
+                    group.markUnsent(member); // The response to its next heartbeat carries the assignment.
                 }
             });
         }

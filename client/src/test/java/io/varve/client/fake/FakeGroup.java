@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  * neither a clock nor a thread. <i>Not thread-safe.</i>
  */
 public final class FakeGroup {
-    private static final Long NOT_TOLD = Long.MAX_VALUE;
+    private static final Long NOT_SENT = Long.MAX_VALUE;
     private final String id;
     private final Supplier<List<Topic>> topics;
     private final int heartbeatIntervalMs;
@@ -52,7 +52,7 @@ public final class FakeGroup {
         GroupSubscription subscription = GroupSubscription.getDefaultInstance();
         int epoch;
         boolean away;
-        boolean told = true;
+        boolean isSent = true;
         Set<Share> given = new HashSet<>();
 
         /** The number of the last response in the current session. */
@@ -117,7 +117,7 @@ public final class FakeGroup {
                         "pattern " + request.getSubscription().getTopicPattern() + " is not RE2");
             }
             member.subscription = request.getSubscription();
-            member.told = false;
+            member.isSent = false;
         }
         if (request.hasOwned()) {
             release(member, request);
@@ -191,9 +191,9 @@ public final class FakeGroup {
         next.forEach((member, shares) -> {
             if (!shares.equals(member.given) || member.epoch == 0) {
                 member.epoch++;
-                shares.stream().filter(s -> !member.given.contains(s)).forEach(s -> member.held.put(s, NOT_TOLD));
+                shares.stream().filter(s -> !member.given.contains(s)).forEach(s -> member.held.put(s, NOT_SENT));
                 member.given = shares;
-                member.told = false;
+                member.isSent = false;
             }
         });
     }
@@ -201,15 +201,15 @@ public final class FakeGroup {
     /** Returns a response for each member whose assignment has not been sent yet. */
     public Map<String, HeartbeatResponse> news() {
         Map<String, HeartbeatResponse> news = new LinkedHashMap<>();
-        members.values().stream().filter(m -> !m.told && !m.away).forEach(m -> news.put(m.id, answer(m)));
+        members.values().stream().filter(m -> !m.isSent && !m.away).forEach(m -> news.put(m.id, answer(m)));
         return news;
     }
 
     /** Records that a response did not reach the member, so that its assignment is sent again. */
-    void hasNotHeard(String memberId) {
+    void markUnsent(String memberId) {
         Member member = members.get(memberId);
         if (member != null) {
-            member.told = false;
+            member.isSent = false;
         }
     }
 
@@ -219,7 +219,7 @@ public final class FakeGroup {
                 .setMemberEpoch(member.epoch)
                 .setHeartbeatIntervalMs(heartbeatIntervalMs)
                 .setNumber(++member.number);
-        if (!member.told) {
+        if (!member.isSent) {
             Map<Topic, List<Integer>> byTopic = new LinkedHashMap<>();
             member.given.forEach(s ->
                     byTopic.computeIfAbsent(s.topic, t -> new ArrayList<>()).add(s.partition));
@@ -230,9 +230,9 @@ public final class FakeGroup {
                     .setTopic(topic.name)
                     .addAllPartitions(partitions));
             answer.setAssignment(assignment);
-            member.held.replaceAll((s, told) ->
-                    member.given.contains(s) || told.equals(NOT_TOLD) ? Long.valueOf(member.number) : told);
-            member.told = true;
+            member.held.replaceAll((s, sentIn) ->
+                    member.given.contains(s) || sentIn.equals(NOT_SENT) ? Long.valueOf(member.number) : sentIn);
+            member.isSent = true;
         }
         return answer.build();
     }
@@ -272,7 +272,8 @@ public final class FakeGroup {
 
     /** Returns whether each member has been sent its assignment, and holds exactly those partitions. */
     public boolean isSettled() {
-        return members.values().stream().allMatch(m -> m.told && m.held.keySet().equals(m.given));
+        return members.values().stream()
+                .allMatch(m -> m.isSent && m.held.keySet().equals(m.given));
     }
 
     private Error error(ErrorReason reason, String message) {

@@ -53,7 +53,7 @@ final class FakeGroups extends GroupServiceGrpc.GroupServiceImplBase {
             @Override
             public void onNext(SessionRequest request) {
                 synchronized (node.cluster) {
-                    if (!node.still) {
+                    if (!node.frozen) {
                         coordinator.heartbeat(node.id, request.getHeartbeat(), answers);
                     }
                 }
@@ -76,13 +76,13 @@ final class FakeGroups extends GroupServiceGrpc.GroupServiceImplBase {
     @Override
     public void heartbeat(HeartbeatRequest request, StreamObserver<HeartbeatResponse> answer) {
         synchronized (node.cluster) {
-            Object said = coordinator.group(request.getGroup()).heartbeat(request);
-            if (said instanceof Error error) {
+            Object result = coordinator.group(request.getGroup()).heartbeat(request);
+            if (result instanceof Error error) {
                 answer.onError(ErrorReasons.toStatus(error));
                 return;
             }
-            reply(answer, (HeartbeatResponse) said);
-            coordinator.tellNews();
+            reply(answer, (HeartbeatResponse) result);
+            coordinator.pushAssignments();
         }
     }
 

@@ -35,7 +35,7 @@ final class FakeMetadata extends MetadataServiceGrpc.MetadataServiceImplBase {
         synchronized (node.cluster) {
             node.metadataRequests++;
         }
-        if (node.still) {
+        if (node.frozen) {
             return;
         }
         reply(
@@ -96,7 +96,7 @@ final class FakeMetadata extends MetadataServiceGrpc.MetadataServiceImplBase {
 
     @Override
     public void getServerInfo(GetServerInfoRequest request, StreamObserver<GetServerInfoResponse> answer) {
-        if (node.still) {
+        if (node.frozen) {
             return;
         }
         reply(

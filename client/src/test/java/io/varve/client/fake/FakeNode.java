@@ -70,8 +70,8 @@ public final class FakeNode implements AutoCloseable {
     public final int id;
     final List<FakeSubscribe> subscribers = new ArrayList<>();
     final List<FakeWatch> watchers = new ArrayList<>();
-    final ScheduledExecutorService signs = Executors.newSingleThreadScheduledExecutor();
-    volatile boolean still;
+    final ScheduledExecutorService heartbeats = Executors.newSingleThreadScheduledExecutor();
+    volatile boolean frozen;
     volatile int throttleMs;
     private @Nullable ClusterMetadata lagging;
     final List<StreamObserver<?>> produceStreams = new ArrayList<>();
@@ -183,9 +183,9 @@ public final class FakeNode implements AutoCloseable {
     }
 
     /** Keeps accepting connections and calls but stops responding, like a paused process. */
-    public void standStill() {
+    public void freeze() {
         synchronized (cluster) {
-            still = true;
+            frozen = true;
         }
     }
 
@@ -225,7 +225,7 @@ public final class FakeNode implements AutoCloseable {
 
     /** Ends the subscriptions to a partition that the node does not lead. The caller holds the cluster's lock. */
     void ledElsewhere(FakeTopic topic, int partition) {
-        if (!still) {
+        if (!frozen) {
             List.copyOf(subscribers).forEach(s -> s.ledElsewhere(topic, partition));
         }
     }
@@ -263,7 +263,7 @@ public final class FakeNode implements AutoCloseable {
     }
 
     private void initProducer(InitProducerRequest request, StreamObserver<InitProducerResponse> answer) {
-        if (still) {
+        if (frozen) {
             return;
         }
         reply(
@@ -274,7 +274,7 @@ public final class FakeNode implements AutoCloseable {
     }
 
     private void listOffsets(ListOffsetsRequest request, StreamObserver<ListOffsetsResponse> answer) {
-        if (still) {
+        if (frozen) {
             return;
         }
         ListOffsetsResponse.Builder response = ListOffsetsResponse.newBuilder();
@@ -292,7 +292,7 @@ public final class FakeNode implements AutoCloseable {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
-        signs.shutdownNow();
+        heartbeats.shutdownNow();
         executor.shutdownNow();
         loops.close();
     }

@@ -30,7 +30,7 @@ final class FakeProduce implements StreamObserver<ProduceBatch> {
         request.release();
         synchronized (node.cluster) {
             node.producesSeen++;
-            if (broken || node.still) {
+            if (broken || node.frozen) {
                 return;
             }
             if (request.number() != ++lastNumber) {

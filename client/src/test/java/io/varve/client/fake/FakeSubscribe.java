@@ -35,7 +35,7 @@ final class FakeSubscribe implements StreamObserver<SubscribeRequest> {
     @Override
     public void onNext(SubscribeRequest request) {
         synchronized (node.cluster) {
-            if (node.still) {
+            if (node.frozen) {
                 return;
             }
             switch (request.getRequestCase()) {
@@ -112,7 +112,7 @@ final class FakeSubscribe implements StreamObserver<SubscribeRequest> {
     }
 
     void push() {
-        if (ended || node.still) {
+        if (ended || node.frozen) {
             return;
         }
         subscriptions.forEach((number, s) -> {

@@ -34,7 +34,7 @@ final class FakeTopics extends TopicServiceGrpc.TopicServiceImplBase {
 
     @Override
     public void createTopics(CreateTopicsRequest request, StreamObserver<CreateTopicsResponse> answer) {
-        if (node.still) {
+        if (node.frozen) {
             return;
         }
         CreateTopicsResponse.Builder response = CreateTopicsResponse.newBuilder();

@@ -33,15 +33,15 @@ final class FakeWatch {
             send();
         }
         if (request.getSignOfLifeMs() > 0) {
-            var unused = node.signs.scheduleAtFixedRate(
-                    this::sign, request.getSignOfLifeMs(), request.getSignOfLifeMs(), TimeUnit.MILLISECONDS);
+            var unused = node.heartbeats.scheduleAtFixedRate(
+                    this::sendHeartbeat, request.getSignOfLifeMs(), request.getSignOfLifeMs(), TimeUnit.MILLISECONDS);
         }
     }
 
     /** Sends the metadata if it has changed. The caller holds the cluster's lock. */
     void send() {
         ClusterMetadata now = FakeMetadata.some(node.metadata(), request.getTopicsList());
-        if (!node.still && !answers.isCancelled() && !now.equals(last)) {
+        if (!node.frozen && !answers.isCancelled() && !now.equals(last)) {
             last = now;
             answers.onNext(WatchMetadataResponse.newBuilder()
                     .setMetadata(now)
@@ -50,9 +50,9 @@ final class FakeWatch {
         }
     }
 
-    private void sign() {
+    private void sendHeartbeat() {
         synchronized (node.cluster) {
-            if (!node.still && !answers.isCancelled()) {
+            if (!node.frozen && !answers.isCancelled()) {
                 answers.onNext(WatchMetadataResponse.newBuilder()
                         .setMetadataIndex(node.metadata().getMetadataIndex())
                         .build());

@@ -29,7 +29,7 @@ final class FakeWork implements StreamObserver<WorkRequest> {
     }
 
     private void send(WorkResponse response) {
-        if (node.still) {
+        if (node.frozen) {
             return;
         }
         Set<byte[]> batches = new LinkedHashSet<>();
@@ -46,7 +46,7 @@ final class FakeWork implements StreamObserver<WorkRequest> {
     @Override
     public void onNext(WorkRequest request) {
         synchronized (node.cluster) {
-            if (!node.still) {
+            if (!node.frozen) {
                 session.receive(request);
             }
         }

@@ -42,7 +42,7 @@ class LibrariesTest {
             "protobuf-java", "5.0.0");
 
     @Test
-    void shouldTakeWhatTheClientWasBuiltWithAndAnythingNewer() {
+    void shouldAcceptTheBuildsVersionsAndNewerOnes() {
         assertThatCode(Libraries::check).doesNotThrowAnyException();
         assertThatCode(() -> Libraries.check(GOOD)).doesNotThrowAnyException();
     }

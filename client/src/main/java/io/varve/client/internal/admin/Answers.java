@@ -149,9 +149,9 @@ final class Answers {
     }
 
     /** Returns the constant with the same name after the prefix, or {@code UNKNOWN} for a value that only a newer node knows. */
-    static <E extends Enum<E>> E constant(Class<E> type, String prefix, Enum<?> told) {
+    static <E extends Enum<E>> E constant(Class<E> type, String prefix, Enum<?> wireValue) {
         for (E constant : type.getEnumConstants()) {
-            if (told.name().equals(prefix + constant.name())) {
+            if (wireValue.name().equals(prefix + constant.name())) {
                 return constant;
             }
         }

@@ -38,17 +38,17 @@ class AnswersTest {
 
     @ParameterizedTest
     @MethodSource("enums")
-    <W extends Enum<W>, E extends Enum<E>> void shouldHaveAConstantForEachOfTheWire(
+    <W extends Enum<W>, E extends Enum<E>> void shouldMapEveryProtobufConstant(
             Class<W> wire, String prefix, Class<E> type) {
         List<String> unknown = Arrays.stream(wire.getEnumConstants())
-                .filter(told -> Answers.constant(type, prefix, told).name().equals("UNKNOWN"))
+                .filter(value -> Answers.constant(type, prefix, value).name().equals("UNKNOWN"))
                 .map(Enum::name)
                 .toList();
         assertThat(unknown).containsExactly(prefix + "UNSPECIFIED", "UNRECOGNIZED");
     }
 
     @Test
-    void shouldLookForPartitionsByAllThatNodesCan() {
+    void shouldHaveAConditionForEveryPartitionFilter() {
         assertThat(PartitionQuery.Condition.values())
                 .extracting(condition -> "PARTITION_FILTER_" + condition)
                 .containsExactlyElementsOf(Arrays.stream(PartitionFilter.values())

@@ -69,8 +69,8 @@ class AdminMessagesTest {
     @Test
     void shouldSendTheLongerOfTheRequestTimeoutAndTheMinimum() {
         assertThat(deadlineSeconds(messages)).isBetween(REQUEST_TIMEOUT_SECONDS + 1, 120L);
-        try (VarveClient patient = client(3600)) {
-            assertThat(deadlineSeconds(AdminMessages.of(patient))).isGreaterThan(120);
+        try (VarveClient longTimeout = client(3600)) {
+            assertThat(deadlineSeconds(AdminMessages.of(longTimeout))).isGreaterThan(120);
         }
     }
 
