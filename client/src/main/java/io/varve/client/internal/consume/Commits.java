@@ -29,14 +29,13 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Stores positions in the group. One request is under way at a time, since an earlier one that is tried again must not undo a
- * later one; whatever is committed meanwhile goes along with the next, of each partition the last position. So a program may
- * commit as often as it likes. <i>Thread-safe.</i>
+ * Commits a group's offsets. Only one request is in flight, because the retry of an earlier one must not undo a later one. Commits made in the
+ * meantime are merged into the next request, so an application may commit as often as it likes. <i>Thread-safe.</i>
  */
 final class Commits {
     private static final Backoff PAUSES = Backoff.upToMillis(250);
 
-    /** For the first attempt, and half as much again for each later one: a node that says nothing leaves time for its successor. */
+    /** The timeout grows by half with each attempt. It starts short, so that an unresponsive node leaves time to try its successor. */
     private static final long FIRST_PATIENCE_NANOS = 2_000_000_000;
 
     private static final Set<String> CONTACT_LOST = Set.of("NETWORK_EXCEPTION", "REQUEST_TIMED_OUT");
@@ -46,14 +45,14 @@ final class Commits {
     private final String group;
     private final GroupMembership membership;
 
-    /** Without an outcome, in the order of their calls. Guarded by this, as what follows. */
+    /** The commits that have no outcome yet, in call order. This field and the next are guarded by this. */
     private final List<Commit> waiting = new ArrayList<>();
 
     private boolean underWay;
 
-    // ---- of the round that is under way; rounds follow each other ----
+    // ---- the current round; rounds never overlap ----
 
-    /** A coordinator that did not answer, which the session may not have noticed yet; 0 for none. Others pass commits on. */
+    /** A coordinator that did not respond, or 0. Until the session notices that, commits go through any node, which forwards them. */
     private int silentCoordinator;
 
     private long patienceNanos = FIRST_PATIENCE_NANOS;
@@ -65,7 +64,7 @@ final class Commits {
         this.membership = membership;
     }
 
-    /** Completes on any thread of the client when the positions, or later ones, are stored, or could not be for so long. */
+    /** Commits offsets. The future completes on any client thread once they or later ones are stored, or the commit has failed. */
     CompletableFuture<Void> commit(Map<TopicPartition, OffsetAndMetadata> offsets, Duration timeout) {
         if (offsets.isEmpty()) {
             return soFar();
@@ -83,7 +82,7 @@ final class Commits {
         return commit.result;
     }
 
-    /** Completes when every commit so far has its outcome, whatever that is. */
+    /** Returns a future that completes when all earlier commits have succeeded or failed. */
     synchronized CompletableFuture<Void> soFar() {
         return CompletableFuture.allOf(
                         waiting.stream().map(commit -> commit.result).toArray(CompletableFuture<?>[]::new))
@@ -103,7 +102,7 @@ final class Commits {
             }
             try {
                 Identity now = membership.identity();
-                // Looked at each time: the next reader may have committed since, and that must not be undone.
+                // This is checked in every round, because a retry must not undo a commit of the partition's next owner.
                 round.forEach(commit -> commit.failIfLate(now));
                 List<Commit> sent =
                         round.stream().filter(commit -> !commit.result.isDone()).toList();
@@ -111,7 +110,7 @@ final class Commits {
                     send(now, sent);
                     return;
                 }
-            } catch (RuntimeException | Error e) { // else whoever commits would wait for ever
+            } catch (RuntimeException | Error e) { // The callers would otherwise wait forever.
                 round.forEach(commit -> commit.result.completeExceptionally(e));
             }
         }
@@ -119,7 +118,7 @@ final class Commits {
 
     private void send(Identity now, List<Commit> sent) {
         if (now.coordinator() != silentCoordinator) {
-            silentCoordinator = 0; // the session has noticed
+            silentCoordinator = 0; // The session has moved on.
         }
         int coordinator = silentCoordinator == 0 ? now.coordinator() : 0;
         NodeAddress known = context.cluster().address(coordinator);
@@ -182,7 +181,7 @@ final class Commits {
         }
         boolean again = false;
         for (Commit commit : sent) {
-            // Never sent again, or it would undo what was stored. Where a later position was refused, this one is next.
+            // Resending a stored offset could undo a later one. If a later offset was refused, this one is sent next.
             commit.offsets.keySet().removeIf(partition -> !errors.containsKey(partition));
             for (TopicPartition partition : commit.offsets.keySet()) {
                 if (last.get(partition) == commit) {
@@ -202,7 +201,7 @@ final class Commits {
             silentCoordinator = coordinator;
         } else if (error.reason().equals("NETWORK_EXCEPTION") && !Failovers.caused(error)) {
             context.cluster().silent(address);
-        } // else it may itself have waited for a coordinator that has gone
+        } // Otherwise the node may only have been waiting for a failed coordinator.
         boolean again = false;
         for (Commit commit : sent) {
             again |= commit.failed(context.cluster().explain(coordinator, error));
@@ -222,10 +221,10 @@ final class Commits {
     }
 
     private final class Commit {
-        /** What is not stored yet; only rounds change it. */
+        /** The offsets that are not stored yet. Only rounds change this map. */
         private final Map<TopicPartition, OffsetAndMetadata> offsets;
 
-        /** As of the beginning: a later attempt must not store the position for a topic made anew under the name. */
+        /** The ids at the time of the call, so that a retry does not store an offset for a recreated topic. */
         private final Map<TopicPartition, ByteString> topicIds = new HashMap<>();
 
         private final String memberId = membership.identity().memberId();
@@ -238,7 +237,7 @@ final class Commits {
             offsets.keySet().forEach(partition -> topicIds.put(partition, membership.topicId(partition)));
         }
 
-        /** The program may have lost what it had when it committed. */
+        /** Fails the commit if the consumer has lost its membership or the partitions since the call. */
         void failIfLate(Identity now) {
             ErrorDetails refused = now.memberId().equals(memberId)
                     ? membership.lateRefusal(offsets.keySet())
@@ -248,9 +247,9 @@ final class Commits {
             }
         }
 
-        /** Returns whether it is tried again. */
+        /** Returns true if the commit will be retried, and fails it otherwise. */
         boolean failed(ErrorDetails error) {
-            boolean again = error.reason().equals("STALE_MEMBER_EPOCH") // the present one comes with the next heartbeat
+            boolean again = error.reason().equals("STALE_MEMBER_EPOCH") // A heartbeat brings the current epoch.
                     || (error.retriable() && error.code() != ErrorCode.NOT_FOUND);
             if (again && System.nanoTime() + PAUSES.nanos(failures + 1) < deadlineNanos) {
                 return true;

@@ -4,7 +4,7 @@ package io.varve.client.internal.consume;
 import io.varve.client.ConsumerMetrics;
 import java.util.concurrent.atomic.LongAdder;
 
-/** What a consumer counts. <i>Thread-safe.</i> */
+/** The counters behind a consumer's metrics. <i>Thread-safe.</i> */
 final class ConsumerCounts {
     final LongAdder records = new LongAdder();
     final LongAdder received = new LongAdder();

@@ -11,7 +11,7 @@ import io.varve.record.TransactionMarker;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
-/** Batches as they came in one message, read one after another. <i>Confined to the consumer's thread.</i> */
+/** The batches of one message, which are read in order. <i>Confined to the consumer's thread.</i> */
 final class FetchedBatches {
     final int sizeBytes;
     /** Whether {@link #current} has opened an abort marker. */
@@ -23,7 +23,7 @@ final class FetchedBatches {
     private @Nullable BatchReader reader;
     private int openAt = -1;
 
-    /** Takes over the reference. */
+    /** Takes ownership of the buffer's reference. */
     FetchedBatches(ByteBuf batches) {
         this.owned = batches;
         this.sizeBytes = batches.readableBytes();
@@ -32,9 +32,9 @@ final class FetchedBatches {
     }
 
     /**
-     * The offset after the last batch, by the headers alone.
+     * Returns the offset after the last batch, reading only the headers.
      *
-     * @throws InvalidBatchException if they do not lead to the end
+     * @throws InvalidBatchException if the batch sizes do not add up to the size of the message
      */
     long endOffset() {
         int at = bytes.position();
@@ -54,7 +54,7 @@ final class FetchedBatches {
         return end;
     }
 
-    /** The epoch of the leader that appended the last batch; after {@link #endOffset}, which checks the way there. */
+    /** Returns the leader epoch of the last batch. Call {@link #endOffset} first, because it validates the batch sizes. */
     int lastLeaderEpoch() {
         int last = bytes.position();
         for (int at = last; at < bytes.limit(); at += BatchHeader.sizeInBytes(bytes, at)) {
@@ -63,7 +63,7 @@ final class FetchedBatches {
         return BatchHeader.partitionLeaderEpoch(bytes, last);
     }
 
-    /** Opens batches until one has a record that was not read yet; null at the end. */
+    /** Returns the next batch that has an unread record, or null if there is none. */
     @Nullable
     BatchReader current() {
         while (true) {
@@ -79,7 +79,7 @@ final class FetchedBatches {
             nextAt += size;
             reader = BatchReader.of(
                     bytes.duplicate().position(openAt).limit(openAt + size), Connections.MAX_BATCH_BYTES);
-            if (!reader.hasNext()) { // That has checked the batch.
+            if (!reader.hasNext()) { // hasNext has validated the batch.
                 hadAbortMarker |= isAbortMarker(openAt);
             }
         }
@@ -100,17 +100,17 @@ final class FetchedBatches {
         }
     }
 
-    /** The base offset of the batch that {@link #current} opened last. */
+    /** Returns the base offset of the batch that {@link #current} opened last. */
     long baseOffset() {
         return openAt < 0 ? 0 : BatchHeader.baseOffset(bytes, openAt);
     }
 
-    /** The offset after the batch that {@link #current} opened last. */
+    /** Returns the offset after the batch that {@link #current} opened last. */
     long batchEndOffset() {
         return openAt < 0 ? 0 : BatchHeader.nextOffset(bytes, openAt);
     }
 
-    /** The epoch of the leader that appended the batch that is open. */
+    /** Returns the leader epoch of the open batch. */
     int leaderEpoch() {
         return BatchHeader.partitionLeaderEpoch(bytes, openAt);
     }

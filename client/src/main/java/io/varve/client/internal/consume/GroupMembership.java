@@ -29,31 +29,30 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A consumer's place in its group: {@link MemberCore} with a lock, a timer and a session. Heartbeats leave from the client's
- * timer, whatever the program does. What the core wants is done under the lock, so that it is done in order; none of it
- * waits. <i>Thread-safe.</i>
+ * Runs a {@link MemberCore} with a lock, a timer and a session. The client's timer sends the heartbeats, independently of the application. The
+ * core's actions run under the lock to keep their order, and none of them blocks. <i>Thread-safe.</i>
  */
 final class GroupMembership implements SessionCall.Events, Failovers.Listener {
     private static final Logger log = LoggerFactory.getLogger(GroupMembership.class);
-    /** Not for each of them: some follow every restart of a node. */
+    /** Not every ended session deserves a warning, because each restart of a node ends a few. */
     private static final int ENDS_PER_WARNING = 20;
 
     private final ClientContext context;
     private final MembershipSettings settings;
     private final Runnable wake;
-    private final MemberCore core; // guarded by this, as all below
+    private final MemberCore core; // guarded by this, like the fields below
     private @Nullable SessionCall stream;
     private long tickAtNanos = Long.MAX_VALUE;
     private int endsInARow;
     private CompletableFuture<?> leaving = CompletableFuture.completedFuture(null);
 
     /**
-     * The member as a commit names it.
+     * The member's identity in a commit request.
      *
      * @param coordinator 0 if it is not known
      */
     record Identity(String memberId, int epoch, int coordinator) {
-        /** Of a program that assigns partitions to itself. */
+        /** The identity of a consumer with manually assigned partitions. */
         static final Identity NONE = new Identity("", 0, 0);
     }
 
@@ -87,13 +86,13 @@ final class GroupMembership implements SessionCall.Events, Failovers.Listener {
         return changes;
     }
 
-    /** Returns the member that had them. */
+    /** Notes that the application has stopped reading the partitions, and returns the current member id. */
     synchronized String givenUp(Set<TopicPartition> partitions) {
         core.givenUp(partitions);
         return core.memberId();
     }
 
-    /** Completes when the group knows, or cannot be told. */
+    /** Leaves the group. The future completes when the request has succeeded or failed. */
     synchronized CompletableFuture<?> leave() {
         context.cluster().failovers().remove(this);
         perform(core.leave(System.nanoTime()));
@@ -110,18 +109,18 @@ final class GroupMembership implements SessionCall.Events, Failovers.Listener {
         return new Identity(core.memberId(), core.epoch(), core.coordinator());
     }
 
-    /** Of the topic that the program reads there; empty if the partition is not the member's. */
+    /** Returns the topic id with which the partition was assigned, or an empty id if the application does not own it. */
     synchronized ByteString topicId(TopicPartition partition) {
         return core.topicId(partition);
     }
 
-    /** Why the program may not commit positions of these partitions; null if it may, as one always may by itself. */
+    /** Returns why the application may not commit offsets of these partitions, or null if it may. Manual assignment always permits it. */
     @Nullable
     ErrorDetails refusal(Collection<TopicPartition> partitions) {
         return refusal(partitions, core::has);
     }
 
-    /** Why positions that the program has committed must not be stored any more; null if they may. */
+    /** Returns why a pending commit for these partitions must no longer be sent, or null if it may be. */
     @Nullable
     ErrorDetails lateRefusal(Collection<TopicPartition> partitions) {
         return refusal(partitions, core::holds);
@@ -173,13 +172,13 @@ final class GroupMembership implements SessionCall.Events, Failovers.Listener {
     }
 
     private synchronized void tick(long plannedNanos) {
-        if (plannedNanos == tickAtNanos) { // else an earlier one has taken its place
+        if (plannedNanos == tickAtNanos) { // Otherwise an earlier timer has replaced this one.
             tickAtNanos = Long.MAX_VALUE;
             perform(core.tick(System.nanoTime()));
         }
     }
 
-    // ---- what the core wants ----
+    // ---- the core's actions ----
 
     private void perform(List<MemberAction> actions) {
         for (MemberAction action : actions) {
@@ -224,7 +223,7 @@ final class GroupMembership implements SessionCall.Events, Failovers.Listener {
             attempt(open.session(), () -> opened.open(context.connections(), open.first()));
             return;
         }
-        // It joined the cluster later than this client last looked.
+        // The node has joined the cluster since this client last fetched metadata.
         var unused = context.cluster()
                 .metadata(List.of())
                 .whenComplete((nodes, failure) -> ended(
@@ -237,7 +236,7 @@ final class GroupMembership implements SessionCall.Events, Failovers.Listener {
                                         Outcome.NOT_APPLIED)));
     }
 
-    /** Whatever is thrown ends the session, so that another one is opened, or the program hears of it. */
+    /** Runs the call, and ends the session if it throws, so that the core opens another one or reports the failure. */
     private void attempt(int session, Runnable call) {
         try {
             call.run();

@@ -10,23 +10,23 @@ import io.varve.client.internal.Backoff;
 import java.util.ArrayDeque;
 import org.jspecify.annotations.Nullable;
 
-/** Where reading of one partition stands. <i>Confined to the consumer's thread.</i> */
+/** The read state of one partition. <i>Confined to the consumer's thread.</i> */
 final class PartitionCursor {
     private static final Backoff PAUSES = Backoff.upToMillis(1000);
 
     final TopicPartition partition;
 
-    /** The next record that poll returns is at this offset or behind it; means nothing while unresolved ≠ null. */
+    /** The lowest offset that poll may return next. It is valid only while {@link #unresolved} is null. */
     long position;
 
-    /** What has to be turned into an offset first. */
+    /** The start position, until it has been resolved to an offset. */
     @Nullable
     Start unresolved;
 
-    /** Whether the group may have a position for it, which then counts instead of {@link #unresolved}. */
+    /** Whether to look up the group's committed offset, which takes precedence over {@link #unresolved}. */
     boolean askGroup;
 
-    /** Grows with every seek: answers to questions of earlier positions are void. */
+    /** Increases with every seek, so that the responses to earlier lookups are ignored. */
     int generation;
 
     boolean asking;
@@ -36,16 +36,16 @@ final class PartitionCursor {
     long missingSinceNanos;
     boolean stale = true;
 
-    /** Of the record that poll returned last; 0 for none. */
+    /** The leader epoch of the last record before {@link #position}; 0 for none. */
     int lastReadEpoch;
 
-    /** Of the last record before {@link #fetchOffset}; 0 for none. What the next node is asked to confirm (P32). */
+    /** The leader epoch of the last record before {@link #fetchOffset}; 0 for none. The next node validates it (P32). */
     int lastFetchedEpoch;
 
     /** Unlike {@link #lastFetchedEpoch}, it outlasts skipped batches. */
     KnownEpoch knownEpoch = new KnownEpoch(0);
 
-    /** Of which topic the positions are: one of the same name may come after it. Null before the first subscription. */
+    /** The id of the topic that the offsets refer to, which detects a recreated topic. It is null before the first subscription. */
     @Nullable
     ByteString topicId;
 
@@ -68,13 +68,13 @@ final class PartitionCursor {
 
     int subscription;
 
-    /** What the node may have under way at most; half of it consumed is given back at once. */
+    /** The most bytes that the node may send ahead. Credit is replenished when half of it has been consumed. */
     private long creditBytes;
 
     private long consumedBytes;
     private long bufferedBytes;
 
-    /** Position ≤ fetchOffset: what comes next from the node. */
+    /** The next offset that the node will send. It is never below {@link #position}. */
     long fetchOffset;
 
     private final ArrayDeque<FetchedBatches> fetched = new ArrayDeque<>();
@@ -85,7 +85,7 @@ final class PartitionCursor {
         this.askGroup = askGroup;
     }
 
-    /** Forgets everything about where reading stood; returns the bytes dropped. */
+    /** Resets the read state, and returns the number of buffered bytes that were dropped. */
     long seek(Start start) {
         unsubscribe();
         long dropped = drop();
@@ -121,14 +121,14 @@ final class PartitionCursor {
         knownEpoch = new KnownEpoch(leaderEpoch);
     }
 
-    /** There is news of who leads: pauses of earlier failures count no longer. */
+    /** Resets the backoff, because new leader metadata has arrived. */
     void retryNow() {
         failures = 0;
         retryAtNanos = 0;
         stale = false;
     }
 
-    /** The credit for a new subscription: what is buffered still counts. */
+    /** Records a new subscription and returns its initial credit, which excludes the bytes that are still buffered. */
     long subscribed(SubscribeCall newStream, int number, long totalCreditBytes) {
         stream = newStream;
         subscription = number;
@@ -145,13 +145,13 @@ final class PartitionCursor {
         }
     }
 
-    /** The node or the connection ended the subscription. */
+    /** Forgets a subscription that has ended. */
     void lost() {
         stream = null;
         subscription = 0;
     }
 
-    /** Takes over the reference. */
+    /** Buffers the batches, and takes ownership of their reference. */
     void add(ByteBuf batches) {
         FetchedBatches more = new FetchedBatches(batches);
         fetched.add(more);
@@ -190,7 +190,7 @@ final class PartitionCursor {
         return !fetched.isEmpty();
     }
 
-    /** The first message is read to its end; returns its size. */
+    /** Releases the first message, which has been read completely, and returns its size. */
     long removeHead() {
         FetchedBatches head = fetched.remove();
         head.release();
@@ -200,7 +200,7 @@ final class PartitionCursor {
         return head.sizeBytes;
     }
 
-    /** Lets the node send as much more as was consumed, once that is worth a message. */
+    /** Returns the consumed bytes to the node as credit, once they are worth a message. */
     void giveCredit() {
         SubscribeCall s = stream;
         if (s != null && consumedBytes > 0 && consumedBytes >= creditBytes / 2 && !s.isHeld()) {
@@ -209,7 +209,7 @@ final class PartitionCursor {
         }
     }
 
-    /** Drops what was fetched; returns its size. */
+    /** Drops the buffered batches, and returns their size. */
     long drop() {
         long dropped = bufferedBytes;
         fetched.forEach(FetchedBatches::release);

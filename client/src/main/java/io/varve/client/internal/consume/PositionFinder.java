@@ -31,8 +31,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds where cursors are to read: first where their group has got to, then where the program wants to begin. Asks without
- * waiting, and posts the answers. <i>Confined to the consumer's thread.</i>
+ * Resolves the positions of cursors from the group's committed offsets, or else from the configured start. Lookups are asynchronous, and post
+ * their results to the inbox. <i>Confined to the consumer's thread.</i>
  */
 final class PositionFinder {
     private static final Logger log = LoggerFactory.getLogger(PositionFinder.class);
@@ -105,7 +105,7 @@ final class PositionFinder {
         return lookups;
     }
 
-    /** Where the group has got to; without that the program's own start counts. */
+    /** Resumes at the committed offset. If there is none, the configured start applies. */
     private static void goOn(PartitionCursor cursor, Map<TopicPartition, OffsetAndMetadata> found) {
         OffsetAndMetadata position = found.get(cursor.partition);
         cursor.askGroup = false;
@@ -114,7 +114,7 @@ final class PositionFinder {
         }
     }
 
-    /** The position does not exist: the nearest one that does takes its place. */
+    /** Handles an out-of-range position by failing or by moving to the nearest valid offset, as configured. */
     void findNearest(PartitionCursor cursor, ErrorDetails error) {
         if (settings.outOfRange() == OutOfRange.FAIL) {
             cursor.fail(error, true);
@@ -137,7 +137,7 @@ final class PositionFinder {
         });
     }
 
-    /** Hands an answer to those who still want it: a seek makes earlier questions void. */
+    /** Passes a lookup's result to each cursor, unless a seek has made it obsolete. */
     private <T> void ask(
             Collection<PartitionCursor> cursors, CompletableFuture<T> answer, BiConsumer<PartitionCursor, T> take) {
         Map<PartitionCursor, Integer> generations = new HashMap<>();
@@ -159,7 +159,7 @@ final class PositionFinder {
                 })));
     }
 
-    /** A question of the cursor's has no answer although it was repeated. */
+    /** Handles a lookup that has failed despite its retries. */
     void failed(PartitionCursor cursor, @Nullable Throwable failure, long now) {
         ErrorDetails error = failure == null
                 ? Errors.network("the node sent no response", Outcome.NOT_APPLIED)
@@ -170,7 +170,7 @@ final class PositionFinder {
         boolean ofGroup =
                 error.reason().startsWith("COORDINATOR_") || error.reason().equals("UNSTABLE_OFFSET_COMMIT");
         if (lostContact && (wasThere || ofGroup)) {
-            // The cluster restarts, the network is away for a while, or an open transaction holds the offset.
+            // The cluster is restarting, the network is down, or an open transaction holds the offset.
             log.warn("partition {}: the consumer is stalled and keeps retrying: {}", cursor.partition, error.message());
         } else {
             cursor.fail(error, false);

@@ -29,15 +29,12 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * Takes up and gives up partitions as the group wants, and commits positions. <i>Confined to the consumer's thread</i>, but
- * for {@link #abandon}.
- */
+/** Applies the group's assignments and revocations, and commits offsets. <i>Confined to the consumer's thread</i>, except for {@link #abandon}. */
 final class Rebalances {
     private static final Logger log = LoggerFactory.getLogger(Rebalances.class);
     private static final long AUTO_COMMIT_INTERVAL_NANOS = 1_000_000_000;
 
-    /** For a commit that others wait for; without it records are read twice, and no more than that. */
+    /** Limits a commit that delays a rebalance or a close. If it times out, the only harm is that records are read twice. */
     private static final Duration COMMIT_TIMEOUT = Duration.ofSeconds(4);
 
     private static final Duration LEAVE_TIMEOUT = Duration.ofSeconds(2);
@@ -62,9 +59,9 @@ final class Rebalances {
     private long autoCommitAtNanos = System.nanoTime();
 
     /**
-     * @param cursors of the consumer, which are changed here
-     * @param discard ends the reading of one that is no longer among them
-     * @param wake brings the polling thread back
+     * @param cursors the consumer's cursors, which this class modifies
+     * @param discard stops reading for a cursor that was removed
+     * @param wake wakes the polling thread
      */
     Rebalances(
             ClientContext context,
@@ -103,7 +100,7 @@ final class Rebalances {
         throwWhatWasThrown();
     }
 
-    /** Commits what earlier polls have returned, if it is time. */
+    /** Commits the positions of earlier polls, if an automatic commit is due. */
     void beginPoll() {
         forbidInListener();
         long now = System.nanoTime();
@@ -113,7 +110,7 @@ final class Rebalances {
             return;
         }
         if (autoCommitting.isCompletedExceptionally()) {
-            autoCommitted = Map.of(); // else nothing is tried again until the next record is read
+            autoCommitted = Map.of(); // Otherwise the commit is not retried until another record is read.
         }
         Map<TopicPartition, OffsetAndMetadata> positions = positions(cursors.keySet());
         if (!positions.equals(autoCommitted) && membership.refusal(positions.keySet()) == null) {
@@ -124,7 +121,7 @@ final class Rebalances {
         }
     }
 
-    /** Does what the group wants by now. Returns when the next turn of poll has to come at the latest. */
+    /** Applies pending assignment changes, and returns the time by which poll must call it again. */
     long follow() {
         if (!isSubscribed()) {
             return Long.MAX_VALUE;
@@ -163,7 +160,7 @@ final class Rebalances {
         }
     }
 
-    /** The group hears of it when the last commits have arrived: they could undo the next reader's. The rest is read on meanwhile. */
+    /** Releases partitions only after their pending commits, which could undo the next owner's. Other partitions are read meanwhile. */
     private void revoke(Set<TopicPartition> partitions) {
         if (group.autoCommit()) {
             var unused = commits.commit(positions(partitions), COMMIT_TIMEOUT).exceptionally(this::warnOfCommit);
@@ -202,7 +199,7 @@ final class Rebalances {
         var unused = membership.leave();
     }
 
-    /** As unsubscribe, and waits until commits and the farewell have arrived, for a bounded time. */
+    /** Unsubscribes, and waits a bounded time for pending commits and for the request to leave the group. */
     void close() {
         boolean member = isSubscribed();
         if (!member && group.autoCommit()) {
@@ -217,12 +214,12 @@ final class Rebalances {
         throwWhatWasThrown();
     }
 
-    /** Leaves without a word to the program, whose thread is still inside the consumer. <i>Thread-safe.</i> */
+    /** Leaves the group without calling the listener, because an application thread is still inside the consumer. <i>Thread-safe.</i> */
     void abandon() {
         await(membership.leave(), LEAVE_TIMEOUT);
     }
 
-    /** Calls the program; what it throws is kept, so that the change is made all the same. */
+    /** Calls the listener. An exception is thrown only later, so that the rebalance still completes. */
     private void tell(Consumer<RebalanceListener> what) {
         RebalanceListener hearing = listener;
         if (hearing == null) {
@@ -288,7 +285,7 @@ final class Rebalances {
         return new ConsumerGroupMetadata(group.id(), now.memberId(), lost ? -1 : now.epoch(), group.instanceId());
     }
 
-    /** Where reading has got to; not in a topic that has been deleted, though another one may have its name. */
+    /** Returns the resolved positions, except those in a topic that has since been deleted and recreated. */
     Map<TopicPartition, OffsetAndMetadata> positions(Collection<TopicPartition> partitions) {
         Map<TopicPartition, OffsetAndMetadata> positions = new HashMap<>();
         for (TopicPartition partition : partitions) {

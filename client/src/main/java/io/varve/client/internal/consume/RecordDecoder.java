@@ -24,7 +24,7 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Takes records out of what was fetched, and moves positions. <i>Confined to the consumer's thread.</i> */
+/** Decodes fetched records, and advances the positions. <i>Confined to the consumer's thread.</i> */
 public final class RecordDecoder<K, V> {
     private final Serde<K> keySerde;
     private final Serde<V> valueSerde;
@@ -37,7 +37,7 @@ public final class RecordDecoder<K, V> {
         this.counts = counts;
     }
 
-    /** At most so many records; partitions take turns in being first. */
+    /** Returns up to {@code max} records. Each call begins with a different partition. */
     ConsumerRecords<K, V> take(Collection<PartitionCursor> cursors, int max) {
         List<PartitionCursor> order = new ArrayList<>(cursors);
         Map<TopicPartition, List<ConsumerRecord<K, V>>> taken = new LinkedHashMap<>();
@@ -73,7 +73,7 @@ public final class RecordDecoder<K, V> {
                 }
                 if (batch == null) {
                     if (head.endOffset()
-                            > cursor.position) { // behind records that nobody sees: markers, compacted ones
+                            > cursor.position) { // Skips markers and records that compaction removed.
                         cursor.position = head.endOffset();
                         cursor.lastReadEpoch = head.lastLeaderEpoch();
                     }
@@ -96,7 +96,7 @@ public final class RecordDecoder<K, V> {
                 cursor.fail(e.details(), false);
                 return;
             } catch (NotDecoded e) {
-                // Thrown by poll as often as it is called: a record is not lost because its serde failed.
+                // Every poll throws this until a seek, so that a failing serde does not lose the record.
                 cursor.fail(e.details, true);
                 return;
             }

@@ -17,9 +17,9 @@ import io.varve.proto.v1.SessionRequest;
 import io.varve.proto.v1.SessionResponse;
 import org.jspecify.annotations.Nullable;
 
-/** One session with a coordinator. <i>Guarded by its membership</i>, but for the listener's methods, which only tell it. */
+/** One session with a coordinator. <i>Guarded by its membership</i>, except for the listener's methods, which only forward events. */
 final class SessionCall extends ClientCall.Listener<SessionResponse> {
-    /** The member's side; called on event loops. */
+    /** Receives the session's events on an event loop. */
     interface Events {
         void answered(int session, HeartbeatResponse answer);
 

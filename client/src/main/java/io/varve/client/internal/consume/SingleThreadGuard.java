@@ -7,7 +7,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
-/** Lets one thread in at a time, and says so to the second one. <i>Thread-safe.</i> */
+/** Admits one thread at a time, and throws if a second one enters. <i>Thread-safe.</i> */
 final class SingleThreadGuard {
     private static final Duration PATIENCE = Duration.ofSeconds(5);
 
@@ -25,12 +25,11 @@ final class SingleThreadGuard {
         inside = Thread.currentThread();
     }
 
-    /** Whether this is called from inside. */
     boolean isMine() {
         return lock.isHeldByCurrentThread();
     }
 
-    /** Waits until whoever is inside has left. */
+    /** Enters after the current owner has left, and throws if that takes too long. */
     void takeOver() {
         try {
             if (!lock.tryLock(PATIENCE.toMillis(), TimeUnit.MILLISECONDS)) {

@@ -16,7 +16,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
-/** Asks a group for its positions. <i>Thread-safe.</i> */
+/** Fetches a group's committed offsets. <i>Thread-safe.</i> */
 final class StoredOffsets {
     private static final long UNSTABLE_PAUSE_NANOS = 20_000_000;
 
@@ -31,9 +31,9 @@ final class StoredOffsets {
         this.group = group;
     }
 
-    /** Partitions without a position are not in the map. Completes on any thread of the client. */
+    /** Fetches the offsets, omitting partitions that have none. The future completes on any client thread. */
     CompletableFuture<Map<TopicPartition, OffsetAndMetadata>> find(Collection<TopicPartition> partitions) {
-        if (partitions.isEmpty()) { // which would mean all to the node
+        if (partitions.isEmpty()) { // An empty request would return all partitions.
             return CompletableFuture.completedFuture(Map.of());
         }
         FetchOffsetsRequest.Builder request =
@@ -45,7 +45,7 @@ final class StoredOffsets {
                 System.nanoTime() + context.settings().requestTimeout().toNanos());
     }
 
-    /** Asks again while a transaction holds an offset. The node waits up to a second before it answers so. */
+    /** Retries while an open transaction holds an offset. The node waits up to a second before it reports that. */
     private CompletableFuture<Map<TopicPartition, OffsetAndMetadata>> fetch(
             FetchOffsetsRequest request, long deadlineNanos) {
         return context.cluster()

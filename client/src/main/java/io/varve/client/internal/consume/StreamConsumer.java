@@ -59,7 +59,7 @@ public final class StreamConsumer<K, V> implements Consumer<K, V>, AbortMarkers,
     private final AtomicBoolean woken = new AtomicBoolean();
     private final AtomicBoolean closed = new AtomicBoolean();
 
-    /** Whose listener may still use the consumer while it is being closed. */
+    /** The closing thread, on which the rebalance listener may still use the consumer. */
     private volatile @Nullable Thread closer;
 
     public StreamConsumer(ClientContext context, ConsumerSettings settings, Serde<K> keySerde, Serde<V> valueSerde) {
@@ -103,7 +103,7 @@ public final class StreamConsumer<K, V> implements Consumer<K, V>, AbortMarkers,
             unsubscribe();
             return;
         }
-        // In one order, so that the same topics are no news to the group.
+        // The topics are sorted, so that the same set does not look like a new subscription.
         subscribe(GroupSubscription.newBuilder().addAllTopics(new TreeSet<>(topics)), listener);
     }
 

@@ -31,9 +31,9 @@ final class SubscribeCall extends ClientCall.Listener<SubscribeBatches> {
     private static final MethodDescriptor<SubscribeRequest, SubscribeBatches> METHOD =
             BulkMethods.subscribe(new UnpooledByteBufAllocator(false, true), Connections.MAX_BATCH_BYTES);
 
-    /** The consumer's side; called on event loops. */
+    /** Receives the stream's events on an event loop. */
     interface Events {
-        /** Takes over the message's reference. */
+        /** Takes ownership of the message's reference. */
         void arrived(SubscribeCall stream, SubscribeBatches batches);
 
         void ended(SubscribeCall stream, ErrorDetails error);
@@ -56,7 +56,7 @@ final class SubscribeCall extends ClientCall.Listener<SubscribeBatches> {
         ClientCall<SubscribeRequest, SubscribeBatches> started =
                 connections.start(address, METHOD, BulkMethods.callOptions(), this);
         call = started;
-        // Credits bound what comes, not the number of messages.
+        // Byte credits provide the flow control, so the number of messages needs no limit.
         started.request(Integer.MAX_VALUE);
     }
 
@@ -79,13 +79,13 @@ final class SubscribeCall extends ClientCall.Listener<SubscribeBatches> {
                 .build());
     }
 
-    /** Who a message is for; null for one that was taken away meanwhile. */
+    /** Returns the subscription's cursor, or null if the subscription has been removed. */
     @Nullable
     PartitionCursor cursor(int subscription) {
         return subscriptions.get(subscription);
     }
 
-    /** The node took the subscription away by itself. */
+    /** Forgets a subscription that the node has ended. */
     void forget(int subscription) {
         subscriptions.remove(subscription);
     }
@@ -94,7 +94,7 @@ final class SubscribeCall extends ClientCall.Listener<SubscribeBatches> {
         return new ArrayList<>(subscriptions.values());
     }
 
-    /** The node asks not to be asked for more for a while. */
+    /** Delays new credit and subscriptions for the throttle time that the node has requested. */
     void hold(long nanos) {
         heldUntilNanos = Math.max(heldUntilNanos, System.nanoTime() + nanos);
     }

@@ -34,9 +34,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps every cursor resolved and subscribed at its leader, or at the follower that the leader names.
- * Questions are asked without waiting; answers and batches
- * come through the inbox. <i>Confined to the consumer's thread</i>, but for what posts.
+ * Keeps every cursor resolved and subscribed at its leader, or at the follower that the leader names. Responses and batches arrive through the
+ * inbox. <i>Confined to the consumer's thread</i>, except for the methods that post to the inbox.
  */
 final class Subscriptions implements SubscribeCall.Events, Cluster.News {
     private static final Logger log = LoggerFactory.getLogger(Subscriptions.class);
@@ -125,7 +124,7 @@ final class Subscriptions implements SubscribeCall.Events, Cluster.News {
         positions.find(toFind);
     }
 
-    /** Goes along with leaders that moved, without waiting for the old ones to say so: they may say nothing any more. */
+    /** Follows leader changes in the metadata without waiting for an error from the old leader, which may be unresponsive. */
     private void takeNews(Collection<PartitionCursor> cursors) {
         if (news.isEmpty()) {
             return;
@@ -148,7 +147,7 @@ final class Subscriptions implements SubscribeCall.Events, Cluster.News {
         news.clear();
     }
 
-    /** Who leads, as far as is known; 0 for nobody. */
+    /** Returns the leader according to the cached metadata, or 0 if none is known. */
     private int leader(PartitionCursor cursor) {
         PartitionMetadata partition = known(cursor);
         return partition == null ? 0 : partition.getLeader();
@@ -164,7 +163,7 @@ final class Subscriptions implements SubscribeCall.Events, Cluster.News {
         return topic == null ? null : TopicViews.partition(topic, cursor.partition.partition());
     }
 
-    /** When a cursor that waits for a pause to end may go on; {@code Long.MAX_VALUE} for none. */
+    /** Returns when the next backoff or throttle time ends, or {@code Long.MAX_VALUE} if there is none. */
     long nextRetry(Collection<PartitionCursor> cursors, long now) {
         long next = Long.MAX_VALUE;
         for (PartitionCursor cursor : cursors) {
@@ -203,7 +202,7 @@ final class Subscriptions implements SubscribeCall.Events, Cluster.News {
             message.release();
         }
         if (cursor == null) {
-            // Late, for a position that was left since.
+            // The message belongs to a subscription that has been removed.
             return;
         }
         if (message.error() != null) {
@@ -248,7 +247,7 @@ final class Subscriptions implements SubscribeCall.Events, Cluster.News {
             cursor.stale = true;
             cursor.follower = 0;
             cursor.backOff(now);
-            if (error.cause() instanceof LinkageError) { // of this program: the next stream would end in the same way
+            if (error.cause() instanceof LinkageError) { // A class path problem would fail the next stream too.
                 cursor.fail(error, false);
             }
         }
@@ -320,7 +319,7 @@ final class Subscriptions implements SubscribeCall.Events, Cluster.News {
         }
     }
 
-    /** The records read last are not in the log any more (P32). Never passed over in silence. */
+    /** Handles the truncation of records that were already read (P32). It always fails the cursor or logs a warning. */
     private void truncated(PartitionCursor cursor, ErrorDetails error) {
         if (settings.outOfRange() == OutOfRange.FAIL) {
             cursor.fail(error, true);
@@ -342,7 +341,7 @@ final class Subscriptions implements SubscribeCall.Events, Cluster.News {
         cursor.resolved(Math.min(end, cursor.position));
     }
 
-    /** The topic was deleted, and another one has its name now: positions in the old one mean nothing in it. */
+    /** Handles a topic that was deleted and recreated, in which the old position is meaningless. */
     private void replaced(PartitionCursor cursor) {
         String what = "partition " + cursor.partition + ": the topic was deleted and recreated, and position "
                 + cursor.position + " belongs to the old topic";
@@ -375,7 +374,7 @@ final class Subscriptions implements SubscribeCall.Events, Cluster.News {
         if (cursor.topicId != null && !cursor.topicId.equals(topic.getTopicId())) {
             if (!cursor.hasFetched()) {
                 replaced(cursor);
-            } // else what was read ahead of the old topic comes first
+            } // Otherwise the prefetched records of the old topic are returned first.
             return;
         }
         int node = cursor.follower == 0 ? partition.getLeader() : cursor.follower;

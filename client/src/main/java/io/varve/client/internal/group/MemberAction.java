@@ -3,26 +3,26 @@ package io.varve.client.internal.group;
 
 import io.varve.proto.v1.HeartbeatRequest;
 
-/** What a member wants done, in the order given. <i>Immutable.</i> */
+/** An effect that a {@link MemberCore} requests. Actions must be performed in order. <i>Immutable.</i> */
 public sealed interface MemberAction {
     /**
-     * Opens a session, of which {@link MemberCore#answered} and {@link MemberCore#ended} tell later.
+     * Opens a session, whose events go to {@link MemberCore#answered} and {@link MemberCore#ended}.
      *
-     * @param node 0 for any
-     * @param first said at once
+     * @param node 0 for any node
+     * @param first the heartbeat to send at once
      */
     record Open(int session, int node, HeartbeatRequest first) implements MemberAction {}
 
-    /** Says something in a session that is open. */
+    /** Sends a heartbeat in the open session. */
     record Send(int session, HeartbeatRequest heartbeat) implements MemberAction {}
 
     /**
-     * Nothing more is to be heard of a session.
+     * Cancels a session.
      *
-     * @param silent whether the node owes an answer: others are to be asked first for a while
+     * @param silent whether the node is unresponsive, so that other nodes should be tried first for a while
      */
     record Close(int session, boolean silent) implements MemberAction {}
 
-    /** Tells the group, through whichever node, that the member has gone; nobody waits for an answer for long. */
+    /** Leaves the group through any node. The core does not wait for the response. */
     record Leave(HeartbeatRequest heartbeat) implements MemberAction {}
 }

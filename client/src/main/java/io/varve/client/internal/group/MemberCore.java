@@ -19,24 +19,23 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One member of a group: joins, gives signs of life, follows the coordinator, and knows which partitions are the group's
- * to give and which ones the program still has. A partition that is taken away stays among those that the group is told of
- * until it is {@link #released}. <i>Confined</i>: its owner lets in one event at a time.
+ * One member of a consumer group. It joins, sends heartbeats, follows the coordinator, and tracks which partitions the application owns.
+ * Heartbeats report a revoked partition as owned until it is {@link #released}. <i>Confined</i>: its owner passes in one event at a time.
  */
 public final class MemberCore {
     private static final long NEVER = Long.MAX_VALUE;
     private static final Backoff PAUSES = Backoff.upToMillis(1000);
 
-    /** Until the node has said how often it wants to hear something. */
+    /** The heartbeat interval until the coordinator has sent its own. */
     private static final long FIRST_INTERVAL_NANOS = 3_000_000_000L;
 
-    /** A node that owes an answer for so long is taken for dead; longer and longer, for one that is only slow. */
+    /** The session is closed if a response takes this long. The timeout grows, in case the node is only slow. */
     private static final long FIRST_PATIENCE_NANOS = 3_000_000_000L;
 
-    /** The group went on without the member. */
+    /** The reasons that mean that the group has removed the member. */
     private static final Set<String> LOST = Set.of("UNKNOWN_MEMBER_ID", "FENCED_MEMBER_EPOCH", "FENCED_INSTANCE_ID");
 
-    /** Nobody was reached. */
+    /** The reasons that mean that no node was reached. */
     private static final Set<String> SILENCE = Set.of("NETWORK_EXCEPTION", "REQUEST_TIMED_OUT");
 
     private static final int LEAVE = -1;
@@ -48,16 +47,16 @@ public final class MemberCore {
 
     // ---- the membership ----
 
-    /** Null while the program wants no partitions of the group. */
+    /** Null while the application is not subscribed. */
     private @Nullable GroupSubscription subscription;
 
-    /** Empty without a membership: not subscribed, or left because nobody polled. */
+    /** Empty while the application is not subscribed, or after the member has left because poll was overdue. */
     private String memberId = "";
 
     /** 0 until the group has answered. */
     private int epoch;
 
-    /** Or since a node has last said why not. */
+    /** When the join timeout started. A retriable error from a node restarts it. */
     private long joiningSinceNanos;
 
     private long polledAtNanos;
@@ -70,7 +69,7 @@ public final class MemberCore {
     private String lostWhy = "";
     private @Nullable ErrorDetails failure;
 
-    /** Nothing is tried from a failure to the poll after the one that has told it. */
+    /** Suspends retries after a failure, until the poll that follows the one that reported it. */
     private boolean waitsForPoll;
 
     // ---- the session ----
@@ -89,7 +88,7 @@ public final class MemberCore {
     private long answerDueNanos = NEVER;
     private long heldUntilNanos = Long.MIN_VALUE;
 
-    /** What was said in this session; null for nothing. */
+    /** The subscription that was last sent in this session; null if none was. */
     private @Nullable GroupSubscription toldSubscription;
 
     private @Nullable Map<TopicPartition, ByteString> toldOwned;
@@ -97,61 +96,61 @@ public final class MemberCore {
     /** The number of the last answer in this session; 0 for none. */
     private long heard;
 
-    /** Nothing in it counts as given up until the node knows that it was heard, be what is owned the same as before. */
+    /** Whether an assignment awaits confirmation. Until then the coordinator regards nothing as released, even if the owned set is unchanged. */
     private boolean unconfirmedAssignment;
 
-    /** @param memberIds a new one each time, never used before by anybody */
+    /** @param memberIds supplies a globally unique id on each call */
     public MemberCore(MemberSettings settings, Supplier<String> memberIds) {
         this.settings = settings;
         this.memberIds = memberIds;
     }
 
-    /** Whether the program wants partitions of the group, be it a member at the moment or not. */
+    /** Returns whether the application is subscribed, even if it is not a member at the moment. */
     public boolean isSubscribed() {
         return subscription != null;
     }
 
-    /** Empty without a membership. */
+    /** Returns the member id, which is empty without a membership. */
     public String memberId() {
         return memberId;
     }
 
-    /** To be named in commits; 0 until the group has answered. */
+    /** Returns the member epoch for commits, or 0 until the member has joined. */
     public int epoch() {
         return epoch;
     }
 
-    /** Where the session is open, or was last; 0 if that is not known. */
+    /** Returns the coordinator's node id, or 0 if it is not known. */
     public int coordinator() {
         return coordinator;
     }
 
-    /** Whether the partition is the program's to read and to commit. */
+    /** Returns whether the application may read the partition and commit its offset. */
     public boolean has(TopicPartition partition) {
         return partitions.has(partition);
     }
 
-    /** Whether nobody else reads there yet, so that what the program committed may be stored. */
+    /** Returns whether the partition has not been released yet, so that a pending commit may still be stored. */
     public boolean holds(TopicPartition partition) {
         return partitions.holds(partition);
     }
 
-    /** Of the topic that the program reads there; empty if the partition is not the program's. */
+    /** Returns the topic id with which the partition was assigned, or an empty id if the application does not own it. */
     public ByteString topicId(TopicPartition partition) {
         return partitions.topicId(partition);
     }
 
-    /** Why partitions are gone of which the polling thread has not heard it yet; empty if none are. */
+    /** Returns the cause of a loss of partitions that {@link #changes} has not reported yet, or an empty string. */
     public String lostWhy() {
         return lostWhy;
     }
 
-    /** Whether the polling thread has something to do. */
+    /** Returns whether the polling thread has something to do. */
     public boolean hasNews() {
         return failure != null || !lostWhy.isEmpty() || partitions.haveNews();
     }
 
-    /** When {@link #tick} has something to do at the latest; {@code Long.MAX_VALUE} for never. */
+    /** Returns when {@link #tick} must be called next, or {@code Long.MAX_VALUE} for never. */
     public long nextDeadlineNanos() {
         if (memberId.isEmpty()) {
             return NEVER;
@@ -165,7 +164,7 @@ public final class MemberCore {
 
     // ---- events ----
 
-    /** The program wants to read this from now on. */
+    /** Sets the subscription, and joins the group if necessary. */
     public List<MemberAction> subscribe(GroupSubscription wanted, long now) {
         subscription = wanted;
         polledAtNanos = now;
@@ -177,7 +176,7 @@ public final class MemberCore {
         return pump(now);
     }
 
-    /** The program polls, or has just come out of a callback inside poll. {@link #changes} tells what it has to do. */
+    /** Notes that the application is polling. The caller then applies the {@link #changes}. */
     public List<MemberAction> polled(long now) {
         if (memberId.isEmpty() && subscription != null) {
             lostWhy = overdue(now);
@@ -190,7 +189,7 @@ public final class MemberCore {
         return pump(now);
     }
 
-    /** What has changed for the program. Partitions that are told here as assigned are the program's from now on. */
+    /** Returns the pending changes. The application owns the newly assigned partitions from now on. */
     public PartitionChanges changes() {
         if (!hasNews()) {
             return PartitionChanges.NONE;
@@ -203,16 +202,16 @@ public final class MemberCore {
         return changes;
     }
 
-    /** The program reads these no more, and has said what it wants to commit. */
+    /** Notes that the application has stopped reading these partitions, and has requested its last commits. */
     public void givenUp(Set<TopicPartition> revoked) {
         partitions.giveUp(revoked);
         lost.removeAll(revoked);
     }
 
     /**
-     * What was given up is committed: others may read there.
+     * Releases revoked partitions to other members, after their last commits.
      *
-     * @param by the member that gave them up; a later one may have the same partitions
+     * @param by the member id that gave them up; a later membership may own the same partitions
      */
     public List<MemberAction> released(String by, Set<TopicPartition> given, long now) {
         if (by.equals(memberId)) {
@@ -225,7 +224,7 @@ public final class MemberCore {
         return pump(now);
     }
 
-    /** The node said something in a session. */
+    /** Handles a heartbeat response. */
     public List<MemberAction> answered(int in, HeartbeatResponse answer, long now) {
         if (in != session || !open) {
             return List.of();
@@ -250,7 +249,7 @@ public final class MemberCore {
         return pump(now);
     }
 
-    /** A session is over, or could not be opened. */
+    /** Handles a session that has ended or could not be opened. */
     public List<MemberAction> ended(int in, ErrorDetails error, long now) {
         if (in != session || !open) {
             return List.of();
@@ -259,7 +258,7 @@ public final class MemberCore {
         return pump(now);
     }
 
-    /** A node has lost its roles. Unless the session is open at another node, the member looks for its coordinator now. */
+    /** Handles a fenced node. Unless the session is open at another node, the member looks for its coordinator at once. */
     public List<MemberAction> nodeFenced(boolean hasSession, long now) {
         if (open && hasSession) {
             actions.add(new MemberAction.Close(session, true));
@@ -289,19 +288,19 @@ public final class MemberCore {
         if (!error.retriable() && !atOnce || error.reason().equals("FENCED_INSTANCE_ID")) {
             failure = error;
         } else if (!SILENCE.contains(error.reason())) {
-            joiningSinceNanos = now; // somebody answers: what is missing will come, if late
+            joiningSinceNanos = now; // The cluster is reachable, so the member keeps waiting.
         } else if (epoch == 0 && now - joiningSinceNanos >= settings.joinPatienceNanos()) {
             failure = error.withMessage(error.message() + "; group " + settings.group() + " could not be joined for "
                     + (now - joiningSinceNanos) / 1_000_000 + " ms");
             joiningSinceNanos = now;
         }
         waitsForPoll = failure != null;
-        // But not again and again: two nodes may name each other for a while.
+        // Only the first retry is immediate, because two nodes may redirect to each other for a while.
         retryAtNanos =
                 atOnce && failures == 1 ? now : now + PAUSES.nanos(failures, memberId.hashCode() + 31L * failures);
     }
 
-    /** The program wants nothing of the group any more, and has given up what it had. */
+    /** Unsubscribes and leaves the group. The application has already given up its partitions. */
     public List<MemberAction> leave(long now) {
         goAway();
         subscription = null;
@@ -313,9 +312,9 @@ public final class MemberCore {
         return pump(now);
     }
 
-    // ---- what follows ----
+    // ---- actions ----
 
-    /** Does whatever is due. */
+    /** Returns the actions that are due. */
     private List<MemberAction> pump(long now) {
         if (!memberId.isEmpty() && now - polledAtNanos >= settings.maxPollIntervalNanos()) {
             goAway();
@@ -353,7 +352,6 @@ public final class MemberCore {
         retryAtNanos = now;
     }
 
-    /** Ends the membership by the member's own wish. */
     private void goAway() {
         if (memberId.isEmpty()) {
             return;
@@ -372,7 +370,7 @@ public final class MemberCore {
         epoch = 0;
     }
 
-    /** Others may read the partitions from now on. */
+    /** Marks all partitions as lost. Other members may already be reading them. */
     private void lose(String why) {
         lost.addAll(partitions.clear());
         lostWhy = why;
@@ -391,7 +389,7 @@ public final class MemberCore {
     }
 
     private long patienceNanos() {
-        // Twice the same: whoever is asked next may still name the dead one.
+        // Each timeout is used twice, because the next node may still redirect to the failed coordinator.
         return FIRST_PATIENCE_NANOS << Math.min(silences / 2, 3);
     }
 
@@ -417,12 +415,12 @@ public final class MemberCore {
                 && (subscription == null || subscription.equals(toldSubscription));
     }
 
-    /** While an answer is due only news is sent: a node ends a session in which too much waits for it. */
+    /** While a response is outstanding, only changes are sent, because a node ends a session that has too many pending heartbeats. */
     private long heartbeatDueNanos() {
         return answerDueNanos == NEVER || (epoch > 0 && !hasToldAll()) ? heartbeatAtNanos : NEVER;
     }
 
-    /** Everything in a session's first one, later only what has changed. */
+    /** Builds a heartbeat. The first of a session has the full state, and later ones have only changes. */
     private HeartbeatRequest heartbeat(long now) {
         HeartbeatRequest.Builder request = HeartbeatRequest.newBuilder()
                 .setGroup(settings.group())
@@ -445,7 +443,7 @@ public final class MemberCore {
             request.setSubscription(wanted);
             toldSubscription = wanted;
         }
-        // Whoever says the first thing twice has joined twice.
+        // Repeating a heartbeat with epoch 0 would join the group a second time.
         heartbeatAtNanos = epoch == 0 ? NEVER : now + beforeDue();
         if (answerDueNanos == NEVER) {
             answerDueNanos = now + patienceNanos();
@@ -453,7 +451,7 @@ public final class MemberCore {
         return request.build();
     }
 
-    /** Early enough that a busy machine is not late. */
+    /** Returns a shortened interval, so that a heartbeat is on time even on a busy machine. */
     private long beforeDue() {
         return intervalNanos - intervalNanos / 4;
     }

@@ -12,33 +12,33 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Where a member's partitions are: assigned by the group, then taken by the program, then on their way back until the last
- * commits have arrived. Each with the id of its topic, since another one may have the name by now. <i>Confined.</i>
+ * Tracks a member's partitions: the group assigns them, the application takes them, and after a revocation they are returning until the last
+ * commits complete. Each is stored with its topic id, because the topic may be recreated. <i>Confined.</i>
  */
 final class MemberPartitions {
-    /** What the group wants the member to read. */
+    /** The group's latest assignment. */
     private Map<TopicPartition, ByteString> assigned = Map.of();
 
-    /** What the program was given, and has not given up. */
+    /** The partitions that the application has taken and not given up. */
     private final Map<TopicPartition, ByteString> taken = new LinkedHashMap<>();
 
-    /** What the program has given up, and the group does not know yet. */
+    /** The partitions that the application has given up, but that are not released yet. */
     private final Map<TopicPartition, ByteString> returning = new HashMap<>();
 
-    /** What nobody else may have yet: a partition counts from when it is assigned, however long poll lets it wait. */
+    /** The partitions that heartbeats report. A partition is included from its assignment on, even before a poll takes it. */
     private Map<TopicPartition, ByteString> owned = Map.of();
 
-    /** Whether the partition is the program's to read and to commit. */
+    /** Returns whether the application may read the partition and commit its offset. */
     boolean has(TopicPartition partition) {
         return taken.containsKey(partition);
     }
 
-    /** Whether nobody else reads there yet, so that a position may be stored. */
+    /** Returns whether the partition has not been released yet, so that a pending commit may still be stored. */
     boolean holds(TopicPartition partition) {
         return taken.containsKey(partition) || returning.containsKey(partition);
     }
 
-    /** Empty if the partition is not the program's. */
+    /** Returns the topic id with which the partition was assigned, or an empty id if the application does not own it. */
     ByteString topicId(TopicPartition partition) {
         return taken.getOrDefault(partition, ByteString.EMPTY);
     }
@@ -58,12 +58,12 @@ final class MemberPartitions {
         count();
     }
 
-    /** Whether the program has something to take or to give up. */
+    /** Returns whether the application has partitions to take or to give up. */
     boolean haveNews() {
         return !taken.equals(returning.isEmpty() ? assigned : takeable());
     }
 
-    /** What the program has to give up: the same name may be another topic's. */
+    /** Returns the partitions that the application must give up, including those whose topic was recreated. */
     Set<TopicPartition> revoked() {
         Set<TopicPartition> revoked = new LinkedHashSet<>();
         taken.forEach((partition, topicId) -> {
@@ -74,7 +74,7 @@ final class MemberPartitions {
         return revoked;
     }
 
-    /** What is new; it is the program's from now on. */
+    /** Returns the newly assigned partitions, which the application owns from now on. */
     Set<TopicPartition> take() {
         Map<TopicPartition, ByteString> fresh = takeable();
         fresh.keySet().removeAll(taken.keySet());
@@ -82,7 +82,7 @@ final class MemberPartitions {
         return fresh.keySet();
     }
 
-    /** Without those that must first have got back: they come later. */
+    /** Returns the assigned partitions, except those that must first be released from an earlier assignment. */
     private Map<TopicPartition, ByteString> takeable() {
         Map<TopicPartition, ByteString> takeable = new LinkedHashMap<>(assigned);
         takeable.keySet().removeAll(returning.keySet());
@@ -103,7 +103,7 @@ final class MemberPartitions {
         count();
     }
 
-    /** Others may have everything from now on. Returns what the program still had. */
+    /** Forgets all partitions, and returns those that the application still owned. */
     Set<TopicPartition> clear() {
         Set<TopicPartition> had = new LinkedHashSet<>(taken.keySet());
         taken.clear();

@@ -2,11 +2,11 @@
 package io.varve.client.internal.group;
 
 /**
- * What a member is from its first day on. <i>Immutable.</i>
+ * The settings of a {@link MemberCore}. <i>Immutable.</i>
  *
- * @param instanceId makes it static; empty for none
- * @param maxPollIntervalNanos how long the program may stay away from poll
- * @param joinPatienceNanos after which it is told that nobody can be reached to join, though that may pass
+ * @param instanceId the id of a static member; empty for none
+ * @param maxPollIntervalNanos the longest allowed time between polls
+ * @param joinPatienceNanos how long a join may reach no node before poll reports a retriable failure
  */
 public record MemberSettings(
         String group, String instanceId, String rack, long maxPollIntervalNanos, long joinPatienceNanos) {}

@@ -7,13 +7,13 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the thread that polls has to do, in this order. <i>Immutable.</i>
+ * The changes that the polling thread must apply, in this order. <i>Immutable.</i>
  *
- * @param lost others may read these already
- * @param lostWhy a sentence for the log; empty if the membership goes on, though partitions may never have been had
- * @param revoked to be given up, and then {@link MemberCore#released}
- * @param assigned to be read from now on
- * @param failure to be thrown; the member tries again after that
+ * @param lost partitions that other members may already be reading
+ * @param lostWhy why the membership ended, even if it had no partitions; empty if it continues
+ * @param revoked partitions to give up, and then to pass to {@link MemberCore#released}
+ * @param assigned partitions to read from now on
+ * @param failure the error to throw, after which the member retries
  */
 public record PartitionChanges(
         Set<TopicPartition> lost,

@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Stores records that nobody could handle, with what is known of them. <i>Thread-safe.</i> */
+/** Writes failed records to the dead-letter topic, with headers that describe their origin and the failure. <i>Thread-safe.</i> */
 final class DeadLetters implements AutoCloseable {
     private static final String PREFIX = "varve.dlq.";
     private static final Duration CLOSE_PATIENCE = Duration.ofSeconds(2);
@@ -27,7 +27,7 @@ final class DeadLetters implements AutoCloseable {
         this.producers = producers;
     }
 
-    /** Returns when the record is stored. */
+    /** Blocks until the record is stored. */
     void store(ConsumerRecord<byte[], byte[]> record, int attempts, Throwable error) {
         // A dead-letter topic without delays would refuse a record that is not due yet.
         List<Header> headers = DeliveryTime.without(record.headers());
@@ -39,7 +39,7 @@ final class DeadLetters implements AutoCloseable {
         headers.add(Header.of(PREFIX + "attempts", Integer.toString(attempts)));
         headers.add(Header.of(PREFIX + "error", error.getClass().getName()));
         headers.add(Header.of(PREFIX + "message", String.valueOf(error.getMessage())));
-        // The time is that of now: retention would delete old records at once.
+        // The record gets a new timestamp, because retention could delete an old one at once.
         producer().sendSync(new ProducerRecord<>(topic, null, null, record.key(), record.value(), headers));
     }
 

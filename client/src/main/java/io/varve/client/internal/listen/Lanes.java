@@ -8,13 +8,13 @@ import java.util.Map;
 import java.util.concurrent.ExecutorService;
 
 /**
- * Work that waits for one another, side by side with other such work. A lane is there as long as it has work; one that
- * pauses keeps no thread. <i>Thread-safe.</i>
+ * Runs tasks in order within a lane, and different lanes in parallel. A lane exists only while it has tasks, and holds no thread during a
+ * backoff. <i>Thread-safe.</i>
  */
 final class Lanes {
-    /** One piece of work, perhaps in several attempts. */
+    /** A task, which may take several attempts. */
     interface Work {
-        /** Of an attempt after which the next piece comes. */
+        /** The result of a task's last attempt. */
         long FINISHED = -1;
 
         /** Returns how long to pause before the next attempt, or {@link #FINISHED}. Must not throw. */
@@ -30,7 +30,7 @@ final class Lanes {
         this.timer = timer;
     }
 
-    /** @param lane equal for what must keep its order */
+    /** @param lane a key that is equal for tasks that must run in order */
     void add(Object lane, Work work) {
         boolean first;
         synchronized (this) {

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Hands records to the program's listener, as often as its {@link Retry} says. <i>Thread-safe.</i> */
+/** Passes records to the application's listener, and applies its {@link Retry} policy. <i>Thread-safe.</i> */
 public final class ListenerInvoker<K, V> {
     private static final Logger log = LoggerFactory.getLogger(ListenerInvoker.class);
     private static final long MAX_PAUSE_NANOS = 60_000_000_000L;
@@ -45,16 +45,16 @@ public final class ListenerInvoker<K, V> {
         return new SubscriptionStats(done.sum(), retries.sum(), deadLettered.sum(), skipped.sum(), inFlight);
     }
 
-    /** The subscription's side; called on the listener's threads. */
+    /** The subscription's callbacks, which run on the listener's threads. */
     interface Owner {
-        /** The record is in nobody's hands any more, done or not. */
+        /** Reports that a record is no longer in flight, whether or not it was processed. */
         void released();
 
-        /** The subscription cannot go on. */
+        /** Reports a failure that ends the subscription. */
         void failed(Throwable failure);
     }
 
-    /** @param deadLetters null if nothing goes there */
+    /** @param deadLetters null if there is no dead-letter topic */
     Lanes.Work work(
             ConsumerRecord<byte[], byte[]> record,
             OffsetTracker progress,
@@ -70,7 +70,7 @@ public final class ListenerInvoker<K, V> {
         private final Owner owner;
         private int attempts;
 
-        /** Of the last attempt. */
+        /** The failure of the last attempt, once no retry is left. */
         private @Nullable Throwable givenUp;
 
         Delivery(
@@ -110,7 +110,7 @@ public final class ListenerInvoker<K, V> {
                 done.increment();
                 progress.done(record.offset());
                 return FINISHED;
-            } catch (Throwable e) { // of the program: errors, too, end in what it has chosen
+            } catch (Throwable e) { // The retry policy also applies to an Error from the listener.
                 attempts++;
                 if (attempts <= retry.times() && !(e instanceof SerializationException)) {
                     retries.increment();
@@ -123,12 +123,12 @@ public final class ListenerInvoker<K, V> {
 
         private long giveUp(Throwable error) {
             givenUp = error;
-            if (progress.isAbandoned()) { // it is read again, by whoever has the partition now
+            if (progress.isAbandoned()) { // The partition's next owner reads the record again.
                 return FINISHED;
             }
             DeadLetters letters = deadLetters;
             if (retry.then() == Retry.Then.STOP || (letters == null && retry.then() == Retry.Then.DEAD_LETTER)) {
-                progress.abandon(); // the next record must not begin before the subscription has ended
+                progress.abandon(); // No later record may start while the subscription ends.
                 owner.failed(error);
                 return FINISHED;
             }

@@ -36,14 +36,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * {@link Subscription} over a consumer of its own, which one thread polls: it hands out records, and commits what is done.
- * <i>Thread-safe</i>; fields without a word about it belong to that thread.
+ * A {@link Subscription} with its own consumer. One thread polls, dispatches records, and commits the offsets of processed ones.
+ * <i>Thread-safe</i>; mutable fields without a comment belong to that thread.
  */
 public final class ListeningSubscription extends PollingSubscription implements ListenerInvoker.Owner {
     private static final Logger log = LoggerFactory.getLogger(ListeningSubscription.class);
     private static final long LONGEST_POLL_MS = 1_000;
 
-    /** How long a partition that goes away waits for listeners that have begun with its records. */
+    /** How long a revocation waits for listener calls that are already running. */
     private static final Duration LISTENER_PATIENCE = Duration.ofSeconds(10);
 
     private final ClientContext context;
@@ -57,7 +57,7 @@ public final class ListeningSubscription extends PollingSubscription implements 
     private final Lanes lanes;
     private final Thread thread;
 
-    /** Nothing more is polled for above this, so that one more poll does not exceed the bound. */
+    /** Above this number of records in flight, the partitions are paused, because another poll could exceed the limit. */
     private final int enoughInFlight;
 
     private final Map<TopicPartition, OffsetTracker> progress = new HashMap<>();
@@ -65,10 +65,10 @@ public final class ListeningSubscription extends PollingSubscription implements 
     private CompletableFuture<Void> committing = CompletableFuture.completedFuture(null);
     private long commitAtNanos = System.nanoTime();
 
-    // Of any thread.
+    // Shared with other threads.
     private final AtomicInteger inFlight = new AtomicInteger();
 
-    /** A thread that runs the program's listener. No daemon of the client: what it sends may wait for room. */
+    /** A thread that runs the listener. Unlike on the client's own threads, a send on it may wait for buffer memory. */
     private static final class Worker extends Thread {
         private final Subscription owner;
 
@@ -79,7 +79,7 @@ public final class ListeningSubscription extends PollingSubscription implements 
         }
     }
 
-    /** Begins at once. */
+    /** Starts the subscription at once. */
     public ListeningSubscription(
             ClientContext context,
             ConsumerSettings settings,
@@ -129,7 +129,7 @@ public final class ListeningSubscription extends PollingSubscription implements 
         thread.start();
     }
 
-    /** A part is closed by the subscription, and not by the client beside it. */
+    /** Unregisters a resource from the client, so that only this subscription closes it. */
     private <T extends AutoCloseable> T part(T part) {
         context.closed(part);
         return part;
@@ -145,7 +145,7 @@ public final class ListeningSubscription extends PollingSubscription implements 
                 poll();
                 commit();
             }
-        } catch (Throwable e) { // whatever it is, somebody waits for the end
+        } catch (Throwable e) { // Errors are included, because the application waits for the end.
             failed(e);
         } finally {
             end();
@@ -171,7 +171,7 @@ public final class ListeningSubscription extends PollingSubscription implements 
         }
     }
 
-    /** What is equal for records that wait for one another. */
+    /** Returns a key that is equal for records that must be processed in order. */
     private Object lane(ConsumerRecord<byte[], byte[]> record) {
         byte[] key = record.key();
         if (how.orderedBy() == Order.PARTITION) {
@@ -180,11 +180,11 @@ public final class ListeningSubscription extends PollingSubscription implements 
         return how.orderedBy() == Order.KEY && key != null ? ByteBuffer.wrap(key) : new Object();
     }
 
-    /** Polls go on without records while there are enough, or none are wanted: the group hears that the program lives. */
+    /** Pauses the partitions on request or for backpressure. Polling continues, so that the consumer stays in its group. */
     private void hold() {
         boolean before = held;
         held = true;
-        // Read after the write: else the last one to be released might wake nobody.
+        // inFlight is read after the write above, or the last release could fail to wake this thread.
         held = paused || inFlight.get() > enoughInFlight;
         applyHold(before);
     }
@@ -196,7 +196,7 @@ public final class ListeningSubscription extends PollingSubscription implements 
             }
         } else if (System.nanoTime() - commitAtNanos >= 0 && committing.isDone()) {
             if (committing.isCompletedExceptionally()) {
-                committed.clear(); // else nothing is tried again until the next record is done
+                committed.clear(); // Otherwise the commit is not retried until another record is done.
             }
             commitAtNanos = System.nanoTime() + how.commitEvery().toNanos();
             Map<TopicPartition, OffsetAndMetadata> moved = moved(progress.keySet());
@@ -211,7 +211,7 @@ public final class ListeningSubscription extends PollingSubscription implements 
         }
     }
 
-    /** Whether all is stored. */
+    /** Commits synchronously, and returns whether that succeeded. */
     private boolean commitNow(Collection<TopicPartition> partitions) {
         try {
             Map<TopicPartition, OffsetAndMetadata> positions = positions(partitions);
@@ -246,7 +246,7 @@ public final class ListeningSubscription extends PollingSubscription implements 
         return positions;
     }
 
-    /** Drops what no listener has begun with, and waits for the rest. */
+    /** Drops the records that have not started, waits for the others, and commits. */
     @Override
     public void onRevoked(Collection<TopicPartition> partitions) {
         abandon(partitions);

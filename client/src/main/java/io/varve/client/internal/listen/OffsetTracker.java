@@ -3,9 +3,9 @@ package io.varve.client.internal.listen;
 
 import java.util.TreeSet;
 
-/** Which records of one partition are done, for as long as it stays assigned. <i>Thread-safe.</i> */
+/** Tracks the processed records of one partition during one assignment. <i>Thread-safe.</i> */
 final class OffsetTracker {
-    private final TreeSet<Long> open = new TreeSet<>(); // guarded by this, as all below
+    private final TreeSet<Long> open = new TreeSet<>(); // guarded by this, like the fields below
     private long next = -1;
     private int running;
     private boolean abandoned;
@@ -15,7 +15,7 @@ final class OffsetTracker {
         next = offset + 1;
     }
 
-    /** A listener is about to be called. False if nobody wants that any more. */
+    /** Registers a listener call, or returns false if the partition has been abandoned. */
     synchronized boolean begin() {
         if (!abandoned) {
             running++;
@@ -23,7 +23,7 @@ final class OffsetTracker {
         return !abandoned;
     }
 
-    /** The listener has returned, or thrown. */
+    /** Notes that a listener call has returned or thrown. */
     synchronized void end() {
         running--;
         notifyAll();
@@ -33,12 +33,12 @@ final class OffsetTracker {
         open.remove(offset);
     }
 
-    /** Everything before this offset is done; -1 for nothing yet. */
+    /** Returns the offset before which all records are processed, or -1 if none has been dispatched. */
     synchronized long position() {
         return open.isEmpty() ? next : open.first();
     }
 
-    /** No listener is called from now on. */
+    /** Prevents further listener calls. */
     synchronized void abandon() {
         abandoned = true;
     }

@@ -231,7 +231,7 @@ public final class TransformingSubscription<K, V, OK, OV> extends PollingSubscri
         singleRecords = Math.max(singleRecords, uncommitted.get());
     }
 
-    /** Returns the open transaction or a new one, or null after a failure that may pass. */
+    /** Returns the open transaction or a new one, or null after a transient failure. */
     private @Nullable Transaction<OK, OV> begin() {
         if (transaction == null) {
             try {

@@ -5,8 +5,8 @@ import io.varve.client.ErrorDetails;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Some records of one partition on their way, as one unit. The content is the shell's. <i>Confined to the core's thread
- * once it was handed over.</i>
+ * Records of one partition that are sent as a unit. The content is opaque to the core. <i>Confined to the core's thread once it has been handed
+ * over.</i>
  */
 public final class Batch {
     public static final long UNCONDITIONAL = -1;
@@ -25,14 +25,14 @@ public final class Batch {
     long producerId = -1;
     short producerEpoch = -1;
 
-    /** Some attempt may have been appended, now or later. Never cleared: only an answer that proves it settles it. */
+    /** Whether an attempt may have been appended, or may still be. Only a response that proves the outcome resolves this. */
     boolean fateUnknown;
 
-    /** The attempt that counts; answers of any other one only tell that the connection let go of the bytes. */
+    /** The current attempt. A response to any other attempt does not settle the batch. */
     @Nullable
     SendAttempt flight;
 
-    /** Attempts that a connection may still read bytes for. The content is released at 0, never before. */
+    /** The number of attempts whose bytes a connection may still read. The content is released only at 0. */
     int openFlights;
 
     /** The round in which it was sealed, until its first attempt ends. */
@@ -47,7 +47,7 @@ public final class Batch {
     @Nullable
     ErrorDetails failure;
 
-    /** The user knows. At most once. */
+    /** Whether the outcome has been reported to the application, which happens once. */
     boolean told;
 
     boolean released;
@@ -90,32 +90,32 @@ public final class Batch {
         return expectedEndOffset;
     }
 
-    /** When its outcome must be known. */
+    /** Returns when the delivery timeout expires. */
     public long deadlineNanos() {
         return deadlineNanos;
     }
 
-    /** The first record's sequence; -1 without idempotence. */
+    /** Returns the first record's sequence, or -1 without idempotence. */
     public int sequence() {
         return sequence;
     }
 
-    /** -1 without idempotence. */
+    /** Returns the producer id, or -1 without idempotence. */
     public long producerId() {
         return producerId;
     }
 
-    /** -1 without idempotence. */
+    /** Returns the producer epoch, or -1 without idempotence. */
     public short producerEpoch() {
         return producerEpoch;
     }
 
-    /** Whether a connection may still read bytes of an attempt other than the newest. */
+    /** Returns whether a connection may still read bytes of an attempt other than the newest. */
     public boolean isShared() {
         return openFlights > 1;
     }
 
-    /** How often it was sent. */
+    /** Returns how often it was sent. */
     public int attempts() {
         return attempts;
     }

@@ -140,7 +140,7 @@ final class BatchDispatcher {
             return null;
         }
         if (settings.idempotent() && identity.isSpent(queue)) {
-            // P40: only what may be stored already goes on, under its old sequence, to learn whether it is.
+            // P40: only batches that may be stored are retried, under their old sequences, to learn their outcome.
             return queue.holdsUnknown() ? queue.nextUnsent() : null;
         }
         Batch again = queue.nextUnsent();
@@ -156,7 +156,7 @@ final class BatchDispatcher {
             }
             return null;
         }
-        // What comes while the leader is busy with one batch gathers for the next. Full batches wait for nobody.
+        // While a batch is in flight, new records accumulate in the open batch. Full batches do not wait.
         if (queue.isOpenBatchNext()) {
             sealOrWait(queue, link, now);
         }

@@ -2,11 +2,11 @@
 package io.varve.client.internal.producer;
 
 /**
- * What the core needs to know beforehand. <i>Immutable.</i>
+ * The settings of a {@link ProducerCore}. <i>Immutable.</i>
  *
- * @param acknowledged false for acks=0: a batch is complete once it is on the stream
- * @param requestTimeoutNanos how long a stream may owe an answer
- * @param unknownTopicGraceNanos how long a topic may be missing from metadata, which is how young topics look
+ * @param acknowledged false for acks=0, where a batch is complete once it is on the stream
+ * @param requestTimeoutNanos how long to wait for a response before the stream is reset
+ * @param unknownTopicGraceNanos how long a topic may be missing from the metadata, as a newly created one can be
  */
 public record CoreSettings(
         boolean idempotent,

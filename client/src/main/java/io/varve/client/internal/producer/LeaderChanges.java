@@ -6,7 +6,7 @@ import java.util.Iterator;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/** What a metadata answer means for a partition's batches. <i>Confined to the core's thread.</i> */
+/** Applies a metadata response to a partition's batches. <i>Confined to the core's thread.</i> */
 final class LeaderChanges {
     private final CoreSettings settings;
     private final Outcomes outcomes;
@@ -20,7 +20,7 @@ final class LeaderChanges {
         this.alarm = alarm;
     }
 
-    /** Afterwards either the leader is known, or the queue still awaits metadata and has a time to ask again. */
+    /** Updates the partition's leader, or schedules another metadata request if there is none. */
     void apply(PartitionQueue queue, TopicView view, long now) {
         UUID id = view.id();
         ErrorDetails error = view.error();
@@ -36,7 +36,7 @@ final class LeaderChanges {
         TopicView.Leader leader = view.partitions().get(queue.partition());
         if (queue.topicId != null && !id.equals(queue.topicId)) {
             if (queue.inFlight > 0) {
-                // The old topic's node answers for these first.
+                // The batches that are in flight to the old topic must end first.
                 askAgain(queue, null, now);
                 return;
             }
@@ -44,7 +44,7 @@ final class LeaderChanges {
         }
         queue.topicId = id;
         if (leader.epoch() < queue.leaderEpoch) {
-            // From a node that is behind: keep what is known.
+            // The metadata comes from a lagging node, and is ignored.
             queue.awaitingMetadata = false;
             return;
         }
@@ -56,7 +56,7 @@ final class LeaderChanges {
             abandonFlights(queue);
         }
         if (leader.epoch() > queue.leaderEpoch) {
-            // What the partition waits for has happened.
+            // The election is over, so the backoff ends.
             queue.retryNow(now);
         }
         queue.leader = leader.node();
@@ -79,7 +79,7 @@ final class LeaderChanges {
         alarm.at(queue.backOff(error, now));
     }
 
-    /** Another topic has the name now: what may be in the old one is given up, the rest goes to the new one. */
+    /** Handles a recreated topic: batches that may be stored in the old topic fail, and the others go to the new one. */
     private void leaveOldTopic(PartitionQueue queue) {
         outcomes.giveUpUnknown(queue);
         outcomes.deliver(queue);
@@ -91,7 +91,7 @@ final class LeaderChanges {
                 identity.spend(queue);
             }
         } else if (settings.idempotent()) {
-            // Under a new epoch: should the old topic be led to again, it must not take these for ones that it has.
+            // A new epoch ensures that the old topic, if stale metadata leads back to it, sees no false duplicates.
             queue.broken = true;
             identity.spend(queue);
         } else {
@@ -99,7 +99,7 @@ final class LeaderChanges {
         }
     }
 
-    /** The leader moved: the same sequences go to the new one, which knows whether it has them. */
+    /** Abandons the attempts at the old leader. The new leader gets the same sequences, and detects duplicates. */
     private void abandonFlights(PartitionQueue queue) {
         for (Iterator<Batch> i = queue.admitted.iterator(); i.hasNext(); ) {
             Batch b = i.next();

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.client.internal.producer;
 
-/** The earliest time at which something is to be done. <i>Confined to the core's thread.</i> */
+/** The earliest pending deadline. <i>Confined to the core's thread.</i> */
 final class NextDeadline {
     private long atNanos = PartitionQueue.NEVER;
 

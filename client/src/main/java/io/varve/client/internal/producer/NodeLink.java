@@ -5,15 +5,15 @@ import java.util.ArrayDeque;
 import java.util.LinkedHashSet;
 import java.util.Set;
 
-/** What the core knows of its stream to a node. <i>Confined to the core's thread.</i> */
+/** The state of the stream to one node. <i>Confined to the core's thread.</i> */
 final class NodeLink {
     enum State {
         DOWN,
         CONNECTING,
         READY,
-        /** Up, and full for the moment. */
+        /** The stream is open, but not writable at the moment. */
         BUSY,
-        /** Being broken off; its end is on the way. */
+        /** The stream has been cancelled, and its end has not been reported yet. */
         RESETTING
     }
 
@@ -40,19 +40,19 @@ final class NodeLink {
     int failures;
     long retryAtNanos;
 
-    /** The node asked for a pause until then. */
+    /** When the node's throttle time ends. */
     long holdUntilNanos;
 
     /** When the node last lost the leadership of a partition. */
     long replacedNanos;
 
-    /** Pauses of earlier failures count no longer. */
+    /** Resets the backoff. */
     void retryNow(long now) {
         failures = 0;
         retryAtNanos = Math.min(retryAtNanos, now);
     }
 
-    /** When the link may be used again, if that is only a matter of time. */
+    /** Returns when the link's backoff or throttle time ends, or {@link PartitionQueue#NEVER}. */
     long nextChanceNanos(long now) {
         if (state == State.DOWN) {
             return retryAtNanos;
@@ -60,7 +60,7 @@ final class NodeLink {
         return holdUntilNanos > now ? holdUntilNanos : PartitionQueue.NEVER;
     }
 
-    /** Attempts that it owes an end for, oldest first; ended ones stay until they are first. Whether they still count is another matter. */
+    /** The attempts on this stream, oldest first, including abandoned ones. An ended attempt stays until it reaches the head. */
     private final ArrayDeque<SendAttempt> owed = new ArrayDeque<>();
 
     NodeLink(int node) {
@@ -92,12 +92,11 @@ final class NodeLink {
         return owed.stream().anyMatch(flight -> !flight.ended && flight.queue.leader == node);
     }
 
-    /** Nothing more comes from the stream. */
     void owesNothing() {
         owed.clear();
     }
 
-    /** When the oldest attempt that has no end yet was sent; {@link PartitionQueue#NEVER} if there is none. */
+    /** Returns when the oldest unanswered attempt was sent, or {@link PartitionQueue#NEVER} if there is none. */
     long silentSinceNanos() {
         SendAttempt oldest = owed.peek();
         while (oldest != null && oldest.ended) {

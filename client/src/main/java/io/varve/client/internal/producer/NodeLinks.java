@@ -29,7 +29,7 @@ final class NodeLinks {
         return links.values();
     }
 
-    /** Returns when the link to a node may be used again, if that is only a matter of time. */
+    /** Returns when the link's backoff or throttle time ends, or {@link PartitionQueue#NEVER}. */
     long nextChanceNanos(int node, long now) {
         NodeLink link = links.get(node);
         return link == null ? PartitionQueue.NEVER : link.nextChanceNanos(now);

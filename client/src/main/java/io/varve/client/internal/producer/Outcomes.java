@@ -9,8 +9,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What becomes of batches: tells the user, once each and in order within a partition; releases bytes when no connection
- * can read them any more; notes when a sequence will never be stored. <i>Confined to the core's thread.</i>
+ * Reports the outcome of each batch once, in order within its partition. It also releases bytes that no connection can read any more, and notes
+ * sequences that will never be stored. <i>Confined to the core's thread.</i>
  */
 final class Outcomes {
     private final CoreSettings settings;
@@ -28,7 +28,7 @@ final class Outcomes {
         this.identity = identity;
     }
 
-    /** Tells outcomes, none before all outcomes ahead of it. */
+    /** Reports outcomes in order, up to the first unsettled batch. */
     void deliver(PartitionQueue queue) {
         for (Iterator<Batch> i = queue.admitted.iterator(); i.hasNext(); ) {
             Batch b = i.next();
@@ -66,7 +66,7 @@ final class Outcomes {
         }
     }
 
-    /** Tells what is settled, and fails what is not. */
+    /** Reports the batch's outcome if it is settled, and fails it otherwise. */
     void end(Batch batch, ErrorDetails error, boolean unknown) {
         if (batch.settled) {
             tell(batch);
@@ -75,7 +75,7 @@ final class Outcomes {
         }
     }
 
-    /** Frees the bytes once the user was told and no connection has them: an early free would send others' bytes. */
+    /** Frees the bytes once the outcome is reported and no connection reads them. Freeing earlier could send another batch's bytes. */
     void release(Batch batch) {
         if (batch.told && batch.openFlights == 0 && !batch.released) {
             batch.released = true;
@@ -89,20 +89,20 @@ final class Outcomes {
         batch.failure = error.withOutcome(batch.fateUnknown ? Outcome.INDETERMINATE : Outcome.NOT_APPLIED);
     }
 
-    /** Its sequence will never be stored, so those behind it need a new epoch. */
+    /** Notes that the batch may leave a gap in the sequence, so that later batches need a new epoch. */
     void spendFor(PartitionQueue queue, Batch batch) {
         if (settings.idempotent() && batch.sequence != Batch.NO_SEQUENCE) {
             identity.spend(queue);
         }
     }
 
-    /** The user has long been told; now nothing keeps the batch any more, and its sequence may be a hole. */
+    /** Removes a batch that was reported before its last attempt ended. Its sequence may be a gap. */
     void drop(PartitionQueue queue, Batch batch) {
         queue.admitted.remove(batch);
         spendFor(queue, batch);
     }
 
-    /** Behind a batch that this epoch will never take, nothing of unknown fate can be found out by asking again. */
+    /** Fails the batches with an unknown outcome, which no retry can determine behind a gap in the sequence. */
     void giveUpUnknown(PartitionQueue queue) {
         for (Batch b : queue.admitted) {
             if (b.flight == null && PartitionQueue.isUnknown(b)) {
@@ -111,7 +111,7 @@ final class Outcomes {
         }
     }
 
-    /** Fails everything that is not under way. */
+    /** Fails the admitted batches that are not in flight, and the waiting ones if nothing is left ahead of them. */
     void giveUp(PartitionQueue queue, ErrorDetails error) {
         takeOpen(queue);
         for (Batch b : queue.admitted) {
@@ -138,7 +138,7 @@ final class Outcomes {
         failWaiting(queue, error, PartitionQueue.NEVER);
     }
 
-    /** Ends what is past its deadline. */
+    /** Fails the batches whose delivery timeout has expired. */
     void expire(PartitionQueue queue, long now) {
         for (Iterator<Batch> i = queue.admitted.iterator(); i.hasNext(); ) {
             Batch b = i.next();
@@ -146,7 +146,7 @@ final class Outcomes {
                 continue;
             }
             if (b.settled) {
-                // Everything ahead of it has just been told.
+                // All earlier batches have been reported.
                 i.remove();
                 tell(b);
                 continue;
@@ -184,7 +184,7 @@ final class Outcomes {
         sealed.clear();
     }
 
-    /** Why the partition does not get on, as far as anyone said. */
+    /** Returns the partition's last error, or a timeout if there was none. */
     ErrorDetails lastWord(PartitionQueue queue) {
         ErrorDetails last = queue.lastError;
         return last != null

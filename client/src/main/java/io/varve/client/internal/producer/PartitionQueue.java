@@ -8,8 +8,8 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A partition's batches in the order in which they must be stored. The admitted ones have a sequence and a place among
- * the few that the leader remembers; the waiting ones have neither. <i>Confined to the core's thread.</i>
+ * A partition's batches, in the order in which they must be stored. Admitted batches have a sequence and lie within the leader's deduplication
+ * window; waiting batches have no sequence yet. <i>Confined to the core's thread.</i>
  */
 final class PartitionQueue {
     static final long NEVER = Long.MAX_VALUE;
@@ -23,7 +23,7 @@ final class PartitionQueue {
     int leader;
     int leaderEpoch;
 
-    /** In order of sequence; |admitted| ≤ maxInFlight, so a retry is never older than what the leader remembers (P38). */
+    /** At most maxInFlight batches in sequence order, so that a retry never falls outside the leader's deduplication window (P38). */
     final ArrayDeque<Batch> admitted = new ArrayDeque<>();
 
     final ArrayDeque<Batch> waiting = new ArrayDeque<>();
@@ -33,13 +33,13 @@ final class PartitionQueue {
     boolean epochSpent;
     int nextSequence;
 
-    /** |{b ∈ admitted : b.flight ≠ null}|. */
+    /** The number of admitted batches that have a current attempt. */
     int inFlight;
 
     int flightNode;
     boolean awaitingMetadata = true;
 
-    /** The first admitted batch that is not settled can only go under a new epoch. */
+    /** Whether the first unsettled admitted batch needs a new epoch. */
     boolean broken;
 
     int failures;
@@ -73,7 +73,7 @@ final class PartitionQueue {
         return openDueNanos != NEVER && waiting.isEmpty() && inFlight == 0;
     }
 
-    /** The first admitted batch that has to be sent (again), if nothing behind it is under way: else it would overtake. */
+    /** Returns the first admitted batch that must be sent. To keep the order, it returns null while a later batch is in flight. */
     @Nullable
     Batch nextUnsent() {
         Batch candidate = null;
@@ -89,7 +89,7 @@ final class PartitionQueue {
         return candidate;
     }
 
-    /** Whether every admitted batch is under way or settled, so that a new one may follow. */
+    /** Returns whether a new batch may be admitted, which requires that no admitted batch is waiting for a retry. */
     boolean mayAdmit(int maxInFlight) {
         if (admitted.size() >= maxInFlight) {
             return false;
@@ -103,7 +103,7 @@ final class PartitionQueue {
         return true;
     }
 
-    /** Whether everything before the batch has its outcome. */
+    /** Returns whether all batches before this one are settled. */
     boolean isFirstUnsettled(Batch batch) {
         for (Batch b : admitted) {
             if (b == batch) {
@@ -116,7 +116,7 @@ final class PartitionQueue {
         return false;
     }
 
-    /** Whether a batch that the user still waits for may or may not be stored. */
+    /** Returns whether an unreported batch has an unknown outcome. */
     boolean holdsUnknown() {
         for (Batch b : admitted) {
             if (isUnknown(b)) {
@@ -126,7 +126,7 @@ final class PartitionQueue {
         return false;
     }
 
-    /** Whether the partition's epoch may not be replaced yet (P40). */
+    /** Returns whether the partition's epoch may not be replaced yet (P40). */
     boolean holdsEpoch() {
         return inFlight > 0 || holdsUnknown();
     }
@@ -149,7 +149,7 @@ final class PartitionQueue {
         admitted.add(batch);
     }
 
-    /** The attempt no longer counts. Returns false if it had not counted before. */
+    /** Ends an attempt, and returns whether it was the batch's current one. */
     boolean land(SendAttempt flight) {
         Batch batch = flight.batch();
         flight.end();
@@ -161,7 +161,7 @@ final class PartitionQueue {
         return true;
     }
 
-    /** Takes all sequences back: what is not settled waits again, in its old order, before everything else. */
+    /** Resets the sequences, and moves the unreported batches back to the front of the waiting ones, in order. */
     void unadmit() {
         if (holdsEpoch()) {
             throw new IllegalStateException("partition " + topic + "-" + partition + ": " + inFlight
@@ -170,7 +170,7 @@ final class PartitionQueue {
         for (Iterator<Batch> i = admitted.descendingIterator(); i.hasNext(); ) {
             Batch b = i.next();
             if (!b.told) {
-                // Settled ones too: their outcome is told after those ahead of them.
+                // Settled batches move too, because outcomes are reported in order.
                 b.forgetSequence();
                 waiting.addFirst(b);
             }
@@ -197,13 +197,13 @@ final class PartitionQueue {
         retryNow(now);
     }
 
-    /** Pauses of earlier failures count no longer. */
+    /** Resets the backoff. */
     void retryNow(long now) {
         failures = 0;
         retryAtNanos = Math.min(retryAtNanos, now);
     }
 
-    /** Notes why the partition does not get on; returns when to try again. */
+    /** Records the error, and returns when to retry. */
     long backOff(@Nullable ErrorDetails error, long now) {
         if (error != null) {
             lastError = error;
@@ -215,7 +215,7 @@ final class PartitionQueue {
         return retryAtNanos;
     }
 
-    /** The sequence after {@code count} records; follows 2^31-1 by 0 (P38). */
+    /** Returns the sequence after {@code count} records, which wraps from 2^31-1 to 0 (P38). */
     static int advance(int sequence, int count) {
         return (int) (((long) sequence + count) & Integer.MAX_VALUE);
     }

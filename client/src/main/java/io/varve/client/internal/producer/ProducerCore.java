@@ -14,11 +14,9 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Moves batches from where they are collected to the leaders of their partitions, each partition's in order. At most a
- * few per partition are under way; a batch is retried under the sequence that it was first sent with until its outcome
- * is proven or its deadline passes. Outcomes are told in order within a partition, each exactly once. A batch whose
- * deadline passes while a connection has it is told as indeterminate, but keeps its place, and its bytes, until that
- * connection lets go of it.
+ * Sends batches to their partitions' leaders, in order and with a limited number in flight per partition. A batch is retried under its original
+ * sequence until its outcome is known or its deadline passes. Each outcome is reported exactly once, in order within a partition. A batch that
+ * expires in flight is reported as indeterminate, but keeps its slot and its bytes until the attempt ends.
  *
  * <p><i>Confined to one thread.</i> Every event carries its time in nanoseconds of one monotonic clock.
  */
@@ -66,7 +64,7 @@ public final class ProducerCore {
         this.refusals = new BatchRefusals(settings, outcomes, identity, alarm);
     }
 
-    /** When {@link #tick} has something to do at the latest; {@code Long.MAX_VALUE} for never. */
+    /** Returns when {@link #tick} must be called next, or {@code Long.MAX_VALUE} for never. */
     public long nextDeadlineNanos() {
         return Math.min(alarm.atNanos(), dispatcher.nextDeadlineNanos());
     }
@@ -74,11 +72,11 @@ public final class ProducerCore {
     // ---- events ----
 
     /**
-     * Batches of a partition are full, or one is open.
+     * Accepts a partition's full batches, and the state of its open batch.
      *
-     * @param full in order; taken over
-     * @param openDueNanos when the open batch has lingered enough; {@code Long.MAX_VALUE} if there is none
-     * @param openDeadlineNanos when the open batch's outcome must be known
+     * @param full the full batches in order, which the core now owns
+     * @param openDueNanos when the open batch's linger time ends; {@code Long.MAX_VALUE} if there is no open batch
+     * @param openDeadlineNanos when the open batch's delivery timeout expires
      */
     public void collected(
             String topic, int partition, List<Batch> full, long openDueNanos, long openDeadlineNanos, long now) {
@@ -104,7 +102,7 @@ public final class ProducerCore {
         alarm.at(queue.nextDeadline(now, links.nextChanceNanos(queue.leader, now)));
     }
 
-    /** Open batches linger no longer. */
+    /** Ends the linger time of all open batches. */
     public void flush(long now) {
         unflushed.forEach(queue -> dispatcher.endLinger(queue, now));
         unflushed.clear();
@@ -126,7 +124,7 @@ public final class ProducerCore {
                 links.leaderReplaced(leaderBefore, now);
             }
             if (queue.leaderEpoch > epochBefore) {
-                // Whoever was just elected is alive, whatever became of the last connection to it.
+                // A newly elected leader is alive, even if the last connection to it failed.
                 links.to(queue.leader).retryNow(now);
             }
             afterChange(queue, now);
@@ -162,7 +160,7 @@ public final class ProducerCore {
         }
     }
 
-    /** A stream is up, or takes more again. */
+    /** Handles a stream that has opened or become writable again. */
     public void nodeReady(int node, long now) {
         NodeLink link = links.to(node);
         if (link.state != NodeLink.State.RESETTING) {
@@ -173,9 +171,9 @@ public final class ProducerCore {
     }
 
     /**
-     * A stream ended, or could not be opened. Nothing more comes from it.
+     * Handles a stream that has ended or could not be opened.
      *
-     * @param lost all attempts that it owed an answer for
+     * @param lost all its unanswered attempts
      */
     public void nodeDown(int node, List<SendAttempt> lost, ErrorDetails error, long now) {
         NodeLink link = links.to(node);
@@ -197,7 +195,7 @@ public final class ProducerCore {
         }
         for (PartitionQueue queue : queues) {
             if ((queue.leader == node || queue.flightNode == node) && queue.hasWork()) {
-                // The error is the last word on these batches until someone else has one.
+                // If these batches expire, they report this error unless a later one replaces it.
                 queue.lastError = error;
                 if (Reasons.isHopeless(error)) {
                     outcomes.giveUp(queue, error);
@@ -209,14 +207,14 @@ public final class ProducerCore {
         abandonIfSpent();
     }
 
-    /** The node asks for a pause before it gets more. */
+    /** Stops sending to a node for the throttle time that it has requested. */
     public void throttle(int node, long pauseNanos, long now) {
         NodeLink link = links.to(node);
         link.holdUntilNanos = now + pauseNanos;
         alarm.at(link.holdUntilNanos);
     }
 
-    /** A batch is stored; an offset of -1 is one that the leader does not know any more. */
+    /** Handles a stored batch. The offset is -1 if the leader no longer knows it. */
     public void stored(SendAttempt flight, long baseOffset, long logAppendTimeMs, long now) {
         PartitionQueue queue = flight.queue;
         if (queue.land(flight)) {
@@ -251,7 +249,7 @@ public final class ProducerCore {
         abandonIfSpent();
     }
 
-    /** Time has passed, or a group of events has ended. Only a timeout or a retry makes it examine all partitions. */
+    /** Runs what is due, after a timer or a group of events. Only a timeout or a retry makes it examine all partitions. */
     public void tick(long now) {
         if (closedBy != null) {
             return;
@@ -279,7 +277,7 @@ public final class ProducerCore {
         }
     }
 
-    /** Gives up on everything. Attempts under way still end through {@link #nodeDown} or their results. */
+    /** Fails all unsettled batches. Attempts in flight still end through {@link #nodeDown} or their results. */
     public void abort(ErrorDetails error) {
         closedBy = error;
         dispatcher.close();
@@ -345,7 +343,7 @@ public final class ProducerCore {
     // ---- sending ----
 
     private void pumpAll(long now) {
-        // Starts elsewhere each time, so that one busy partition does not starve those behind it.
+        // The first partition rotates, so that a busy one does not starve the others.
         int size = queues.size();
         rotation = size == 0 ? 0 : (rotation + 1) % size;
         for (int i = 0; i < size; i++) {

@@ -85,7 +85,7 @@ final class ProducerIdentity {
         queue.unadmit();
     }
 
-    /** Whether to ask for an id now; if so, it counts as asked for. */
+    /** Returns whether to request a producer id now, and if so, marks the request as in flight. */
     boolean ask(long nowNanos) {
         if (transactional || present() || asking || nowNanos < retryAtNanos) {
             return false;
@@ -94,7 +94,7 @@ final class ProducerIdentity {
         return true;
     }
 
-    /** When the id that was refused is to be asked for again; {@link PartitionQueue#NEVER} if that is not what it waits for. */
+    /** Returns when to retry a failed request for an id, or {@link PartitionQueue#NEVER} if no backoff is running. */
     long nextAskNanos(long nowNanos) {
         return present() || asking || retryAtNanos <= nowNanos ? PartitionQueue.NEVER : retryAtNanos;
     }
@@ -106,7 +106,7 @@ final class ProducerIdentity {
         epoch = newEpoch;
     }
 
-    /** Returns when to ask again. */
+    /** Notes a failed request for an id, and returns when to retry. */
     long refused(long nowNanos) {
         asking = false;
         failures++;

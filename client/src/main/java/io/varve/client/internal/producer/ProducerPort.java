@@ -4,7 +4,7 @@ package io.varve.client.internal.producer;
 import io.varve.client.ErrorDetails;
 import java.util.List;
 
-/** What the core asks of the world. Called on the core's thread, inside an event; must not call the core back. */
+/** The effects of a {@link ProducerCore}. They are called on the core's thread, inside an event, and must not call the core back. */
 public interface ProducerPort {
     /** Moves everything collected for a partition and not yet handed over into the list, in order, the open batch last. */
     void seal(String topic, int partition, List<Batch> into);
@@ -12,10 +12,10 @@ public interface ProducerPort {
     /** Opens a stream to a node; answered by nodeReady or nodeDown. */
     void connect(int node);
 
-    /** Puts a batch on the node's stream. Returns whether the stream takes more; if not, nodeReady follows. */
+    /** Writes a batch to the node's stream, and returns whether the stream is still writable. If not, nodeReady follows. */
     boolean send(int node, SendAttempt flight);
 
-    /** Breaks a stream that owes answers for too long; answered by nodeDown. */
+    /** Cancels a stream whose response is overdue; answered by nodeDown. */
     void reset(int node);
 
     /** Asks for a topic's metadata; answered by metadata or metadataFailed. */
@@ -24,12 +24,12 @@ public interface ProducerPort {
     /** Asks for a producer id; answered by producerId or producerIdFailed. */
     void allocateProducerId();
 
-    /** The records are stored. The base offset is -1 if it is not known. */
+    /** Reports that the records are stored. The base offset is -1 if it is not known. */
     void complete(Batch batch, long baseOffset, long logAppendTimeMs);
 
-    /** The records failed, or are given up on: the outcome says whether they may be stored. */
+    /** Reports that the records have failed. The error's outcome says whether they may still be stored. */
     void fail(Batch batch, ErrorDetails error);
 
-    /** No connection reads the batch's bytes any more, and none will. After complete or fail, once. */
+    /** Frees the batch's bytes, which no connection will read again. It is called once, after complete or fail. */
     void release(Batch batch);
 }

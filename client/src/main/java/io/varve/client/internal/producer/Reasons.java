@@ -7,7 +7,7 @@ import io.varve.client.Outcome;
 import java.util.Map;
 import java.util.Set;
 
-/** What the core does about each reason. Names are those of {@code varve/v1/error.proto}. */
+/** Classifies and creates the producer's errors. The reasons are those of {@code varve/v1/error.proto}. */
 public final class Reasons {
     private static final Set<String> OTHER_LEADER = Set.of(
             "NOT_LEADER_OR_FOLLOWER",
@@ -22,7 +22,7 @@ public final class Reasons {
 
     private Reasons() {}
 
-    /** The partition may be led elsewhere: ask before the next attempt. */
+    /** Returns whether the leader may have changed, so that the next attempt needs new metadata. */
     static boolean wantsMetadata(ErrorDetails error) {
         return OTHER_LEADER.contains(error.reason());
     }
@@ -31,17 +31,17 @@ public final class Reasons {
         return error.reason().equals("NETWORK_EXCEPTION") && error.outcome() == Outcome.NOT_APPLIED;
     }
 
-    /** The leader misses what came before this batch, and did not take it. */
+    /** Returns whether the leader refused the batch because it lacks an earlier sequence. */
     static boolean isGap(ErrorDetails error) {
         return GAP.contains(error.reason());
     }
 
-    /** The leader had it before, but no longer knows at which offset. */
+    /** Returns whether the leader has already stored the batch, but no longer knows its offset. */
     static boolean isDuplicate(ErrorDetails error) {
         return error.reason().equals("DUPLICATE_SEQUENCE_NUMBER");
     }
 
-    /** The leader knows a later epoch of this producer id than this producer does. */
+    /** Returns whether the leader knows a later epoch of this producer id. */
     static boolean isForeignEpoch(ErrorDetails error) {
         return error.reason().equals("INVALID_PRODUCER_EPOCH");
     }
@@ -55,10 +55,10 @@ public final class Reasons {
                 || (error.reason().equals("OFFSET_OUT_OF_RANGE") && !fateUnknown);
     }
 
-    /** Another attempt at this node ends the same way. */
+    /** Returns whether a retry at this node would fail in the same way. */
     static boolean isHopeless(ErrorDetails error) {
         if (error.cause() instanceof LinkageError) {
-            return true; // of this program, that is
+            return true; // The application's class path is at fault.
         }
         return switch (error.code()) {
             case UNIMPLEMENTED, UNAUTHENTICATED, PERMISSION_DENIED -> !error.retriable();

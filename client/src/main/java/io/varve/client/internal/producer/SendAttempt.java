@@ -3,13 +3,13 @@ package io.varve.client.internal.producer;
 
 import java.util.UUID;
 
-/** One attempt to send a batch. The connection owes the core exactly one end for it: a result, or its loss. */
+/** One attempt to send a batch. The connection must end it exactly once, with a result or as lost. */
 public final class SendAttempt {
     final PartitionQueue queue;
     final NodeLink link;
     final long sentNanos;
 
-    /** The connection has said what became of it, or is gone. */
+    /** Whether a result has arrived or the stream has ended. */
     boolean ended;
 
     private final Batch batch;
@@ -37,7 +37,7 @@ public final class SendAttempt {
         return queue.partition();
     }
 
-    /** The epoch of the leader that it is meant for; 0 for none. */
+    /** Returns the leader epoch at the time of sending, or 0 for none. */
     public int leaderEpoch() {
         return leaderEpoch;
     }

@@ -7,11 +7,11 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A topic as one metadata answer has it. <i>Immutable.</i>
+ * A topic as one metadata response describes it. <i>Immutable.</i>
  *
- * @param id null when the topic is not there
- * @param error why it is not there
- * @param partitions by number
+ * @param id null if the topic was not found
+ * @param error why it was not found
+ * @param partitions the leaders, indexed by partition
  */
 public record TopicView(
         String name, @Nullable UUID id, @Nullable ErrorDetails error, List<Leader> partitions, int maxBatchBytes) {
@@ -20,7 +20,7 @@ public record TopicView(
     }
 
     /**
-     * Who leads a partition.
+     * A partition's leader.
      *
      * @param node 0 for none
      * @param epoch 0 for none

@@ -341,7 +341,7 @@ public final class TransactionCore {
             }
             port.endWrites();
             if (!transaction.hasWrites) {
-                succeed(); // The coordinator has never heard of it.
+                succeed(); // The coordinator does not know an empty transaction.
                 return;
             }
         }

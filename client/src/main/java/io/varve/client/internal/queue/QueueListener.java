@@ -67,7 +67,7 @@ public final class QueueListener<K, V> implements Subscription {
         threads.forEach(Thread::start);
     }
 
-    /** What a handler thread has to report about its last record. */
+    /** The result of a handler thread's last record. */
     private record Result(
             Job job,
             @Nullable QueueDelivery<?, ?> delivery,
@@ -96,7 +96,7 @@ public final class QueueListener<K, V> implements Subscription {
         }
     }
 
-    /** Settles the last record and waits for the next one, with one turn at the lock. Returns null at the end. */
+    /** Settles the last record and waits for the next one, in one acquisition of the lock. Returns null when the subscription ends. */
     private @Nullable Job next(@Nullable Result last) {
         worker.lock();
         long now = worker.now();
@@ -152,7 +152,7 @@ public final class QueueListener<K, V> implements Subscription {
         }
     }
 
-    /** Begins the end on a thread of its own, because a handler may be the caller. Needs the lock. */
+    /** Starts closing on a separate thread, because a handler may be the caller. Needs the lock. */
     private void end() {
         if (!isEnding) {
             isEnding = true;
@@ -234,7 +234,7 @@ public final class QueueListener<K, V> implements Subscription {
     @Override
     public void close() {
         worker.event((core, now) -> end());
-        // Code that is attached to the end runs on the closing thread, and must not wait for it.
+        // Callbacks of the ended future run on the closing thread, which must not wait for itself.
         if (!threads.contains(Thread.currentThread()) && Thread.currentThread() != closer) {
             finished.join();
         }

@@ -12,7 +12,7 @@ import io.varve.client.internal.Exceptions;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** What happens to a send when memory is taken. <i>Thread-safe.</i> */
+/** Blocks or fails a send when buffer memory is exhausted. <i>Thread-safe.</i> */
 final class BufferBackpressure {
     private final ProducerBuffer budget;
     private final BufferWaitPolicy waitPolicy;
@@ -24,9 +24,9 @@ final class BufferBackpressure {
     }
 
     /**
-     * Reserves, waiting if that is allowed here; returns why not.
+     * Reserves memory, and waits for it if the policy allows. Returns the failure, or null on success.
      *
-     * @param hurry has open batches sent: they hold memory, and may linger for longer than anybody waits
+     * @param hurry sends the open batches, which hold memory and may linger for longer than the caller waits
      */
     @Nullable
     VarveException reserve(long bytes, Runnable hurry) {
@@ -100,7 +100,7 @@ final class BufferBackpressure {
                         "send more slowly, or increase bufferMemory or maxBlock");
     }
 
-    /** Nothing is taken any more: sends that wait, or come later, fail with this. */
+    /** Fails waiting and future reservations with this error. */
     void close(ErrorDetails why) {
         if (closedBy == null) {
             closedBy = why;
@@ -108,7 +108,7 @@ final class BufferBackpressure {
         budget.close();
     }
 
-    /** Why nothing is taken any more. */
+    /** Returns the error for a send after the close. */
     ErrorDetails closedBy() {
         ErrorDetails why = closedBy;
         return why == null ? TopicBuffers.closed() : why;

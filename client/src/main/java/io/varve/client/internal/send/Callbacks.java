@@ -28,7 +28,7 @@ final class Callbacks {
         try {
             executor.execute(task);
         } catch (RejectedExecutionException e) {
-            // Closed: whoever is still told something is told here.
+            // The executor has shut down, so late callbacks run on the calling thread.
             task.run();
         }
     }
@@ -45,7 +45,7 @@ final class Callbacks {
         return Thread.currentThread() == thread;
     }
 
-    /** Runs what was handed in, for a bounded time unless called from user code. */
+    /** Shuts down after the sender has ended, and waits up to the timeout for pending callbacks, unless a callback is the caller. */
     void close(CompletableFuture<Void> senderEnded, Duration timeout) {
         // After an earlier shutdown, the sender would run its last callbacks itself, on the event loop.
         var unused = senderEnded.thenRun(executor::shutdown);

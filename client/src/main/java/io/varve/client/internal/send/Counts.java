@@ -4,7 +4,7 @@ package io.varve.client.internal.send;
 import io.varve.client.ProducerMetrics;
 import java.util.concurrent.atomic.LongAdder;
 
-/** What a producer counts. <i>Thread-safe.</i> */
+/** The counters behind a producer's metrics. <i>Thread-safe.</i> */
 final class Counts {
     final LongAdder recordsSent = new LongAdder();
     final LongAdder recordsFailed = new LongAdder();

@@ -24,7 +24,7 @@ final class Mailbox {
         /** Returns when it needs another turn at the latest, or {@code Long.MAX_VALUE} for never. */
         long endOfTurn();
 
-        /** A turn has thrown, or the executor has ended. No message runs afterwards. */
+        /** Reports that a turn has thrown or the executor has ended. No message runs afterwards. */
         void breakDown(Throwable cause);
     }
 

@@ -10,31 +10,30 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where a partition's records are collected: one short lock, taken once per record. An open batch takes memory as it
- * grows: keys keep one open on every partition, and if each held a whole batch's size, few would fit and all would leave
- * nearly empty. <i>Thread-safe.</i>
+ * Accumulates a partition's records, with one short lock per record. An open batch reserves memory as it grows: keyed records keep a batch open
+ * on every partition, and if each reserved its full size, few would fit and all would be sent nearly empty. <i>Thread-safe.</i>
  */
 final class PartitionBuffer {
     enum Append {
         DONE,
-        /** Done, and the sender has to look at this partition. */
+        /** The record was appended, and the sender must be notified. */
         DONE_LOOK,
-        /** Not done: a batch has to begin or to grow, and a batch's size has to be reserved first. The sender has to look. */
+        /** The record was not appended. The caller must notify the sender, reserve a batch's size, and retry. */
         NEEDS_ROOM,
-        /** Not done: this partition has had its turn, and the record may as well go to another partition. The sender has to look. */
+        /** The record was not appended. The caller must notify the sender, and choose another sticky partition. */
         MOVE,
-        /** Not done, and never will be: the record is larger than a batch may be. */
+        /** The record exceeds the maximum batch size. */
         TOO_LARGE,
         CLOSED
     }
 
-    /** Why a record comes to this partition. */
+    /** How a record's partition was chosen. */
     enum Choice {
-        /** By its key or its number, or there is no other. */
+        /** The key or the application chose it, or the topic has only one partition. */
         GIVEN,
-        /** Records without a key go here at the moment; another partition would do as well. */
+        /** It is the current partition for keyless records, and the record may move to another. */
         STICKY,
-        /** It has no key, and has just moved here: it moves no further. */
+        /** The keyless record has already moved, and the buffer does not ask it to move again. */
         MOVED
     }
 
@@ -51,14 +50,14 @@ final class PartitionBuffer {
     private final Set<RecordBatch> incomplete;
     private final ArrayDeque<RecordBatch> full = new ArrayDeque<>(); // guarded by this
     private @Nullable RecordBatch open; // guarded by this
-    private boolean hurried; // guarded by this: the open batch shall not linger
-    private boolean queued; // guarded by this: the sender will look
+    private boolean hurried; // guarded by this: the open batch must not linger
+    private boolean queued; // guarded by this: the sender has been notified
     private boolean closed; // guarded by this
     private int expectedBytes = FIRST_BYTES; // guarded by this
     private int expectedRecords = FIRST_RECORDS; // guarded by this
     private int firstBytesLimit = Integer.MAX_VALUE; // guarded by this
     private volatile int unanswered; // written with the lock: sealed batches without an outcome
-    private long turnBytes; // guarded by this: sealed since records were last told to move
+    private long turnBytes; // guarded by this: sealed since the last MOVE
     private volatile LeaderShares.Share share; // written with the lock
     private long shareBytes; // guarded by this: what this partition has added to the share
 
@@ -75,10 +74,10 @@ final class PartitionBuffer {
      * Adds a record to the open batch, or to a new one.
      *
      * @param waiter its future or callback
-     * @param recordBytes what a batch of this record alone takes at most
+     * @param recordBytes the maximum size of a batch with only this record
      * @param batchBytes the limit of a new batch
-     * @param reservedBytes 0, or exactly {@code batchBytes}: then there is room, so that nobody waits twice. Taken over
-     *     unless the record has to move; what is not needed is given back
+     * @param reservedBytes 0, or exactly {@code batchBytes}, which ensures that the caller does not wait again. Unless the result is MOVE, the
+     *     buffer takes over the reservation and releases the unused part
      */
     synchronized Append append(
             long timestampMs,
@@ -100,7 +99,7 @@ final class PartitionBuffer {
         } else if (current != null) {
             long growth = current.growthFor(recordBytes);
             if (growth > 0 && !reserve(growth, reservedBytes)) {
-                hurried = true; // who waits may need just this batch's memory
+                hurried = true; // The caller may be waiting for this very batch's memory.
                 return Append.NEEDS_ROOM;
             }
             if (current.tryAppend(timestampMs, key, value, headers, waiter)) {
@@ -109,19 +108,19 @@ final class PartitionBuffer {
                 return Append.DONE;
             }
             if (reservedBytes == 0) {
-                grow(current, growth); // goes back with the rest
+                grow(current, growth); // Sealing releases the unused part.
             }
             seal(current);
         }
-        // Records that come while a batch is under way gather behind it. Spread over idle partitions, each would cost
-        // every replica a message and a flush of its own.
+        // Records that arrive while a batch is in flight accumulate behind it. If they were spread over idle
+        // partitions, each would cost every replica a message and a flush.
         if (choice == Choice.STICKY && (current != null || unanswered == 0 || turnBytes >= batchBytes)) {
             turnBytes = 0;
             return Append.MOVE;
         }
         int wantedBytes = choice == Choice.GIVEN ? Math.min(expectedBytes, firstBytesLimit) : expectedBytes;
         int firstBytes = Math.min(batchBytes, Math.max(wantedBytes, recordBytes));
-        // Records without a key fill one batch at a time, which must not be hurried off half way for want of room.
+        // Keyless records fill one batch at a time. It reserves its full size, so that it is not sent half empty.
         int takenBytes = choice == Choice.GIVEN ? firstBytes : batchBytes;
         if (!reserve(takenBytes, reservedBytes)) {
             return Append.NEEDS_ROOM;
@@ -173,20 +172,20 @@ final class PartitionBuffer {
                 (int) Math.min(Integer.MAX_VALUE, Long.highestOneBit(budget.totalBytes() / 2 / partitionCount));
     }
 
-    /** The open batch goes as soon as it can. Returns whether there is any batch for the sender to look at. */
+    /** Ends the open batch's linger time, and returns whether there is any batch for the sender. */
     synchronized boolean hurry() {
         hurried = open != null;
         return hurried || !full.isEmpty();
     }
 
-    /** Whether the sender is not yet about to look; it is afterwards. */
+    /** Marks the buffer as queued for the sender, and returns false if it already was. */
     synchronized boolean enqueue() {
         boolean was = queued;
         queued = true;
         return !was;
     }
 
-    /** Moves full batches into the list; returns what is left open. */
+    /** Moves the full batches into the list, and returns the state of the open batch. */
     synchronized OpenBatch look(List<RecordBatch> into) {
         queued = false;
         into.addAll(full);
@@ -194,7 +193,7 @@ final class PartitionBuffer {
         return open == null ? OpenBatch.NONE : new OpenBatch(open.openedNanos, hurried);
     }
 
-    /** Moves everything into the list. */
+    /** Seals the open batch, and moves all batches into the list. */
     synchronized void sealAll(List<RecordBatch> into) {
         if (open != null) {
             seal(open);
@@ -203,7 +202,7 @@ final class PartitionBuffer {
         full.clear();
     }
 
-    /** One of its batches has its outcome. */
+    /** Notes that a sealed batch has its outcome. */
     synchronized void answered() {
         unanswered--;
     }
@@ -213,7 +212,7 @@ final class PartitionBuffer {
         return unanswered >= BACKLOG_BATCHES;
     }
 
-    /** Takes no more records. */
+    /** Refuses further records. */
     synchronized void close() {
         closed = true;
     }
@@ -262,7 +261,7 @@ final class PartitionBuffer {
         int size = batch.sizeBytes();
         budget.release(batch.reservedBytes - size);
         grow(batch, size - batch.reservedBytes);
-        // The next one will be about as large: growing a buffer costs copies.
+        // The next batch starts at about this size, because growing an array costs copies.
         expectedBytes = 2 * Integer.highestOneBit(size - 1);
         expectedRecords = batch.count() + batch.count() / 8 + 1;
         full.add(batch);

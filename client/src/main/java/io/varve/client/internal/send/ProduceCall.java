@@ -22,12 +22,9 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/**
- * One Produce stream to a node. What the node says is handed to the sender thread. <i>Confined to the sender
- * thread</i>, except for the listener's methods, which only post.
- */
+/** One Produce stream to a node. <i>Confined to the sender thread</i>, except for the listener's methods, which only post to that thread. */
 final class ProduceCall extends ClientCall.Listener<ProduceResponse> {
-    /** The sender's side of a stream; called on event loops. */
+    /** Receives the stream's events on an event loop. */
     interface Events {
         void ready(ProduceCall stream);
 
@@ -73,11 +70,11 @@ final class ProduceCall extends ClientCall.Listener<ProduceResponse> {
                 BulkMethods.callOptions(),
                 this);
         call = started;
-        // Answers are small, and at most one per batch under way.
+        // Responses are small, and there is at most one per batch in flight.
         started.request(Integer.MAX_VALUE);
     }
 
-    /** Returns whether the stream takes more. The bytes stay the caller's. */
+    /** Sends a batch, and returns whether the stream is still writable. The caller keeps its reference to the bytes. */
     boolean send(SendAttempt flight, ByteBuf bytes) {
         ClientCall<ProduceBatch, ProduceResponse> open = call;
         if (open == null) {
@@ -95,20 +92,20 @@ final class ProduceCall extends ClientCall.Listener<ProduceResponse> {
         return open.isReady();
     }
 
-    /** The attempt that a result is about, once. */
+    /** Removes and returns the attempt that a result refers to, or null if there is none. */
     @Nullable
     SendAttempt landed(BatchResult result) {
         return flights.remove(result.getNumber());
     }
 
-    /** All attempts without a result. */
+    /** Removes and returns all attempts without a result. */
     List<SendAttempt> lost() {
         List<SendAttempt> all = new ArrayList<>(flights.values());
         flights.clear();
         return all;
     }
 
-    /** Nothing more will be sent; the node ends the stream when it has read what was. */
+    /** Half-closes the stream. The node ends it after reading all batches. */
     void finish() {
         ClientCall<ProduceBatch, ProduceResponse> open = call;
         if (open != null) {

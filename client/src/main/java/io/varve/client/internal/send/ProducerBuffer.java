@@ -7,8 +7,8 @@ import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 
 /**
- * Bytes that a producer may hold. Those who wait are served in turn: a large record would else never find room among small
- * ones. <i>Thread-safe.</i>
+ * Accounts for a producer's buffer memory. Waiting threads are served in order, so that small records cannot starve a large one.
+ * <i>Thread-safe.</i>
  */
 final class ProducerBuffer {
     final ArrayPool arrays;
@@ -36,12 +36,12 @@ final class ProducerBuffer {
         return usedBytes.get();
     }
 
-    /** Takes the bytes if they are free and nobody waits for any. */
+    /** Reserves the bytes if they are free and no thread is waiting. */
     boolean tryReserve(long bytes) {
         return waiting == 0 && take(bytes);
     }
 
-    /** Takes the bytes if they are free, whoever waits: for those who cannot. */
+    /** Reserves the bytes if they are free, even ahead of waiting threads. */
     boolean take(long bytes) {
         while (true) {
             long used = usedBytes.get();
@@ -54,12 +54,12 @@ final class ProducerBuffer {
         }
     }
 
-    /** Takes what has to be taken, even above the total. */
+    /** Reserves the bytes, even if that exceeds the total. */
     void reserve(long bytes) {
         usedBytes.addAndGet(bytes);
     }
 
-    /** Waits for room; false when the time is up, or nobody may wait any more. */
+    /** Waits for the bytes and reserves them. Returns false after the timeout or a close. */
     boolean reserveWithin(long bytes, long timeoutNanos) throws InterruptedException {
         long left = timeoutNanos;
         lock.lockInterruptibly();
@@ -94,7 +94,7 @@ final class ProducerBuffer {
         }
     }
 
-    /** Sends everybody away who waits, now and later. */
+    /** Ends all current and future waits. */
     void close() {
         arrays.close();
         shares.close();

@@ -24,12 +24,11 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The records of one batch and those who wait for their outcome. Records are written once, where the connection reads
- * them. <i>Guarded by its partition's buffer until it is sealed; then the sender thread has it, last the callback
- * thread.</i>
+ * The records of one batch, with their futures and callbacks. Records are written directly into the array that the connection reads. <i>Guarded
+ * by its partition's buffer until it is sealed; then confined to the sender thread, and finally to the callback thread.</i>
  */
 final class RecordBatch {
-    /** In a failure's metadata: the place in the batch, from 0, of the record that it is about. */
+    /** The error metadata key for the zero-based index of the record that caused the failure. */
     private static final String RECORD = "recordIndex";
 
     private static final Set<String> ABOUT_RECORDS = Set.of("MESSAGE_TOO_LARGE", "INVALID_RECORD", "INVALID_TIMESTAMP");
@@ -38,15 +37,15 @@ final class RecordBatch {
     final int partition;
     final long openedNanos;
 
-    /** Done when every waiter was told. */
+    /** Completes when all waiters have been notified. */
     final CompletableFuture<Void> done = new CompletableFuture<>();
 
-    /** Bytes of the budget that go back when {@link #leave} says so. */
+    /** The buffer memory to release when {@link #leave} returns true. */
     long reservedBytes;
 
     long expectedEndOffset = Batch.UNCONDITIONAL;
 
-    /** The connections, and those who wait: as long as they are not told, they are memory too. */
+    /** One reference for the connections, and one for the waiters, which also occupy memory until they are notified. */
     private final AtomicInteger holders = new AtomicInteger(2);
 
     final PartitionBuffer origin;
@@ -76,7 +75,7 @@ final class RecordBatch {
         this.openedNanos = openedNanos;
     }
 
-    /** What has to be reserved in addition before such a record is offered. It doubles, as the builder's array does. */
+    /** Returns the additional bytes to reserve before appending such a record. The reservation doubles, as the builder's array does. */
     long growthFor(int recordBytes) {
         long neededBytes = (long) sizeBytes() + recordBytes;
         return neededBytes <= reservedBytes
@@ -106,7 +105,7 @@ final class RecordBatch {
         return builder.estimatedSizeBytes();
     }
 
-    /** The batch as it goes over the wire under the core's sequence. The reference stays here. */
+    /** Returns the encoded batch, with the sequence that the core has assigned. This object keeps the reference. */
     ByteBuf bytes(Batch batch, boolean transactional, ArrayPool arrays) {
         ByteBuf built = bytes;
         if (built == null) {
@@ -132,7 +131,7 @@ final class RecordBatch {
         return built;
     }
 
-    /** One of the two is through with it; returns whether both are. */
+    /** Drops one of the two references, and returns whether it was the last. */
     boolean leave() {
         return holders.decrementAndGet() == 0;
     }
@@ -155,7 +154,7 @@ final class RecordBatch {
     }
 
     void complete(long baseOffset, long logAppendTimeMs) {
-        origin.answered(); // first: whoever is told may send at once
+        origin.answered(); // This comes first, because a callback may send at once.
         for (int run = 0; run < timestamps.runs(); run++) {
             long timestampMs = logAppendTimeMs >= 0 ? logAppendTimeMs : timestamps.timestampMs(run);
             int end = timestamps.start(run + 1);
@@ -168,8 +167,8 @@ final class RecordBatch {
     }
 
     /**
-     * Everybody hears why. If it is for one record's sake, the others have its failure as their cause. They are not called
-     * retriable: the node names the first that it does not take, and they may be as bad.
+     * Fails all records. If one record is at fault, the others get its failure as their cause. Their errors are not retriable, because the node
+     * names only the first invalid record, and they may be invalid too.
      */
     void fail(VarveException error) {
         origin.answered();
@@ -193,7 +192,7 @@ final class RecordBatch {
                 error));
     }
 
-    /** The same failure, with the record's name if it is for one record's sake. Before the bytes are released. */
+    /** Adds the record that is at fault to the error, if there is one. It must be called before the bytes are released. */
     ErrorDetails blame(ErrorDetails error) {
         int bad = builder.count() == 1 && ABOUT_RECORDS.contains(error.reason()) ? 0 : refused(error.metadata());
         if (bad < 0) {

@@ -42,14 +42,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Drives the core: it takes messages, tells the core the time, and does what the core asks for. Its thread is the
- * connections' event loop, which saves two hand-offs per batch, so it must never block. Only a producer that compresses
- * has a thread of its own. <i>Confined to its thread</i>, except for the methods that post.
+ * Drives the core by passing it events and performing its effects. It runs on the connections' event loop, which saves two hand-offs per batch,
+ * so it must never block. Only a producer that compresses has its own thread. <i>Confined to its thread</i>, except for the methods that post.
  */
 final class Sender implements ProducerPort, ProduceCall.Events, TopicBuffers.SenderPort, Mailbox.Owner {
     private static final Logger log = LoggerFactory.getLogger(Sender.class);
 
-    /** A node that was asked to answer in the request timeout gets this much longer before the stream is broken. */
+    /** How long after the request timeout a node may still respond before its stream is reset. */
     private static final Duration ANSWER_GRACE = Duration.ofSeconds(2);
 
     private final ClientContext context;
@@ -114,7 +113,7 @@ final class Sender implements ProducerPort, ProduceCall.Events, TopicBuffers.Sen
                 counts);
     }
 
-    /** Batches that were opened and whose waiters were not all told yet. */
+    /** Returns the batches whose waiters have not all been notified. */
     Set<RecordBatch> incomplete() {
         return incomplete;
     }
@@ -159,7 +158,7 @@ final class Sender implements ProducerPort, ProduceCall.Events, TopicBuffers.Sen
         mailbox.post(() -> core.beginTransaction(producerId, epoch, System.nanoTime()));
     }
 
-    /** The transaction's records linger no longer, including those that still wait for their topic's metadata. */
+    /** Ends the linger time of the transaction's records, including those that still wait for their topic's metadata. */
     void flushTransaction() {
         mailbox.post(() -> {
             committing = true;
@@ -187,8 +186,8 @@ final class Sender implements ProducerPort, ProduceCall.Events, TopicBuffers.Sen
     }
 
     /**
-     * Ends the streams in good order, once everything was sent: a cancelled one loses what is on its way. Completes when
-     * the nodes have read it all, or their connections failed.
+     * Half-closes the streams, because cancelling them would lose the batches in flight. The future completes when the nodes have read
+     * everything, or their connections have failed.
      */
     CompletableFuture<Void> finish() {
         CompletableFuture<Void> done = new CompletableFuture<>();
@@ -209,7 +208,7 @@ final class Sender implements ProducerPort, ProduceCall.Events, TopicBuffers.Sen
         }
     }
 
-    /** Gives up on everything. */
+    /** Fails all pending records, and stops the sender. */
     void stop(ErrorDetails why) {
         mailbox.post(() -> shutDown(why));
     }
@@ -253,8 +252,8 @@ final class Sender implements ProducerPort, ProduceCall.Events, TopicBuffers.Sen
     }
 
     /**
-     * A broken invariant, or a library that does not fit: this producer goes on no further, and whoever waits hears why. What
-     * is broken may break the orderly end as well, so that nobody's answer depends on it.
+     * Stops the producer after a broken invariant or an incompatible library, and fails all pending records. The orderly shutdown may fail for
+     * the same reason, so the waiters are notified independently of it.
      */
     @Override
     public void breakDown(Throwable cause) {
@@ -274,7 +273,7 @@ final class Sender implements ProducerPort, ProduceCall.Events, TopicBuffers.Sen
         VarveException error = Exceptions.of(why.withOutcome(Outcome.INDETERMINATE));
         for (RecordBatch batch : incomplete) {
             callbacks.run(() -> {
-                if (!batch.done.isDone()) { // else told by the orderly end
+                if (!batch.done.isDone()) { // Otherwise the orderly shutdown has reported it.
                     counts.recordsFailed.add(batch.count());
                     batch.fail(error);
                 }
@@ -340,7 +339,7 @@ final class Sender implements ProducerPort, ProduceCall.Events, TopicBuffers.Sen
         }
     }
 
-    /** With acks=0 nobody waits for a batch any more when its failure comes. */
+    /** Logs a failure with acks=0, where the batch has already been reported as sent. */
     private void notice(ProduceCall stream, BatchResult result) {
         long now = System.nanoTime();
         if (result.hasError() && now - lastNoticeNanos >= Duration.ofSeconds(1).toNanos()) {

@@ -273,7 +273,7 @@ public final class StreamProducer<K, V> implements Producer<K, V> {
         }
     }
 
-    /** Returns whether everything had its outcome within the time. */
+    /** Flushes, and returns whether all records had their outcome within the timeout. */
     private boolean flush(long timeoutNanos) throws InterruptedException {
         long start = System.nanoTime();
         for (TopicBuffers topic : topics.values()) {
@@ -348,7 +348,7 @@ public final class StreamProducer<K, V> implements Producer<K, V> {
         if (!closed.compareAndSet(false, true)) {
             return;
         }
-        room.close(TopicBuffers.closed()); // who waits for room was not taken yet, and is not waited for
+        room.close(TopicBuffers.closed()); // Sends that wait for memory fail, and are not flushed.
         try {
             if (!callbacks.isCurrentThread()) {
                 long start = System.nanoTime();
@@ -357,7 +357,7 @@ public final class StreamProducer<K, V> implements Producer<K, V> {
                 } else {
                     flush(timeout.toNanos());
                 }
-                if (settings.acks() == Acks.NONE) { // what was handed to the connections is still on its way
+                if (settings.acks() == Acks.NONE) { // Completed batches may still be in flight.
                     await(sender.finish(), start, timeout.toNanos());
                 }
             }

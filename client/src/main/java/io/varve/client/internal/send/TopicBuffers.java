@@ -27,9 +27,9 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A topic's records on their way to its partitions: by the partition given, else by the key's murmur2, else all to one
- * partition until it has had a batch's size of them, or has nothing open or under way. Before the partitions are known
- * records are kept in the order sent. <i>Thread-safe.</i>
+ * Routes a topic's records to partitions: by the given partition, or else by the key's murmur2 hash. Keyless records stick to one partition
+ * until it has received a batch's size, or has no batch open or in flight. Until the partitions are known, records are kept in send order.
+ * <i>Thread-safe.</i>
  */
 final class TopicBuffers {
     private static final int NO_LIMIT = Integer.MAX_VALUE;
@@ -50,7 +50,7 @@ final class TopicBuffers {
     private boolean asking; // guarded by this
     private boolean closed; // guarded by this
 
-    /** When the topic was first found missing; 0 for not. The sender thread's. */
+    /** When the topic was first found missing, or 0. It is confined to the sender thread. */
     long missingSinceNanos;
 
     TopicBuffers(String topic, BatchSize batchSize, ProducerBuffer budget, BufferBackpressure room, SenderPort sender) {
@@ -61,13 +61,13 @@ final class TopicBuffers {
         this.sender = sender;
     }
 
-    /** Empty before the partitions are known. */
+    /** Returns the partitions' buffers, or an empty list before they are known. */
     List<PartitionBuffer> partitions() {
         PartitionBuffer[] known = partitions;
         return known == null ? List.of() : Arrays.asList(known);
     }
 
-    /** Takes a record, or returns why not: then its waiter hears nothing from here. */
+    /** Buffers a record and returns null, or returns an error without notifying the waiter. */
     @Nullable
     VarveException add(
             @Nullable Integer partition,
@@ -95,7 +95,7 @@ final class TopicBuffers {
                 : append(known, partition, timestampMs, key, value, headers, waiter, hurry, false);
     }
 
-    /** Takes a conditional append, or returns why not. */
+    /** Buffers a conditional append and returns null, or returns an error. */
     @Nullable
     VarveException add(ConditionalBatch records) {
         int bytes = Math.min(records.sizeUpperBound(), maxBatchBytes);
@@ -213,7 +213,7 @@ final class TopicBuffers {
                 case NEEDS_ROOM -> {
                     sender.look(buffer);
                     if (forced) {
-                        budget.reserve(batchBytes); // on the sender's thread, which is the one that makes room
+                        budget.reserve(batchBytes); // The sender thread frees memory, so it must not wait.
                     } else {
                         if (choice != Choice.GIVEN && buffer.isShareFull()) {
                             number = moveToOtherLeader(number, known);
@@ -266,7 +266,7 @@ final class TopicBuffers {
         return DeliveryTime.refusal(topic, allowsDelays, retentionMs, headers, timestampMs); // Q14
     }
 
-    /** Sends keyless records elsewhere from now on, unless someone just did; returns where. */
+    /** Chooses another sticky partition, unless another thread has just done so, and returns it. */
     private int moveSticky(int from, int count) {
         int next = ThreadLocalRandom.current().nextInt(count - 1);
         sticky.compareAndSet(from, next >= from ? next + 1 : next);
@@ -274,9 +274,9 @@ final class TopicBuffers {
     }
 
     /**
-     * This is what the topic is like now. What was kept goes to its partitions first, so that nothing overtakes it.
+     * Applies the topic's metadata. The kept records go to their partitions first, so that no later record overtakes them.
      *
-     * @param refused told of a kept record that cannot be taken after all
+     * @param refused receives each kept record that cannot be appended
      */
     synchronized void publish(TopicMetadata metadata, BufferFactory factory, Refused refused) {
         PartitionBuffer[] before = partitions;
@@ -314,7 +314,7 @@ final class TopicBuffers {
         routed.complete(null);
     }
 
-    /** Everything kept has failed. */
+    /** Fails all kept records. */
     void giveUp(VarveException error, Callbacks callbacks, Counts counts) {
         List<KeptRecord> all;
         CompletableFuture<Void> before;
@@ -324,7 +324,7 @@ final class TopicBuffers {
             kept.clear();
             asking = false;
         }
-        all.forEach(record -> budget.release(record.reservedBytes)); // first: a callback may wait for just this room
+        all.forEach(record -> budget.release(record.reservedBytes)); // A callback may need this memory.
         callbacks.run(() -> {
             for (KeptRecord record : all) {
                 counts.recordsFailed.increment();
@@ -334,7 +334,7 @@ final class TopicBuffers {
         });
     }
 
-    /** Takes nothing from now on; what is kept already has to be taken back. */
+    /** Refuses further records. The caller must fail the kept ones with {@link #giveUp}. */
     synchronized void close() {
         closed = true;
         for (PartitionBuffer buffer : partitions()) {
@@ -342,7 +342,7 @@ final class TopicBuffers {
         }
     }
 
-    /** Done when nothing is kept that is kept now. */
+    /** Returns a future that completes when the currently kept records have been routed or have failed. */
     synchronized CompletableFuture<Void> routed() {
         return routed;
     }
@@ -380,24 +380,24 @@ final class TopicBuffers {
         return Errors.local(ErrorCode.CANCELLED, "CLOSED", "the producer was closed", "");
     }
 
-    /** What the sender does for those who send; from any thread. */
+    /** Requests to the sender, which any thread may make. */
     interface SenderPort {
-        /** Looks at a partition's batches. */
+        /** Notifies the sender that a partition has batches. */
         void look(PartitionBuffer buffer);
 
-        /** Asks where a topic's partitions are, for records that wait to know. */
+        /** Requests a topic's metadata for the records that wait for it. */
         void ask(TopicBuffers topic);
 
         /** Sends open batches without waiting for more records. */
         void hurry();
     }
 
-    /** Makes the buffer of a partition. */
+    /** Creates the buffer of a partition. */
     interface BufferFactory {
         PartitionBuffer create(int partition);
     }
 
-    /** Told of a record that cannot be taken. */
+    /** Receives the failure of a kept record. */
     interface Refused {
         void tell(Object waiter, VarveException error);
     }

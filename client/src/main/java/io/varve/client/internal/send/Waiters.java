@@ -9,7 +9,7 @@ import java.util.concurrent.CompletableFuture;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Who waits for a record: a future of its metadata, or a callback. One object per record, and no wrapper around it. */
+/** Notifies a record's waiter, which is a future or a callback. Waiters have no wrapper, which saves an object per record. */
 final class Waiters {
     private static final Logger log = LoggerFactory.getLogger(Waiters.class);
 
@@ -27,7 +27,7 @@ final class Waiters {
                     callback.onCompletion(new RecordMetadata(topic, partition, offset, timestampMs), null);
                 }
             } catch (RuntimeException | Error e) {
-                // A stranger's code: its failure, of whatever kind, must not keep others from being told.
+                // No failure in the application's callback may prevent the other callbacks from running.
                 log.warn("the send callback of a record stored in {}-{} threw an exception", topic, partition, e);
             }
         } else {

@@ -161,7 +161,7 @@ final class Acknowledgements {
         return Math.min(mergeAtNanos, Math.min(sendAtNanos, expireAtNanos));
     }
 
-    /** Has the unsent ranges examined again, because a leader or a stream may have become available. */
+    /** Schedules the unsent ranges again, because a leader or a stream may have become available. */
     void retry() {
         if (!unsent.isEmpty()) {
             sendAtNanos = 0;
@@ -241,7 +241,7 @@ final class Acknowledgements {
         retry();
     }
 
-    /** The partition's ranges in flight are sent again, because their node may never answer. */
+    /** Resends the partition's ranges in flight, because their node may never answer. */
     void reroute(WorkerPartition route) {
         for (Iterator<Map.Entry<Long, Message>> all = inFlight.entrySet().iterator(); all.hasNext(); ) {
             Map.Entry<Long, Message> entry = all.next();

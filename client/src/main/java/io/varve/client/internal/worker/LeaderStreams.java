@@ -141,7 +141,7 @@ final class LeaderStreams {
         refresh(topic, now + PAUSES.nanos(++topic.failures, now));
     }
 
-    /** Has the partition's leader looked up again, at the given time. */
+    /** Schedules a lookup of the partition's leader. */
     void refresh(WorkerPartition route, long atNanos) {
         refresh(Objects.requireNonNull(topics.get(route.topic)), atNanos);
     }

@@ -23,7 +23,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
 
-/** Members and their coordinator in virtual time: messages take their time, connections break, programs dawdle. */
+/** Simulates members and their coordinator in virtual time, with delayed messages, broken connections and slow applications. */
 final class GroupSimulation {
     private static final long MS = 1_000_000;
     private static final long SESSION_TIMEOUT = 3_000 * MS;
@@ -93,7 +93,7 @@ final class GroupSimulation {
         group.news().forEach((member, news) -> programs.forEach(p -> p.push(member, news)));
     }
 
-    /** Whoever the group still counts on shares no partition with another such one. */
+    /** Checks that no two current members use the same partition. */
     private void check() {
         Map<TopicPartition, Program> readers = new HashMap<>();
         for (Program program : programs) {
@@ -124,14 +124,14 @@ final class GroupSimulation {
         final int number;
         final Set<TopicPartition> reading = new HashSet<>();
 
-        /** Given up, though the last commits have not arrived. */
+        /** The revoked partitions whose last commits are pending. */
         final Set<TopicPartition> committing = new HashSet<>();
 
         final MemberCore core = new MemberCore(
                 new MemberSettings("g", "", "", MAX_POLL_INTERVAL, 10_000 * MS), () -> "member-" + ++lastMember);
         private int session;
 
-        /** The last one of which the coordinator knows. */
+        /** The latest session that the coordinator knows. */
         private int knownSession;
 
         private boolean up;
@@ -177,7 +177,7 @@ final class GroupSimulation {
             }
             at(
                     pause,
-                    () -> { // the listener took its time
+                    () -> { // The rebalance listener has returned.
                         handovers += revoked.size();
                         reading.removeAll(revoked);
                         core.givenUp(revoked);

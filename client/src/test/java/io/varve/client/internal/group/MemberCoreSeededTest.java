@@ -37,7 +37,7 @@ class MemberCoreSeededTest {
                 throw new AssertionError("seed " + seed + " (-Dvarve.seed=" + seed + " -Dvarve.seeds=1): " + e, e);
             }
         }
-        // The world was hostile enough to mean something.
+        // The runs injected enough faults to be meaningful.
         assertThat(losses).isGreaterThan(SEEDS);
         assertThat(breaks).isGreaterThan(SEEDS);
         assertThat(handovers).isGreaterThan(SEEDS);

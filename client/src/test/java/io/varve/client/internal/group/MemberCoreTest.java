@@ -115,7 +115,7 @@ class MemberCoreTest {
                         .getTopics(0)
                         .getPartitionsList())
                 .containsExactly(0);
-        // One that no poll has seen yet needs nobody's release.
+        // A partition that no poll has taken needs no release.
         core.answered(1, answer(3, 0, 1), 4);
         assertThat(sent(core.answered(1, answer(4, 0), 5))
                         .getOwned()
@@ -147,7 +147,7 @@ class MemberCoreTest {
         HeartbeatRequest one = sent(core.answered(1, numbered(1, answer(1, 0)), 1));
         assertThat(one.getHeard()).isEqualTo(1);
         core.changes();
-        // Both are heard before anything can be said: one partition more, and that one taken away again.
+        // Two assignments arrive during the throttle time: one adds a partition, and the next removes it.
         HeartbeatResponse busy =
                 numbered(2, answer(2, 0, 1)).toBuilder().setThrottleMs(10).build();
         assertThat(core.answered(1, busy, 2)).isEmpty();
@@ -155,7 +155,7 @@ class MemberCoreTest {
         HeartbeatRequest three = sent(core.tick(core.nextDeadlineNanos()));
         assertThat(three.getOwned()).isEqualTo(one.getOwned());
         assertThat(three.getHeard()).isEqualTo(3);
-        // Without an assignment there is nothing to confirm, and the number goes along with the next sign of life.
+        // Without an assignment there is nothing to confirm, so the number is sent with the next regular heartbeat.
         HeartbeatResponse nothing =
                 numbered(4, answer(3)).toBuilder().clearAssignment().build();
         assertThat(core.answered(1, nothing, 20 * MS)).isEmpty();

@@ -30,7 +30,7 @@ class ProducerCoreSeededTest {
                 throw new AssertionError("seed " + seed + " (-Dvarve.seed=" + seed + " -Dvarve.seeds=1): " + e, e);
             }
         }
-        // The world was hostile enough to mean something.
+        // The runs injected enough faults to be meaningful.
         assertThat(retries).isGreaterThan(SEEDS);
         assertThat(epochs).isGreaterThan(SEEDS / 4);
         assertThat(stored).isGreaterThan(100 * SEEDS);

@@ -154,7 +154,7 @@ class ProducerCoreTest {
         core.collected("t", 0, List.of(), now, now + 1_000 * MS, now);
         passes(5);
         assertThat(port.sent).hasSize(1);
-        // A full one does not wait, and takes along nothing that is open.
+        // A full batch is sent at once, without the open one.
         batch(0, 9);
         assertThat(port.sent).hasSize(2);
         core.collected("t", 0, List.of(), now, now + 1_000 * MS, now);
@@ -305,8 +305,7 @@ class ProducerCoreTest {
         assertThat(port.told).hasSize(1);
         metadata(1, 1);
         ready(1);
-        // The first was given up. Its bytes may still lie in a buffer of the node, with those of the second behind
-        // them.
+        // The first batch has expired. The node may still have both batches in its receive buffer.
         core.refused(port.sent.get(0), refusal("OUT_OF_ORDER_SEQUENCE_NUMBER"), now);
         assertThat(port.told).hasSize(2).allMatch(t -> t.startsWith("failed INDETERMINATE"));
         assertThat(port.sent).hasSize(1);

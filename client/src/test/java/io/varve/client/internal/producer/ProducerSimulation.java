@@ -21,8 +21,8 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A producer core among nodes that lose, delay and refuse, all from one seed. A connection that breaks may leave
- * requests behind that its node takes later; nodes lead and stop leading; tails that were never acknowledged go.
+ * Simulates a producer core and nodes that lose, delay and refuse requests, from one seed. A node may process the requests of a broken
+ * connection later, leaders change, and unacknowledged log tails are truncated.
  */
 final class ProducerSimulation implements ProducerPort {
     private static final String TOPIC = "t";
@@ -91,7 +91,7 @@ final class ProducerSimulation implements ProducerPort {
         }
     }
 
-    // ---- what the program does ----
+    // ---- the application ----
 
     private void produce() {
         int partition = random.nextInt(logs.size());
@@ -132,7 +132,7 @@ final class ProducerSimulation implements ProducerPort {
         }
     }
 
-    // ---- what the world does ----
+    // ---- the nodes and the network ----
 
     private void answerMetadata() {
         if (!metadataAsked) {
@@ -234,7 +234,7 @@ final class ProducerSimulation implements ProducerPort {
 
     private void processStray() {
         if (!strays.isEmpty()) {
-            // One connection's strays keep their order; those of several mix.
+            // The delayed requests of one connection keep their order.
             Request r = strays.remove(0);
             process(logs.get(r.flight().partition()).leader, r);
         }

@@ -7,7 +7,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Writes down what the core asks for. */
+/** Records the core's effects. */
 final class RecordingPort implements ProducerPort {
     final List<String> log = new ArrayList<>();
     final List<SendAttempt> sent = new ArrayList<>();

@@ -55,14 +55,14 @@ final class SimulatedLog {
         return new Answer(STORED, entry);
     }
 
-    /** A new leader that does not have what was never acknowledged. */
+    /** Truncates the unacknowledged entries, as a leader change may. */
     void dropUncommittedTail() {
         while (!entries.isEmpty() && !entries.get(entries.size() - 1).committed) {
             entries.remove(entries.size() - 1);
         }
     }
 
-    /** An answer commits everything up to it. */
+    /** Commits all entries up to and including this one. */
     void commit(Entry entry) {
         for (Entry e : entries) {
             e.committed = true;
@@ -81,7 +81,7 @@ final class SimulatedLog {
         return last.baseOffset + last.request.count();
     }
 
-    /** A function of the log (P41). */
+    /** Derives the producer state from the log (P41). */
     private Map<Long, Producer> producers() {
         Map<Long, Producer> producers = new HashMap<>();
         for (Entry e : entries) {

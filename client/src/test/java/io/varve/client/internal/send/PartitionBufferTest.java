@@ -77,7 +77,7 @@ class PartitionBufferTest {
         ProducerBuffer budget = new ProducerBuffer(200_000);
         PartitionBuffer keyed = new PartitionBuffer("t", 0, BatchCodec.NONE, budget, new HashSet<>());
         offerKilobyte(keyed, 0);
-        budget.reserve(300_000); // others have all the rest, and more
+        budget.reserve(300_000); // Other partitions have exhausted the memory.
         budget.reserve(101_000);
         assertThat(keyed.append(
                         0,
