@@ -33,10 +33,10 @@ import java.util.concurrent.CompletableFuture;
  * meantime are merged into the next request, so an application may commit as often as it likes. <i>Thread-safe.</i>
  */
 final class Commits {
-    private static final Backoff PAUSES = Backoff.upToMillis(250);
+    private static final Backoff BACKOFF = Backoff.upToMillis(250);
 
     /** The timeout grows by half with each attempt. It starts short, so that an unresponsive node leaves time to try its successor. */
-    private static final long FIRST_PATIENCE_NANOS = 2_000_000_000;
+    private static final long FIRST_TIMEOUT_NANOS = 2_000_000_000;
 
     private static final Set<String> CONTACT_LOST = Set.of("NETWORK_EXCEPTION", "REQUEST_TIMED_OUT");
     private static final Set<String> NO_MEMBER = Set.of("UNKNOWN_MEMBER_ID", "FENCED_MEMBER_EPOCH");
@@ -48,14 +48,14 @@ final class Commits {
     /** The commits that have no outcome yet, in call order. This field and the next are guarded by this. */
     private final List<Commit> waiting = new ArrayList<>();
 
-    private boolean underWay;
+    private boolean inFlight;
 
     // ---- the current round; rounds never overlap ----
 
     /** A coordinator that did not respond, or 0. Until the session notices that, commits go through any node, which forwards them. */
     private int silentCoordinator;
 
-    private long patienceNanos = FIRST_PATIENCE_NANOS;
+    private long timeoutNanos = FIRST_TIMEOUT_NANOS;
     private int failures; // in a row
 
     Commits(ClientContext context, String group, GroupMembership membership) {
@@ -67,14 +67,14 @@ final class Commits {
     /** Commits offsets. The future completes on any client thread once they or later ones are stored, or the commit has failed. */
     CompletableFuture<Void> commit(Map<TopicPartition, OffsetAndMetadata> offsets, Duration timeout) {
         if (offsets.isEmpty()) {
-            return soFar();
+            return pendingCommits();
         }
         Commit commit = new Commit(offsets, timeout);
         boolean first;
         synchronized (this) {
             waiting.add(commit);
-            first = !underWay;
-            underWay = true;
+            first = !inFlight;
+            inFlight = true;
         }
         if (first) {
             nextRound();
@@ -83,7 +83,7 @@ final class Commits {
     }
 
     /** Returns a future that completes when all earlier commits have succeeded or failed. */
-    synchronized CompletableFuture<Void> soFar() {
+    synchronized CompletableFuture<Void> pendingCommits() {
         return CompletableFuture.allOf(
                         waiting.stream().map(commit -> commit.result).toArray(CompletableFuture<?>[]::new))
                 .handle((done, failure) -> null);
@@ -94,7 +94,7 @@ final class Commits {
             List<Commit> round;
             synchronized (this) {
                 waiting.removeIf(commit -> commit.result.isDone());
-                underWay = !waiting.isEmpty();
+                inFlight = !waiting.isEmpty();
                 round = List.copyOf(waiting);
             }
             if (round.isEmpty()) {
@@ -126,7 +126,7 @@ final class Commits {
         Map<TopicPartition, Commit> last = new LinkedHashMap<>();
         sent.forEach(commit -> commit.offsets.keySet().forEach(partition -> last.put(partition, commit)));
         CompletableFuture<CommitOffsetsResponse> call = context.connections()
-                .ask(address, GroupServiceGrpc.getCommitOffsetsMethod(), request(now, last), patience(sent));
+                .ask(address, GroupServiceGrpc.getCommitOffsetsMethod(), request(now, last), nextTimeoutNanos(sent));
         var unused = context.cluster()
                 .failovers()
                 .guard(call, fenced -> known == null || fenced.equals(address)) // Any node forwards the commit.
@@ -144,14 +144,15 @@ final class Commits {
                 });
     }
 
-    private long patience(List<Commit> sent) {
+    private long nextTimeoutNanos(List<Commit> sent) {
         long left = sent.stream()
                 .mapToLong(commit -> commit.deadlineNanos - System.nanoTime())
                 .max()
                 .orElse(0);
-        long patience = Math.max(1_000_000, Math.min(patienceNanos, left));
-        patienceNanos = Math.max(patienceNanos, patience + patience / 2); // The deadlines bound it in a long outage.
-        return patience;
+        long attemptNanos = Math.max(1_000_000, Math.min(timeoutNanos, left));
+        // The deadlines bound the growth in a long outage.
+        timeoutNanos = Math.max(timeoutNanos, attemptNanos + attemptNanos / 2);
+        return attemptNanos;
     }
 
     private CommitOffsetsRequest request(Identity now, Map<TopicPartition, Commit> last) {
@@ -212,10 +213,10 @@ final class Commits {
     private void finishRound(boolean again) {
         if (again) {
             failures++;
-            context.timer().after(PAUSES.nanos(failures), this::nextRound);
+            context.timer().after(BACKOFF.nanos(failures), this::nextRound);
         } else {
             failures = 0;
-            patienceNanos = FIRST_PATIENCE_NANOS;
+            timeoutNanos = FIRST_TIMEOUT_NANOS;
             nextRound();
         }
     }
@@ -251,7 +252,7 @@ final class Commits {
         boolean failed(ErrorDetails error) {
             boolean again = error.reason().equals("STALE_MEMBER_EPOCH") // A heartbeat brings the current epoch.
                     || (error.retriable() && error.code() != ErrorCode.NOT_FOUND);
-            if (again && System.nanoTime() + PAUSES.nanos(failures + 1) < deadlineNanos) {
+            if (again && System.nanoTime() + BACKOFF.nanos(failures + 1) < deadlineNanos) {
                 return true;
             }
             fail(NO_MEMBER.contains(error.reason()) ? noMember(group, error.message()) : error);

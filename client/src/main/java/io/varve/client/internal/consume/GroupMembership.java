@@ -132,9 +132,9 @@ final class GroupMembership implements SessionCall.Events, Failovers.Listener {
             if (core.isSubscribed() && !allowed.test(partition)) {
                 return Commits.noMember(
                         settings.id(),
-                        core.lostWhy().isEmpty()
+                        core.lossReason().isEmpty()
                                 ? "partition " + partition + " is not assigned to it"
-                                : core.lostWhy());
+                                : core.lossReason());
             }
         }
         return null;
@@ -199,7 +199,7 @@ final class GroupMembership implements SessionCall.Events, Failovers.Listener {
                     }
                 }
             } else if (action instanceof MemberAction.Leave leave) {
-                leaving = tell(leave.heartbeat());
+                leaving = sendLeave(leave.heartbeat());
             }
         }
         long at = core.nextDeadlineNanos();
@@ -207,7 +207,7 @@ final class GroupMembership implements SessionCall.Events, Failovers.Listener {
             tickAtNanos = at;
             context.timer().after(Math.max(0, at - System.nanoTime()), () -> tick(at));
         }
-        if (core.hasNews()) {
+        if (core.hasChanges()) {
             wake.run();
         }
     }
@@ -246,7 +246,7 @@ final class GroupMembership implements SessionCall.Events, Failovers.Listener {
         }
     }
 
-    private CompletableFuture<?> tell(HeartbeatRequest leave) {
+    private CompletableFuture<?> sendLeave(HeartbeatRequest leave) {
         return context.cluster()
                 .askAny(GroupServiceGrpc.getHeartbeatMethod(), leave, true)
                 .exceptionally(failure -> {

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 
 /** The read state of one partition. <i>Confined to the consumer's thread.</i> */
 final class PartitionCursor {
-    private static final Backoff PAUSES = Backoff.upToMillis(1000);
+    private static final Backoff BACKOFF = Backoff.upToMillis(1000);
 
     final TopicPartition partition;
 
@@ -24,12 +24,12 @@ final class PartitionCursor {
     Start unresolved;
 
     /** Whether to look up the group's committed offset, which takes precedence over {@link #unresolved}. */
-    boolean askGroup;
+    boolean needsCommittedOffset;
 
     /** Increases with every seek, so that the responses to earlier lookups are ignored. */
     int generation;
 
-    boolean asking;
+    boolean requesting;
     boolean paused;
     long retryAtNanos;
     int failures;
@@ -79,10 +79,10 @@ final class PartitionCursor {
 
     private final ArrayDeque<FetchedBatches> fetched = new ArrayDeque<>();
 
-    PartitionCursor(TopicPartition partition, Start start, boolean askGroup) {
+    PartitionCursor(TopicPartition partition, Start start, boolean needsCommittedOffset) {
         this.partition = partition;
         this.unresolved = start;
-        this.askGroup = askGroup;
+        this.needsCommittedOffset = needsCommittedOffset;
     }
 
     /** Resets the read state, and returns the number of buffered bytes that were dropped. */
@@ -90,8 +90,8 @@ final class PartitionCursor {
         unsubscribe();
         long dropped = drop();
         generation++;
-        askGroup = false;
-        asking = false;
+        needsCommittedOffset = false;
+        requesting = false;
         failure = null;
         stuck = false;
         retryAtNanos = 0;
@@ -203,7 +203,7 @@ final class PartitionCursor {
     /** Returns the consumed bytes to the node as credit, once they are worth a message. */
     void giveCredit() {
         SubscribeCall s = stream;
-        if (s != null && consumedBytes > 0 && consumedBytes >= creditBytes / 2 && !s.isHeld()) {
+        if (s != null && consumedBytes > 0 && consumedBytes >= creditBytes / 2 && !s.isThrottled()) {
             s.credit(subscription, consumedBytes);
             consumedBytes = 0;
         }
@@ -220,7 +220,7 @@ final class PartitionCursor {
 
     void backOff(long now) {
         failures++;
-        retryAtNanos = now + PAUSES.nanos(failures);
+        retryAtNanos = now + BACKOFF.nanos(failures);
     }
 
     void fail(ErrorDetails error, boolean untilSeek) {

@@ -56,7 +56,7 @@ final class PositionFinder {
         List<PartitionCursor> inGroup = new ArrayList<>();
         Map<String, List<PartitionCursor>> byTopic = new HashMap<>();
         for (PartitionCursor cursor : cursors) {
-            if (cursor.askGroup && stored != null) {
+            if (cursor.needsCommittedOffset && stored != null) {
                 inGroup.add(cursor);
             } else if (cursor.unresolved instanceof Start.None) {
                 cursor.fail(noPosition(cursor), true);
@@ -66,7 +66,7 @@ final class PositionFinder {
             }
         }
         if (stored != null && !inGroup.isEmpty()) {
-            ask(inGroup, stored.find(partitions(inGroup)), PositionFinder::goOn);
+            ask(inGroup, stored.find(partitions(inGroup)), PositionFinder::resumeAtCommitted);
         }
         byTopic.forEach(this::resolve);
     }
@@ -106,9 +106,9 @@ final class PositionFinder {
     }
 
     /** Resumes at the committed offset. If there is none, the configured start applies. */
-    private static void goOn(PartitionCursor cursor, Map<TopicPartition, OffsetAndMetadata> found) {
+    private static void resumeAtCommitted(PartitionCursor cursor, Map<TopicPartition, OffsetAndMetadata> found) {
         OffsetAndMetadata position = found.get(cursor.partition);
-        cursor.askGroup = false;
+        cursor.needsCommittedOffset = false;
         if (position != null) {
             cursor.resolved(position.offset(), position.leaderEpoch());
         }
@@ -143,14 +143,14 @@ final class PositionFinder {
         Map<PartitionCursor, Integer> generations = new HashMap<>();
         for (PartitionCursor cursor : cursors) {
             generations.put(cursor, cursor.generation);
-            cursor.asking = true;
+            cursor.requesting = true;
         }
         var unused =
                 answer.whenComplete((found, failure) -> inbox.accept(() -> generations.forEach((cursor, generation) -> {
                     if (cursor.generation != generation) {
                         return;
                     }
-                    cursor.asking = false;
+                    cursor.requesting = false;
                     if (found == null) {
                         failed(cursor, failure, System.nanoTime());
                     } else {

@@ -51,9 +51,9 @@ final class Rebalances {
     /** Null while the consumer is not subscribed. */
     private @Nullable RebalanceListener listener;
 
-    private boolean telling;
+    private boolean inListener;
     private boolean losing;
-    private @Nullable RuntimeException thrown;
+    private @Nullable RuntimeException listenerFailure;
     private Map<TopicPartition, OffsetAndMetadata> autoCommitted = Map.of();
     private CompletableFuture<Void> autoCommitting = CompletableFuture.completedFuture(null);
     private long autoCommitAtNanos = System.nanoTime();
@@ -97,7 +97,7 @@ final class Rebalances {
     void unsubscribe() {
         forbidInListener();
         giveUpAll();
-        throwWhatWasThrown();
+        rethrowListenerFailure();
     }
 
     /** Commits the positions of earlier polls, if an automatic commit is due. */
@@ -106,7 +106,7 @@ final class Rebalances {
         long now = System.nanoTime();
         if (!group.autoCommit()
                 || now - autoCommitAtNanos < 0
-                || !commits.soFar().isDone()) {
+                || !commits.pendingCommits().isDone()) {
             return;
         }
         if (autoCommitting.isCompletedExceptionally()) {
@@ -127,10 +127,10 @@ final class Rebalances {
             return Long.MAX_VALUE;
         }
         PartitionChanges changes = membership.polled();
-        if (!changes.lostWhy().isEmpty()) {
+        if (!changes.lossReason().isEmpty()) {
             log.warn(
                     "{}; the consumer lost {} partitions and is rejoining the group",
-                    changes.lostWhy(),
+                    changes.lossReason(),
                     changes.lost().size());
             lose(changes.lost());
         }
@@ -141,9 +141,9 @@ final class Rebalances {
             for (TopicPartition partition : changes.assigned()) {
                 cursors.put(partition, new PartitionCursor(partition, settings.start(), true));
             }
-            tell(l -> l.onAssigned(changes.assigned()));
+            callListener(l -> l.onAssigned(changes.assigned()));
         }
-        throwWhatWasThrown();
+        rethrowListenerFailure();
         ErrorDetails failure = changes.failure();
         if (failure != null) {
             throw Exceptions.of(failure);
@@ -155,7 +155,7 @@ final class Rebalances {
         drop(partitions);
         if (!partitions.isEmpty()) {
             losing = true;
-            tell(l -> l.onLost(partitions));
+            callListener(l -> l.onLost(partitions));
             losing = false;
         }
     }
@@ -165,10 +165,10 @@ final class Rebalances {
         if (group.autoCommit()) {
             var unused = commits.commit(positions(partitions), COMMIT_TIMEOUT).exceptionally(this::warnOfCommit);
         }
-        tell(l -> l.onRevoked(partitions));
+        callListener(l -> l.onRevoked(partitions));
         drop(partitions);
         String member = membership.givenUp(partitions);
-        CompletableFuture<Void> arrived = commits.soFar();
+        CompletableFuture<Void> arrived = commits.pendingCommits();
         if (!arrived.isDone()) {
             context.timer().after(COMMIT_TIMEOUT.toNanos(), () -> arrived.complete(null));
         }
@@ -194,7 +194,7 @@ final class Rebalances {
         } else if (!all.isEmpty()) {
             revoke(all);
         }
-        await(commits.soFar(), COMMIT_TIMEOUT);
+        await(commits.pendingCommits(), COMMIT_TIMEOUT);
         listener = null;
         var unused = membership.leave();
     }
@@ -206,12 +206,12 @@ final class Rebalances {
             commitWithin(COMMIT_TIMEOUT, cursors.keySet());
         }
         giveUpAll();
-        await(commits.soFar(), COMMIT_TIMEOUT);
+        await(commits.pendingCommits(), COMMIT_TIMEOUT);
         if (member) {
             await(membership.leave(), LEAVE_TIMEOUT);
         }
         context.noteGroupCoordinator(group.id(), 0);
-        throwWhatWasThrown();
+        rethrowListenerFailure();
     }
 
     /** Leaves the group without calling the listener, because an application thread is still inside the consumer. <i>Thread-safe.</i> */
@@ -220,35 +220,35 @@ final class Rebalances {
     }
 
     /** Calls the listener. An exception is thrown only later, so that the rebalance still completes. */
-    private void tell(Consumer<RebalanceListener> what) {
-        RebalanceListener hearing = listener;
-        if (hearing == null) {
+    private void callListener(Consumer<RebalanceListener> what) {
+        RebalanceListener current = listener;
+        if (current == null) {
             return;
         }
-        telling = true;
+        inListener = true;
         try {
-            what.accept(hearing);
+            what.accept(current);
         } catch (RuntimeException e) {
-            if (thrown == null) {
-                thrown = e;
+            if (listenerFailure == null) {
+                listenerFailure = e;
             } else {
-                thrown.addSuppressed(e);
+                listenerFailure.addSuppressed(e);
             }
         } finally {
-            telling = false;
+            inListener = false;
         }
     }
 
-    private void throwWhatWasThrown() {
-        RuntimeException first = thrown;
-        thrown = null;
+    private void rethrowListenerFailure() {
+        RuntimeException first = listenerFailure;
+        listenerFailure = null;
         if (first != null) {
             throw first;
         }
     }
 
     void forbidInListener() {
-        if (telling) {
+        if (inListener) {
             throw new IllegalStateException("a RebalanceListener must not poll the consumer, close it or change its"
                     + " subscription: do that after poll has returned");
         }

@@ -72,8 +72,7 @@ public final class RecordDecoder<K, V> {
                     counts.hasPassedAbortMarker = true;
                 }
                 if (batch == null) {
-                    if (head.endOffset()
-                            > cursor.position) { // Skips markers and records that compaction removed.
+                    if (head.endOffset() > cursor.position) { // Skips markers and compacted records.
                         cursor.position = head.endOffset();
                         cursor.lastReadEpoch = head.lastLeaderEpoch();
                     }

@@ -354,7 +354,7 @@ public final class StreamConsumer<K, V> implements Consumer<K, V>, AbortMarkers,
 
     @Override
     public void close() {
-        if (rebalances != null && confinement.isMine()) {
+        if (rebalances != null && confinement.isHeldByCurrentThread()) {
             rebalances.forbidInListener();
         }
         if (closed.compareAndSet(false, true)) {

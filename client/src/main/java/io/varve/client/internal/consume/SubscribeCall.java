@@ -44,7 +44,7 @@ final class SubscribeCall extends ClientCall.Listener<SubscribeBatches> {
     private final Events events;
     private final Map<Integer, PartitionCursor> subscriptions = new HashMap<>();
     private @Nullable ClientCall<SubscribeRequest, SubscribeBatches> call;
-    private long heldUntilNanos = System.nanoTime();
+    private long throttledUntilNanos = System.nanoTime();
 
     SubscribeCall(int node, NodeAddress address, Events events) {
         this.node = node;
@@ -95,16 +95,16 @@ final class SubscribeCall extends ClientCall.Listener<SubscribeBatches> {
     }
 
     /** Delays new credit and subscriptions for the throttle time that the node has requested. */
-    void hold(long nanos) {
-        heldUntilNanos = Math.max(heldUntilNanos, System.nanoTime() + nanos);
+    void throttle(long nanos) {
+        throttledUntilNanos = Math.max(throttledUntilNanos, System.nanoTime() + nanos);
     }
 
-    boolean isHeld() {
-        return heldUntilNanos - System.nanoTime() > 0;
+    boolean isThrottled() {
+        return throttledUntilNanos - System.nanoTime() > 0;
     }
 
-    long heldUntilNanos() {
-        return heldUntilNanos;
+    long throttledUntilNanos() {
+        return throttledUntilNanos;
     }
 
     void cancel() {

@@ -52,7 +52,7 @@ final class Subscriptions implements SubscribeCall.Events, Cluster.News {
     private final ConsumerCounts counts;
     private final LinkedBlockingQueue<Runnable> inbox = new LinkedBlockingQueue<>();
     private final Map<Integer, SubscribeCall> streams = new HashMap<>();
-    private final Set<String> news = new HashSet<>();
+    private final Set<String> changedTopics = new HashSet<>();
     private int lastSubscription;
     private Optional<String> newStorageError = Optional.empty();
 
@@ -82,7 +82,7 @@ final class Subscriptions implements SubscribeCall.Events, Cluster.News {
 
     @Override
     public void changed(Set<String> topics) {
-        inbox.add(() -> news.addAll(topics));
+        inbox.add(() -> changedTopics.addAll(topics));
     }
 
     // ---- the consumer's thread ----
@@ -108,11 +108,11 @@ final class Subscriptions implements SubscribeCall.Events, Cluster.News {
 
     /** Starts whatever each cursor lacks: a position, metadata, a subscription. */
     void maintain(Collection<PartitionCursor> cursors, long now) {
-        takeNews(cursors);
+        followLeaderChanges(cursors);
         cursors.forEach(PartitionCursor::giveCredit);
         List<PartitionCursor> toFind = new ArrayList<>();
         for (PartitionCursor cursor : cursors) {
-            if (cursor.failure != null || cursor.asking || now < cursor.retryAtNanos) {
+            if (cursor.failure != null || cursor.requesting || now < cursor.retryAtNanos) {
                 continue;
             }
             if (cursor.unresolved != null) {
@@ -125,12 +125,12 @@ final class Subscriptions implements SubscribeCall.Events, Cluster.News {
     }
 
     /** Follows leader changes in the metadata without waiting for an error from the old leader, which may be unresponsive. */
-    private void takeNews(Collection<PartitionCursor> cursors) {
-        if (news.isEmpty()) {
+    private void followLeaderChanges(Collection<PartitionCursor> cursors) {
+        if (changedTopics.isEmpty()) {
             return;
         }
         for (PartitionCursor cursor : cursors) {
-            int leader = news.contains(cursor.partition.topic()) ? leader(cursor) : 0;
+            int leader = changedTopics.contains(cursor.partition.topic()) ? leader(cursor) : 0;
             if (leader == 0) {
                 continue;
             }
@@ -144,7 +144,7 @@ final class Subscriptions implements SubscribeCall.Events, Cluster.News {
                 cursor.retryNow();
             }
         }
-        news.clear();
+        changedTopics.clear();
     }
 
     /** Returns the leader according to the cached metadata, or 0 if none is known. */
@@ -171,8 +171,8 @@ final class Subscriptions implements SubscribeCall.Events, Cluster.News {
                 next = Math.min(next, cursor.retryAtNanos);
             }
             SubscribeCall stream = cursor.stream;
-            if (stream != null && stream.heldUntilNanos() - now > 0) {
-                next = Math.min(next, stream.heldUntilNanos());
+            if (stream != null && stream.throttledUntilNanos() - now > 0) {
+                next = Math.min(next, stream.throttledUntilNanos());
             }
         }
         return next;
@@ -196,7 +196,7 @@ final class Subscriptions implements SubscribeCall.Events, Cluster.News {
         int bytes = message.batches().readableBytes();
         counts.received.add(bytes);
         if (message.throttleMs() > 0) {
-            stream.hold(message.throttleMs() * 1_000_000L);
+            stream.throttle(message.throttleMs() * 1_000_000L);
         }
         if (cursor == null || message.error() != null || bytes == 0) {
             message.release();
@@ -391,8 +391,8 @@ final class Subscriptions implements SubscribeCall.Events, Cluster.News {
             streams.put(stream.node, stream);
             stream.open(context.connections());
         }
-        if (stream.isHeld()) {
-            cursor.retryAtNanos = stream.heldUntilNanos();
+        if (stream.isThrottled()) {
+            cursor.retryAtNanos = stream.throttledUntilNanos();
             return;
         }
         cursor.topicId = topic.getTopicId();
@@ -418,7 +418,7 @@ final class Subscriptions implements SubscribeCall.Events, Cluster.News {
     }
 
     private void refresh(PartitionCursor cursor) {
-        cursor.asking = true;
+        cursor.requesting = true;
         int generation = cursor.generation;
         context.cluster()
                 .refresh(cursor.partition.topic())
@@ -426,7 +426,7 @@ final class Subscriptions implements SubscribeCall.Events, Cluster.News {
                     if (cursor.generation != generation) {
                         return;
                     }
-                    cursor.asking = false;
+                    cursor.requesting = false;
                     long now = System.nanoTime();
                     if (topic == null) {
                         positions.failed(cursor, failure, now);

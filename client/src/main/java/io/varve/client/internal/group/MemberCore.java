@@ -24,22 +24,22 @@ import org.jspecify.annotations.Nullable;
  */
 public final class MemberCore {
     private static final long NEVER = Long.MAX_VALUE;
-    private static final Backoff PAUSES = Backoff.upToMillis(1000);
+    private static final Backoff BACKOFF = Backoff.upToMillis(1000);
 
     /** The heartbeat interval until the coordinator has sent its own. */
     private static final long FIRST_INTERVAL_NANOS = 3_000_000_000L;
 
     /** The session is closed if a response takes this long. The timeout grows, in case the node is only slow. */
-    private static final long FIRST_PATIENCE_NANOS = 3_000_000_000L;
+    private static final long FIRST_TIMEOUT_NANOS = 3_000_000_000L;
 
     /** The reasons that mean that the group has removed the member. */
     private static final Set<String> LOST = Set.of("UNKNOWN_MEMBER_ID", "FENCED_MEMBER_EPOCH", "FENCED_INSTANCE_ID");
 
     /** The reasons that mean that no node was reached. */
-    private static final Set<String> SILENCE = Set.of("NETWORK_EXCEPTION", "REQUEST_TIMED_OUT");
+    private static final Set<String> UNREACHABLE = Set.of("NETWORK_EXCEPTION", "REQUEST_TIMED_OUT");
 
     private static final int LEAVE = -1;
-    private static final int LEAVE_FOR_A_WHILE = -2;
+    private static final int LEAVE_STATIC = -2;
 
     private final MemberSettings settings;
     private final Supplier<String> memberIds;
@@ -66,7 +66,7 @@ public final class MemberCore {
     // ---- for the next poll ----
 
     private Set<TopicPartition> lost = new LinkedHashSet<>();
-    private String lostWhy = "";
+    private String lossReason = "";
     private @Nullable ErrorDetails failure;
 
     /** Suspends retries after a failure, until the poll that follows the one that reported it. */
@@ -81,20 +81,20 @@ public final class MemberCore {
     private int coordinator;
 
     private int failures;
-    private int silences;
+    private int timeouts;
     private long retryAtNanos;
     private long intervalNanos = FIRST_INTERVAL_NANOS;
     private long heartbeatAtNanos;
     private long answerDueNanos = NEVER;
-    private long heldUntilNanos = Long.MIN_VALUE;
+    private long throttledUntilNanos = Long.MIN_VALUE;
 
     /** The subscription that was last sent in this session; null if none was. */
-    private @Nullable GroupSubscription toldSubscription;
+    private @Nullable GroupSubscription sentSubscription;
 
-    private @Nullable Map<TopicPartition, ByteString> toldOwned;
+    private @Nullable Map<TopicPartition, ByteString> sentOwned;
 
     /** The number of the last answer in this session; 0 for none. */
-    private long heard;
+    private long lastResponseNumber;
 
     /** Whether an assignment awaits confirmation. Until then the coordinator regards nothing as released, even if the owned set is unchanged. */
     private boolean unconfirmedAssignment;
@@ -141,13 +141,13 @@ public final class MemberCore {
     }
 
     /** Returns the cause of a loss of partitions that {@link #changes} has not reported yet, or an empty string. */
-    public String lostWhy() {
-        return lostWhy;
+    public String lossReason() {
+        return lossReason;
     }
 
     /** Returns whether the polling thread has something to do. */
-    public boolean hasNews() {
-        return failure != null || !lostWhy.isEmpty() || partitions.haveNews();
+    public boolean hasChanges() {
+        return failure != null || !lossReason.isEmpty() || partitions.hasChanges();
     }
 
     /** Returns when {@link #tick} must be called next, or {@code Long.MAX_VALUE} for never. */
@@ -179,7 +179,7 @@ public final class MemberCore {
     /** Notes that the application is polling. The caller then applies the {@link #changes}. */
     public List<MemberAction> polled(long now) {
         if (memberId.isEmpty() && subscription != null) {
-            lostWhy = overdue(now);
+            lossReason = overdue(now);
             join(now);
         }
         polledAtNanos = now;
@@ -191,13 +191,13 @@ public final class MemberCore {
 
     /** Returns the pending changes. The application owns the newly assigned partitions from now on. */
     public PartitionChanges changes() {
-        if (!hasNews()) {
+        if (!hasChanges()) {
             return PartitionChanges.NONE;
         }
         PartitionChanges changes =
-                new PartitionChanges(lost, lostWhy, partitions.revoked(), partitions.take(), failure);
+                new PartitionChanges(lost, lossReason, partitions.revoked(), partitions.take(), failure);
         lost = new LinkedHashSet<>();
-        lostWhy = "";
+        lossReason = "";
         failure = null;
         return changes;
     }
@@ -225,22 +225,22 @@ public final class MemberCore {
     }
 
     /** Handles a heartbeat response. */
-    public List<MemberAction> answered(int in, HeartbeatResponse answer, long now) {
-        if (in != session || !open) {
+    public List<MemberAction> answered(int sessionId, HeartbeatResponse answer, long now) {
+        if (sessionId != session || !open) {
             return List.of();
         }
         failures = 0;
-        silences = 0;
+        timeouts = 0;
         answerDueNanos = NEVER;
         epoch = answer.getMemberEpoch();
-        heard = answer.getNumber();
+        lastResponseNumber = answer.getNumber();
         if (answer.getHeartbeatIntervalMs() > 0) {
             intervalNanos = answer.getHeartbeatIntervalMs() * 1_000_000L;
         }
         heartbeatAtNanos = Math.min(heartbeatAtNanos, now + beforeDue());
         if (answer.getThrottleMs() > 0) {
-            heldUntilNanos = now + answer.getThrottleMs() * 1_000_000L;
-            heartbeatAtNanos = Math.max(heartbeatAtNanos, heldUntilNanos);
+            throttledUntilNanos = now + answer.getThrottleMs() * 1_000_000L;
+            heartbeatAtNanos = Math.max(heartbeatAtNanos, throttledUntilNanos);
         }
         if (answer.hasAssignment()) {
             partitions.assign(answer.getAssignment());
@@ -250,8 +250,8 @@ public final class MemberCore {
     }
 
     /** Handles a session that has ended or could not be opened. */
-    public List<MemberAction> ended(int in, ErrorDetails error, long now) {
-        if (in != session || !open) {
+    public List<MemberAction> ended(int sessionId, ErrorDetails error, long now) {
+        if (sessionId != session || !open) {
             return List.of();
         }
         end(error, now);
@@ -287,9 +287,9 @@ public final class MemberCore {
         }
         if (!error.retriable() && !atOnce || error.reason().equals("FENCED_INSTANCE_ID")) {
             failure = error;
-        } else if (!SILENCE.contains(error.reason())) {
+        } else if (!UNREACHABLE.contains(error.reason())) {
             joiningSinceNanos = now; // The cluster is reachable, so the member keeps waiting.
-        } else if (epoch == 0 && now - joiningSinceNanos >= settings.joinPatienceNanos()) {
+        } else if (epoch == 0 && now - joiningSinceNanos >= settings.joinTimeoutNanos()) {
             failure = error.withMessage(error.message() + "; group " + settings.group() + " could not be joined for "
                     + (now - joiningSinceNanos) / 1_000_000 + " ms");
             joiningSinceNanos = now;
@@ -297,16 +297,16 @@ public final class MemberCore {
         waitsForPoll = failure != null;
         // Only the first retry is immediate, because two nodes may redirect to each other for a while.
         retryAtNanos =
-                atOnce && failures == 1 ? now : now + PAUSES.nanos(failures, memberId.hashCode() + 31L * failures);
+                atOnce && failures == 1 ? now : now + BACKOFF.nanos(failures, memberId.hashCode() + 31L * failures);
     }
 
     /** Unsubscribes and leaves the group. The application has already given up its partitions. */
     public List<MemberAction> leave(long now) {
-        goAway();
+        endMembership();
         subscription = null;
         partitions.clear();
         lost.clear();
-        lostWhy = "";
+        lossReason = "";
         failure = null;
         waitsForPoll = false;
         return pump(now);
@@ -317,19 +317,19 @@ public final class MemberCore {
     /** Returns the actions that are due. */
     private List<MemberAction> pump(long now) {
         if (!memberId.isEmpty() && now - polledAtNanos >= settings.maxPollIntervalNanos()) {
-            goAway();
+            endMembership();
             lose(overdue(now));
         }
         if (!memberId.isEmpty()) {
             if (open && now >= answerDueNanos) {
                 actions.add(new MemberAction.Close(session, true));
-                ErrorDetails error = silence();
-                silences++;
+                ErrorDetails error = heartbeatTimeout();
+                timeouts++;
                 end(error, now);
             }
             if (open) {
-                if (epoch > 0 && !hasToldAll()) {
-                    heartbeatAtNanos = Math.min(heartbeatAtNanos, Math.max(now, heldUntilNanos));
+                if (epoch > 0 && !hasSentAll()) {
+                    heartbeatAtNanos = Math.min(heartbeatAtNanos, Math.max(now, throttledUntilNanos));
                 }
                 if (now >= heartbeatDueNanos()) {
                     actions.add(new MemberAction.Send(session, heartbeat(now)));
@@ -352,7 +352,7 @@ public final class MemberCore {
         retryAtNanos = now;
     }
 
-    private void goAway() {
+    private void endMembership() {
         if (memberId.isEmpty()) {
             return;
         }
@@ -364,7 +364,7 @@ public final class MemberCore {
                 .setGroup(settings.group())
                 .setMemberId(memberId)
                 .setInstanceId(settings.instanceId())
-                .setMemberEpoch(settings.instanceId().isEmpty() ? LEAVE : LEAVE_FOR_A_WHILE)
+                .setMemberEpoch(settings.instanceId().isEmpty() ? LEAVE : LEAVE_STATIC)
                 .build()));
         memberId = "";
         epoch = 0;
@@ -373,14 +373,14 @@ public final class MemberCore {
     /** Marks all partitions as lost. Other members may already be reading them. */
     private void lose(String why) {
         lost.addAll(partitions.clear());
-        lostWhy = why;
+        lossReason = why;
     }
 
-    private ErrorDetails silence() {
+    private ErrorDetails heartbeatTimeout() {
         return new ErrorDetails(
                 ErrorCode.DEADLINE_EXCEEDED,
                 "REQUEST_TIMED_OUT",
-                "group " + settings.group() + ": a heartbeat timed out after " + patienceNanos() / 1_000_000 + " ms",
+                "group " + settings.group() + ": a heartbeat timed out after " + timeoutNanos() / 1_000_000 + " ms",
                 "",
                 true,
                 Outcome.INDETERMINATE,
@@ -388,9 +388,9 @@ public final class MemberCore {
                 null);
     }
 
-    private long patienceNanos() {
+    private long timeoutNanos() {
         // Each timeout is used twice, because the next node may still redirect to the failed coordinator.
-        return FIRST_PATIENCE_NANOS << Math.min(silences / 2, 3);
+        return FIRST_TIMEOUT_NANOS << Math.min(timeouts / 2, 3);
     }
 
     private String overdue(long now) {
@@ -402,22 +402,22 @@ public final class MemberCore {
 
     private void closed() {
         open = false;
-        toldSubscription = null;
-        toldOwned = null;
-        heard = 0;
+        sentSubscription = null;
+        sentOwned = null;
+        lastResponseNumber = 0;
         unconfirmedAssignment = false;
         answerDueNanos = NEVER;
     }
 
-    private boolean hasToldAll() {
+    private boolean hasSentAll() {
         return !unconfirmedAssignment
-                && partitions.owned().equals(toldOwned)
-                && (subscription == null || subscription.equals(toldSubscription));
+                && partitions.owned().equals(sentOwned)
+                && (subscription == null || subscription.equals(sentSubscription));
     }
 
     /** While a response is outstanding, only changes are sent, because a node ends a session that has too many pending heartbeats. */
     private long heartbeatDueNanos() {
-        return answerDueNanos == NEVER || (epoch > 0 && !hasToldAll()) ? heartbeatAtNanos : NEVER;
+        return answerDueNanos == NEVER || (epoch > 0 && !hasSentAll()) ? heartbeatAtNanos : NEVER;
     }
 
     /** Builds a heartbeat. The first of a session has the full state, and later ones have only changes. */
@@ -426,27 +426,27 @@ public final class MemberCore {
                 .setGroup(settings.group())
                 .setMemberId(memberId)
                 .setMemberEpoch(epoch)
-                .setHeard(heard)
+                .setHeard(lastResponseNumber)
                 .setInstanceId(settings.instanceId());
-        if (toldOwned == null) {
+        if (sentOwned == null) {
             request.setRack(settings.rack()).setRebalanceTimeoutMs((int)
                     Math.min(settings.maxPollIntervalNanos() / 1_000_000, Integer.MAX_VALUE));
         }
         Map<TopicPartition, ByteString> owned = partitions.owned();
-        if (unconfirmedAssignment || !owned.equals(toldOwned)) {
+        if (unconfirmedAssignment || !owned.equals(sentOwned)) {
             request.setOwned(MemberPartitions.message(owned));
-            toldOwned = owned;
+            sentOwned = owned;
             unconfirmedAssignment = false;
         }
         GroupSubscription wanted = subscription;
-        if (wanted != null && !wanted.equals(toldSubscription)) {
+        if (wanted != null && !wanted.equals(sentSubscription)) {
             request.setSubscription(wanted);
-            toldSubscription = wanted;
+            sentSubscription = wanted;
         }
         // Repeating a heartbeat with epoch 0 would join the group a second time.
         heartbeatAtNanos = epoch == 0 ? NEVER : now + beforeDue();
         if (answerDueNanos == NEVER) {
-            answerDueNanos = now + patienceNanos();
+            answerDueNanos = now + timeoutNanos();
         }
         return request.build();
     }

@@ -59,7 +59,7 @@ final class MemberPartitions {
     }
 
     /** Returns whether the application has partitions to take or to give up. */
-    boolean haveNews() {
+    boolean hasChanges() {
         return !taken.equals(returning.isEmpty() ? assigned : takeable());
     }
 

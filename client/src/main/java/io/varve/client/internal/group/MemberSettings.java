@@ -6,7 +6,7 @@ package io.varve.client.internal.group;
  *
  * @param instanceId the id of a static member; empty for none
  * @param maxPollIntervalNanos the longest allowed time between polls
- * @param joinPatienceNanos how long a join may reach no node before poll reports a retriable failure
+ * @param joinTimeoutNanos how long a join may reach no node before poll reports a retriable failure
  */
 public record MemberSettings(
-        String group, String instanceId, String rack, long maxPollIntervalNanos, long joinPatienceNanos) {}
+        String group, String instanceId, String rack, long maxPollIntervalNanos, long joinTimeoutNanos) {}

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 /** Writes failed records to the dead-letter topic, with headers that describe their origin and the failure. <i>Thread-safe.</i> */
 final class DeadLetters implements AutoCloseable {
     private static final String PREFIX = "varve.dlq.";
-    private static final Duration CLOSE_PATIENCE = Duration.ofSeconds(2);
+    private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(2);
 
     private final String topic;
     private final String group;
@@ -55,7 +55,7 @@ final class DeadLetters implements AutoCloseable {
     @Override
     public synchronized void close() {
         if (producer != null) {
-            producer.close(CLOSE_PATIENCE);
+            producer.close(CLOSE_TIMEOUT);
         }
     }
 }

@@ -71,7 +71,7 @@ public final class ListenerInvoker<K, V> {
         private int attempts;
 
         /** The failure of the last attempt, once no retry is left. */
-        private @Nullable Throwable givenUp;
+        private @Nullable Throwable finalFailure;
 
         Delivery(
                 ConsumerRecord<byte[], byte[]> record,
@@ -89,7 +89,7 @@ public final class ListenerInvoker<K, V> {
             long pause = FINISHED;
             if (progress.begin()) {
                 try {
-                    pause = givenUp == null ? handle() : giveUp(givenUp);
+                    pause = finalFailure == null ? handle() : giveUp(finalFailure);
                 } finally {
                     progress.end();
                 }
@@ -114,7 +114,7 @@ public final class ListenerInvoker<K, V> {
                 attempts++;
                 if (attempts <= retry.times() && !(e instanceof SerializationException)) {
                     retries.increment();
-                    log.debug("the record at {} will be retried: {}", place(), e.toString());
+                    log.debug("the record at {} will be retried: {}", location(), e.toString());
                     return pauses.nanos(attempts);
                 }
                 return giveUp(e);
@@ -122,7 +122,7 @@ public final class ListenerInvoker<K, V> {
         }
 
         private long giveUp(Throwable error) {
-            givenUp = error;
+            finalFailure = error;
             if (progress.isAbandoned()) { // The partition's next owner reads the record again.
                 return FINISHED;
             }
@@ -133,7 +133,7 @@ public final class ListenerInvoker<K, V> {
                 return FINISHED;
             }
             if (letters == null) {
-                log.warn("the record at {} was skipped after {} attempts", place(), attempts, error);
+                log.warn("the record at {} was skipped after {} attempts", location(), attempts, error);
                 skipped.increment();
             } else {
                 try {
@@ -142,14 +142,14 @@ public final class ListenerInvoker<K, V> {
                     log.warn(
                             "the record at {} failed and could not be written to the dead-letter topic {};"
                                     + " the subscription keeps retrying: {}",
-                            place(),
+                            location(),
                             retry.deadLetterTopic(),
                             e.getMessage());
                     return DEAD_LETTER_PAUSE_NANOS;
                 }
                 log.warn(
                         "the record at {} was written to the dead-letter topic {} after {} attempts: {}",
-                        place(),
+                        location(),
                         retry.deadLetterTopic(),
                         attempts,
                         error.toString());
@@ -159,7 +159,7 @@ public final class ListenerInvoker<K, V> {
             return FINISHED;
         }
 
-        private String place() {
+        private String location() {
             return record.topicPartition() + " offset " + record.offset();
         }
 
@@ -178,13 +178,13 @@ public final class ListenerInvoker<K, V> {
                         value == null ? null : valueSerde.deserialize(record.topic(), value),
                         record.headers());
             } catch (SchemaRegistryUnavailableException e) {
-                log.warn("the record at {} waits for the schema registry: {}", place(), e.getMessage());
+                log.warn("the record at {} waits for the schema registry: {}", location(), e.getMessage());
                 return null;
             } catch (RuntimeException e) {
                 throw new SerializationException(Errors.local(
                         ErrorCode.INVALID_ARGUMENT,
                         "SERIALIZATION",
-                        "the record at " + place() + " could not be deserialized: " + e,
+                        "the record at " + location() + " could not be deserialized: " + e,
                         "read it with Serde.bytes()"));
             }
         }

@@ -44,12 +44,12 @@ public final class ListeningSubscription extends PollingSubscription implements 
     private static final long LONGEST_POLL_MS = 1_000;
 
     /** How long a revocation waits for listener calls that are already running. */
-    private static final Duration LISTENER_PATIENCE = Duration.ofSeconds(10);
+    private static final Duration LISTENER_TIMEOUT = Duration.ofSeconds(10);
 
     private final ClientContext context;
     private final String group;
     private final Collection<String> topics;
-    private final Listen how;
+    private final Listen options;
     private final ListenerInvoker<?, ?> handler;
     private final Consumer<byte[], byte[]> consumer;
     private final @Nullable DeadLetters deadLetters;
@@ -84,7 +84,7 @@ public final class ListeningSubscription extends PollingSubscription implements 
             ClientContext context,
             ConsumerSettings settings,
             Collection<String> topics,
-            Listen how,
+            Listen options,
             ListenerInvoker<?, ?> handler,
             Supplier<Producer<byte[], byte[]>> producers) {
         super("listener");
@@ -95,7 +95,7 @@ public final class ListeningSubscription extends PollingSubscription implements 
         this.context = context;
         this.group = member.id();
         this.topics = List.copyOf(topics);
-        this.how = how;
+        this.options = options;
         this.handler = handler;
         int perPoll = Math.max(1, settings.maxPollRecords() / 2);
         this.enoughInFlight = settings.maxPollRecords() - perPoll;
@@ -110,14 +110,14 @@ public final class ListeningSubscription extends PollingSubscription implements 
                         new MembershipSettings(member.id(), member.instanceId(), false, member.maxPollInterval())),
                 Serde.bytes(),
                 Serde.bytes()));
-        this.deadLetters = how.onError().then() == Retry.Then.DEAD_LETTER
-                ? new DeadLetters(how.onError().deadLetterTopic(), group, () -> part(producers.get()))
+        this.deadLetters = options.onError().then() == Retry.Then.DEAD_LETTER
+                ? new DeadLetters(options.onError().deadLetterTopic(), group, () -> part(producers.get()))
                 : null;
         String name = context.threadName("listener");
         AtomicInteger numbers = new AtomicInteger();
         this.workers = new ThreadPoolExecutor(
-                how.concurrency(),
-                how.concurrency(),
+                options.concurrency(),
+                options.concurrency(),
                 0,
                 TimeUnit.SECONDS,
                 new LinkedBlockingQueue<>(),
@@ -154,7 +154,7 @@ public final class ListeningSubscription extends PollingSubscription implements 
 
     private void poll() {
         try {
-            long most = Math.max(1, Math.min(how.commitEvery().toMillis(), LONGEST_POLL_MS));
+            long most = Math.max(1, Math.min(options.commitEvery().toMillis(), LONGEST_POLL_MS));
             for (ConsumerRecord<byte[], byte[]> record : consumer.poll(Duration.ofMillis(most))) {
                 OffsetTracker of = progress.computeIfAbsent(record.topicPartition(), p -> new OffsetTracker());
                 of.handedOut(record.offset());
@@ -174,10 +174,10 @@ public final class ListeningSubscription extends PollingSubscription implements 
     /** Returns a key that is equal for records that must be processed in order. */
     private Object lane(ConsumerRecord<byte[], byte[]> record) {
         byte[] key = record.key();
-        if (how.orderedBy() == Order.PARTITION) {
+        if (options.orderedBy() == Order.PARTITION) {
             return record.topicPartition();
         }
-        return how.orderedBy() == Order.KEY && key != null ? ByteBuffer.wrap(key) : new Object();
+        return options.orderedBy() == Order.KEY && key != null ? ByteBuffer.wrap(key) : new Object();
     }
 
     /** Pauses the partitions on request or for backpressure. Polling continues, so that the consumer stays in its group. */
@@ -198,7 +198,7 @@ public final class ListeningSubscription extends PollingSubscription implements 
             if (committing.isCompletedExceptionally()) {
                 committed.clear(); // Otherwise the commit is not retried until another record is done.
             }
-            commitAtNanos = System.nanoTime() + how.commitEvery().toNanos();
+            commitAtNanos = System.nanoTime() + options.commitEvery().toNanos();
             Map<TopicPartition, OffsetAndMetadata> moved = moved(progress.keySet());
             if (!moved.isEmpty()) {
                 moved.forEach((partition, position) -> committed.put(partition, position.offset()));
@@ -250,7 +250,7 @@ public final class ListeningSubscription extends PollingSubscription implements 
     @Override
     public void onRevoked(Collection<TopicPartition> partitions) {
         abandon(partitions);
-        long deadline = System.nanoTime() + LISTENER_PATIENCE.toNanos();
+        long deadline = System.nanoTime() + LISTENER_TIMEOUT.toNanos();
         try {
             for (TopicPartition partition : partitions) {
                 OffsetTracker of = progress.get(partition);
@@ -260,7 +260,7 @@ public final class ListeningSubscription extends PollingSubscription implements 
                                     + " so they will be processed again",
                             group,
                             partition,
-                            LISTENER_PATIENCE.toMillis());
+                            LISTENER_TIMEOUT.toMillis());
                 }
             }
         } catch (InterruptedException e) {

@@ -41,7 +41,7 @@ import org.slf4j.LoggerFactory;
 public final class TransformingSubscription<K, V, OK, OV> extends PollingSubscription {
     private static final Logger log = LoggerFactory.getLogger(TransformingSubscription.class);
 
-    private static final Backoff PAUSES = Backoff.upToMillis(1000);
+    private static final Backoff BACKOFF = Backoff.upToMillis(1000);
     private static final Duration IDLE_POLL = Duration.ofMillis(500);
 
     /** Reasons that are not retriable within a transaction, but do not affect the next one. */
@@ -338,7 +338,7 @@ public final class TransformingSubscription<K, V, OK, OV> extends PollingSubscri
 
     private void pauseAfterFailure() {
         if (!closing) {
-            LockSupport.parkNanos(PAUSES.nanos(++failuresInARow));
+            LockSupport.parkNanos(BACKOFF.nanos(++failuresInARow));
         }
     }
 

@@ -26,7 +26,7 @@ public final class Batch {
     short producerEpoch = -1;
 
     /** Whether an attempt may have been appended, or may still be. Only a response that proves the outcome resolves this. */
-    boolean fateUnknown;
+    boolean outcomeUnknown;
 
     /** The current attempt. A response to any other attempt does not settle the batch. */
     @Nullable
@@ -48,7 +48,7 @@ public final class Batch {
     ErrorDetails failure;
 
     /** Whether the outcome has been reported to the application, which happens once. */
-    boolean told;
+    boolean reported;
 
     boolean released;
 

@@ -18,7 +18,7 @@ final class BatchDispatcher {
     private final ProducerIdentity identity;
     private final NodeLinks links;
     private final Outcomes outcomes;
-    private final NextDeadline alarm;
+    private final NextDeadline wakeUp;
     private boolean closed;
 
     BatchDispatcher(
@@ -27,13 +27,13 @@ final class BatchDispatcher {
             ProducerIdentity identity,
             NodeLinks links,
             Outcomes outcomes,
-            NextDeadline alarm) {
+            NextDeadline wakeUp) {
         this.settings = settings;
         this.port = port;
         this.identity = identity;
         this.links = links;
         this.outcomes = outcomes;
-        this.alarm = alarm;
+        this.wakeUp = wakeUp;
     }
 
     void close() {
@@ -205,11 +205,11 @@ final class BatchDispatcher {
             link.state = NodeLink.State.BUSY;
         }
         if (settings.acknowledged()) {
-            link.owes(flight);
-            alarm.at(now + settings.requestTimeoutNanos());
-            alarm.at(batch.deadlineNanos());
+            link.addPending(flight);
+            wakeUp.at(now + settings.requestTimeoutNanos());
+            wakeUp.at(batch.deadlineNanos());
         } else {
-            queue.land(flight);
+            queue.endAttempt(flight);
             batch.settled = true;
             outcomes.deliver(queue);
         }

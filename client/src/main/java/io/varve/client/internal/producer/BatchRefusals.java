@@ -10,20 +10,20 @@ final class BatchRefusals {
     private final CoreSettings settings;
     private final Outcomes outcomes;
     private final ProducerIdentity identity;
-    private final NextDeadline alarm;
+    private final NextDeadline wakeUp;
 
-    BatchRefusals(CoreSettings settings, Outcomes outcomes, ProducerIdentity identity, NextDeadline alarm) {
+    BatchRefusals(CoreSettings settings, Outcomes outcomes, ProducerIdentity identity, NextDeadline wakeUp) {
         this.settings = settings;
         this.outcomes = outcomes;
         this.identity = identity;
-        this.alarm = alarm;
+        this.wakeUp = wakeUp;
     }
 
     /** Returns whether the partition needs new metadata before the next attempt. */
     boolean decide(PartitionQueue queue, Batch batch, ErrorDetails error, long now) {
-        if (batch.isConditional() && Reasons.isFinalForCondition(error, batch.fateUnknown)) {
+        if (batch.isConditional() && Reasons.isFinalForCondition(error, batch.outcomeUnknown)) {
             // T28: no attempt can be stored any more, and no batch was admitted behind it, so its sequence is free.
-            batch.fateUnknown = false;
+            batch.outcomeUnknown = false;
             outcomes.settleFailed(batch, error);
             queue.nextSequence = batch.sequence;
             return false;
@@ -35,7 +35,7 @@ final class BatchRefusals {
             return false;
         }
         if (error.retriable()) {
-            alarm.at(queue.backOff(error, now));
+            wakeUp.at(queue.backOff(error, now));
             return Reasons.wantsMetadata(error);
         }
         outcomes.settleFailed(batch, error);
@@ -46,7 +46,7 @@ final class BatchRefusals {
     private void outOfSequence(PartitionQueue queue, Batch batch, ErrorDetails error, boolean foreign, long now) {
         if (!foreign && !queue.isFirstUnsettled(batch)) {
             // The leader lacks an earlier batch, so this one is sent again after it.
-            alarm.at(queue.backOff(error, now));
+            wakeUp.at(queue.backOff(error, now));
             return;
         }
         if (foreign) {
@@ -56,7 +56,7 @@ final class BatchRefusals {
         }
         batch.epochsRefused++;
         // P40: an earlier attempt may still be stored, so under another sequence the batch could be stored twice.
-        if (batch.fateUnknown || identity.transactional() || batch.epochsRefused > MAX_EPOCHS_PER_BATCH) {
+        if (batch.outcomeUnknown || identity.transactional() || batch.epochsRefused > MAX_EPOCHS_PER_BATCH) {
             outcomes.settleFailed(batch, error);
         } else {
             queue.broken = true;

@@ -11,13 +11,13 @@ final class LeaderChanges {
     private final CoreSettings settings;
     private final Outcomes outcomes;
     private final ProducerIdentity identity;
-    private final NextDeadline alarm;
+    private final NextDeadline wakeUp;
 
-    LeaderChanges(CoreSettings settings, Outcomes outcomes, ProducerIdentity identity, NextDeadline alarm) {
+    LeaderChanges(CoreSettings settings, Outcomes outcomes, ProducerIdentity identity, NextDeadline wakeUp) {
         this.settings = settings;
         this.outcomes = outcomes;
         this.identity = identity;
-        this.alarm = alarm;
+        this.wakeUp = wakeUp;
     }
 
     /** Updates the partition's leader, or schedules another metadata request if there is none. */
@@ -76,7 +76,7 @@ final class LeaderChanges {
 
     private void askAgain(PartitionQueue queue, @Nullable ErrorDetails error, long now) {
         queue.awaitingMetadata = true;
-        alarm.at(queue.backOff(error, now));
+        wakeUp.at(queue.backOff(error, now));
     }
 
     /** Handles a recreated topic: batches that may be stored in the old topic fail, and the others go to the new one. */
@@ -105,9 +105,9 @@ final class LeaderChanges {
             Batch b = i.next();
             if (b.flight != null) {
                 b.flight = null;
-                b.fateUnknown = true;
+                b.outcomeUnknown = true;
                 queue.inFlight--;
-                if (b.told) {
+                if (b.reported) {
                     i.remove();
                     outcomes.spendFor(queue, b);
                 }

@@ -41,7 +41,7 @@ final class NodeLink {
     long retryAtNanos;
 
     /** When the node's throttle time ends. */
-    long holdUntilNanos;
+    long throttledUntilNanos;
 
     /** When the node last lost the leadership of a partition. */
     long replacedNanos;
@@ -53,22 +53,22 @@ final class NodeLink {
     }
 
     /** Returns when the link's backoff or throttle time ends, or {@link PartitionQueue#NEVER}. */
-    long nextChanceNanos(long now) {
+    long usableAtNanos(long now) {
         if (state == State.DOWN) {
             return retryAtNanos;
         }
-        return holdUntilNanos > now ? holdUntilNanos : PartitionQueue.NEVER;
+        return throttledUntilNanos > now ? throttledUntilNanos : PartitionQueue.NEVER;
     }
 
     /** The attempts on this stream, oldest first, including abandoned ones. An ended attempt stays until it reaches the head. */
-    private final ArrayDeque<SendAttempt> owed = new ArrayDeque<>();
+    private final ArrayDeque<SendAttempt> pending = new ArrayDeque<>();
 
     NodeLink(int node) {
         this.node = node;
     }
 
     boolean isWritable(long now) {
-        return state == State.READY && now >= holdUntilNanos;
+        return state == State.READY && now >= throttledUntilNanos;
     }
 
     boolean isLoaded() {
@@ -80,28 +80,28 @@ final class NodeLink {
         if (gathering.isEmpty() || state != State.READY) {
             return PartitionQueue.NEVER;
         }
-        return isLoaded() ? Math.max(holdUntilNanos, rounds.nextNanos()) : holdUntilNanos;
+        return isLoaded() ? Math.max(throttledUntilNanos, rounds.nextNanos()) : throttledUntilNanos;
     }
 
-    void owes(SendAttempt flight) {
-        owed.add(flight);
+    void addPending(SendAttempt flight) {
+        pending.add(flight);
     }
 
     /** Returns whether an unanswered attempt is for a partition that the node still leads. */
     boolean hasAttemptAsLeader() {
-        return owed.stream().anyMatch(flight -> !flight.ended && flight.queue.leader == node);
+        return pending.stream().anyMatch(flight -> !flight.ended && flight.queue.leader == node);
     }
 
-    void owesNothing() {
-        owed.clear();
+    void clearPending() {
+        pending.clear();
     }
 
     /** Returns when the oldest unanswered attempt was sent, or {@link PartitionQueue#NEVER} if there is none. */
     long silentSinceNanos() {
-        SendAttempt oldest = owed.peek();
+        SendAttempt oldest = pending.peek();
         while (oldest != null && oldest.ended) {
-            owed.remove();
-            oldest = owed.peek();
+            pending.remove();
+            oldest = pending.peek();
         }
         return oldest == null ? PartitionQueue.NEVER : oldest.sentNanos;
     }

@@ -13,12 +13,12 @@ final class NodeLinks {
     private final Map<Integer, NodeLink> links = new TreeMap<>();
     private final CoreSettings settings;
     private final ProducerPort port;
-    private final NextDeadline alarm;
+    private final NextDeadline wakeUp;
 
-    NodeLinks(CoreSettings settings, ProducerPort port, NextDeadline alarm) {
+    NodeLinks(CoreSettings settings, ProducerPort port, NextDeadline wakeUp) {
         this.settings = settings;
         this.port = port;
-        this.alarm = alarm;
+        this.wakeUp = wakeUp;
     }
 
     NodeLink to(int node) {
@@ -30,16 +30,16 @@ final class NodeLinks {
     }
 
     /** Returns when the link's backoff or throttle time ends, or {@link PartitionQueue#NEVER}. */
-    long nextChanceNanos(int node, long now) {
+    long usableAtNanos(int node, long now) {
         NodeLink link = links.get(node);
-        return link == null ? PartitionQueue.NEVER : link.nextChanceNanos(now);
+        return link == null ? PartitionQueue.NEVER : link.usableAtNanos(now);
     }
 
     void leaderReplaced(int node, long now) {
         NodeLink link = links.get(node);
         if (link != null && link.unanswered > 0) {
             link.replacedNanos = now;
-            alarm.at(now + REPLACED_TIMEOUT_NANOS);
+            wakeUp.at(now + REPLACED_TIMEOUT_NANOS);
         }
     }
 
@@ -62,7 +62,7 @@ final class NodeLinks {
                 link.state = NodeLink.State.RESETTING;
                 port.reset(link.node);
             } else {
-                alarm.at(due);
+                wakeUp.at(due);
             }
         }
     }

@@ -32,7 +32,7 @@ final class Outcomes {
     void deliver(PartitionQueue queue) {
         for (Iterator<Batch> i = queue.admitted.iterator(); i.hasNext(); ) {
             Batch b = i.next();
-            if (b.told) {
+            if (b.reported) {
                 if (b.flight == null) {
                     i.remove();
                 }
@@ -42,24 +42,24 @@ final class Outcomes {
                 return;
             }
             i.remove();
-            tell(b);
+            report(b);
         }
     }
 
-    void tell(Batch batch) {
+    void report(Batch batch) {
         ErrorDetails failure = batch.failure;
         if (failure != null) {
             fail(batch, failure, failure.outcome() == Outcome.INDETERMINATE);
-        } else if (!batch.told) {
-            batch.told = true;
+        } else if (!batch.reported) {
+            batch.reported = true;
             port.complete(batch, batch.baseOffset, batch.logAppendTimeMs);
             release(batch);
         }
     }
 
     void fail(Batch batch, ErrorDetails error, boolean unknown) {
-        if (!batch.told) {
-            batch.told = true;
+        if (!batch.reported) {
+            batch.reported = true;
             lastFailure = error;
             port.fail(batch, error.withOutcome(unknown ? Outcome.INDETERMINATE : Outcome.NOT_APPLIED));
             release(batch);
@@ -69,7 +69,7 @@ final class Outcomes {
     /** Reports the batch's outcome if it is settled, and fails it otherwise. */
     void end(Batch batch, ErrorDetails error, boolean unknown) {
         if (batch.settled) {
-            tell(batch);
+            report(batch);
         } else {
             fail(batch, error, unknown);
         }
@@ -77,7 +77,7 @@ final class Outcomes {
 
     /** Frees the bytes once the outcome is reported and no connection reads them. Freeing earlier could send another batch's bytes. */
     void release(Batch batch) {
-        if (batch.told && batch.openFlights == 0 && !batch.released) {
+        if (batch.reported && batch.openFlights == 0 && !batch.released) {
             batch.released = true;
             port.release(batch);
         }
@@ -86,7 +86,7 @@ final class Outcomes {
     void settleFailed(Batch batch, ErrorDetails error) {
         lastFailure = error;
         batch.settled = true;
-        batch.failure = error.withOutcome(batch.fateUnknown ? Outcome.INDETERMINATE : Outcome.NOT_APPLIED);
+        batch.failure = error.withOutcome(batch.outcomeUnknown ? Outcome.INDETERMINATE : Outcome.NOT_APPLIED);
     }
 
     /** Notes that the batch may leave a gap in the sequence, so that later batches need a new epoch. */
@@ -106,7 +106,7 @@ final class Outcomes {
     void giveUpUnknown(PartitionQueue queue) {
         for (Batch b : queue.admitted) {
             if (b.flight == null && PartitionQueue.isUnknown(b)) {
-                settleFailed(b, lastWord(queue));
+                settleFailed(b, lastErrorOrTimeout(queue));
             }
         }
     }
@@ -115,7 +115,7 @@ final class Outcomes {
     void giveUp(PartitionQueue queue, ErrorDetails error) {
         takeOpen(queue);
         for (Batch b : queue.admitted) {
-            if (b.flight == null && !b.settled && !b.told) {
+            if (b.flight == null && !b.settled && !b.reported) {
                 settleFailed(b, error);
                 spendFor(queue, b);
             }
@@ -132,7 +132,7 @@ final class Outcomes {
             takeOpen(queue);
         }
         for (Batch b : queue.admitted) {
-            end(b, error, b.fateUnknown || b.flight != null);
+            end(b, error, b.outcomeUnknown || b.flight != null);
         }
         queue.dropAdmitted();
         failWaiting(queue, error, PartitionQueue.NEVER);
@@ -142,19 +142,19 @@ final class Outcomes {
     void expire(PartitionQueue queue, long now) {
         for (Iterator<Batch> i = queue.admitted.iterator(); i.hasNext(); ) {
             Batch b = i.next();
-            if (b.told) {
+            if (b.reported) {
                 continue;
             }
             if (b.settled) {
                 // All earlier batches have been reported.
                 i.remove();
-                tell(b);
+                report(b);
                 continue;
             }
             if (b.deadlineNanos() > now) {
                 break;
             }
-            fail(b, expired(queue), b.fateUnknown || b.flight != null);
+            fail(b, expired(queue), b.outcomeUnknown || b.flight != null);
             if (b.flight == null) {
                 i.remove();
                 spendFor(queue, b);
@@ -185,7 +185,7 @@ final class Outcomes {
     }
 
     /** Returns the partition's last error, or a timeout if there was none. */
-    ErrorDetails lastWord(PartitionQueue queue) {
+    ErrorDetails lastErrorOrTimeout(PartitionQueue queue) {
         ErrorDetails last = queue.lastError;
         return last != null
                 ? last
@@ -199,7 +199,7 @@ final class Outcomes {
     private ErrorDetails expired(PartitionQueue queue) {
         ErrorDetails last = queue.lastError;
         return last == null
-                ? lastWord(queue)
+                ? lastErrorOrTimeout(queue)
                 : last.withMessage(
                         last.message() + "; gave up after " + settings.deliveryTimeoutNanos() / 1_000_000 + " ms");
     }

@@ -82,7 +82,7 @@ final class PartitionQueue {
                 if (candidate != null) {
                     return null;
                 }
-            } else if (candidate == null && !b.settled && !b.told) {
+            } else if (candidate == null && !b.settled && !b.reported) {
                 candidate = b;
             }
         }
@@ -96,7 +96,7 @@ final class PartitionQueue {
         }
         for (Batch b : admitted) {
             // T28: nothing follows a conditional batch, so that its sequence can be reused if it is refused.
-            if (b.isConditional() || (b.flight == null && !b.settled && !b.told)) {
+            if (b.isConditional() || (b.flight == null && !b.settled && !b.reported)) {
                 return false;
             }
         }
@@ -132,7 +132,7 @@ final class PartitionQueue {
     }
 
     static boolean isUnknown(Batch b) {
-        return b.fateUnknown && !b.settled && !b.told;
+        return b.outcomeUnknown && !b.settled && !b.reported;
     }
 
     void admit(Batch batch, @Nullable ProducerIdentity identity) {
@@ -150,7 +150,7 @@ final class PartitionQueue {
     }
 
     /** Ends an attempt, and returns whether it was the batch's current one. */
-    boolean land(SendAttempt flight) {
+    boolean endAttempt(SendAttempt flight) {
         Batch batch = flight.batch();
         flight.end();
         if (batch.flight != flight) {
@@ -169,7 +169,7 @@ final class PartitionQueue {
         }
         for (Iterator<Batch> i = admitted.descendingIterator(); i.hasNext(); ) {
             Batch b = i.next();
-            if (!b.told) {
+            if (!b.reported) {
                 // Settled batches move too, because outcomes are reported in order.
                 b.forgetSequence();
                 waiting.addFirst(b);
@@ -210,7 +210,7 @@ final class PartitionQueue {
         }
         if (now >= retryAtNanos) {
             failures++;
-            retryAtNanos = now + ProducerCore.PAUSES.nanos(failures, now);
+            retryAtNanos = now + ProducerCore.BACKOFF.nanos(failures, now);
         }
         return retryAtNanos;
     }
@@ -224,7 +224,7 @@ final class PartitionQueue {
     long nextDeadline(long now, long linkRetryAtNanos) {
         long next = NEVER;
         for (Batch b : admitted) {
-            if (!b.told) {
+            if (!b.reported) {
                 next = earlier(next, b.deadlineNanos(), now);
             }
         }

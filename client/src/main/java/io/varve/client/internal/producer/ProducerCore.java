@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * <p><i>Confined to one thread.</i> Every event carries its time in nanoseconds of one monotonic clock.
  */
 public final class ProducerCore {
-    static final Backoff PAUSES = Backoff.upToMillis(500);
+    static final Backoff BACKOFF = Backoff.upToMillis(500);
 
     private final CoreSettings settings;
     private final ProducerPort port;
@@ -29,7 +29,7 @@ public final class ProducerCore {
     private final Map<String, Topic> topics = new HashMap<>();
     private final List<PartitionQueue> queues = new ArrayList<>();
     private final NodeLinks links;
-    private final NextDeadline alarm = new NextDeadline();
+    private final NextDeadline wakeUp = new NextDeadline();
     private final Outcomes outcomes;
     private final LeaderChanges leaderChanges;
     private final BatchRefusals refusals;
@@ -55,18 +55,18 @@ public final class ProducerCore {
 
     private ProducerCore(CoreSettings settings, ProducerPort port, ProducerIdentity identity) {
         this.identity = identity;
-        this.links = new NodeLinks(settings, port, alarm);
+        this.links = new NodeLinks(settings, port, wakeUp);
         this.settings = settings;
         this.port = port;
         this.outcomes = new Outcomes(settings, port, identity);
-        this.leaderChanges = new LeaderChanges(settings, outcomes, identity, alarm);
-        this.dispatcher = new BatchDispatcher(settings, port, identity, links, outcomes, alarm);
-        this.refusals = new BatchRefusals(settings, outcomes, identity, alarm);
+        this.leaderChanges = new LeaderChanges(settings, outcomes, identity, wakeUp);
+        this.dispatcher = new BatchDispatcher(settings, port, identity, links, outcomes, wakeUp);
+        this.refusals = new BatchRefusals(settings, outcomes, identity, wakeUp);
     }
 
     /** Returns when {@link #tick} must be called next, or {@code Long.MAX_VALUE} for never. */
     public long nextDeadlineNanos() {
-        return Math.min(alarm.atNanos(), dispatcher.nextDeadlineNanos());
+        return Math.min(wakeUp.atNanos(), dispatcher.nextDeadlineNanos());
     }
 
     // ---- events ----
@@ -99,7 +99,7 @@ public final class ProducerCore {
             ask(queue);
         }
         dispatcher.pump(queue, now);
-        alarm.at(queue.nextDeadline(now, links.nextChanceNanos(queue.leader, now)));
+        wakeUp.at(queue.nextDeadline(now, links.usableAtNanos(queue.leader, now)));
     }
 
     /** Ends the linger time of all open batches. */
@@ -114,7 +114,7 @@ public final class ProducerCore {
             return;
         }
         Topic topic = topics.computeIfAbsent(view.name(), n -> new Topic());
-        topic.asking = false;
+        topic.requesting = false;
         topic.view = view;
         for (PartitionQueue queue : topic.queues.values()) {
             int leaderBefore = queue.leader;
@@ -137,10 +137,10 @@ public final class ProducerCore {
         if (topic == null || closedBy != null) {
             return;
         }
-        topic.asking = false;
+        topic.requesting = false;
         for (PartitionQueue queue : topic.queues.values()) {
             queue.awaitingMetadata = true;
-            alarm.at(queue.backOff(error, now));
+            wakeUp.at(queue.backOff(error, now));
         }
     }
 
@@ -151,10 +151,10 @@ public final class ProducerCore {
     }
 
     public void producerIdFailed(ErrorDetails error, long now) {
-        alarm.at(identity.refused(now));
+        wakeUp.at(identity.refused(now));
         for (PartitionQueue queue : queues) {
             queue.lastError = error;
-            if (Reasons.isHopeless(error) && closedBy == null) {
+            if (Reasons.isPermanent(error) && closedBy == null) {
                 outcomes.giveUp(queue, error);
             }
         }
@@ -178,14 +178,14 @@ public final class ProducerCore {
     public void nodeDown(int node, List<SendAttempt> lost, ErrorDetails error, long now) {
         NodeLink link = links.to(node);
         link.state = NodeLink.State.DOWN;
-        link.owesNothing();
+        link.clearPending();
         link.failures++;
-        link.retryAtNanos = now + PAUSES.nanos(link.failures, now);
-        alarm.at(link.retryAtNanos);
+        link.retryAtNanos = now + BACKOFF.nanos(link.failures, now);
+        wakeUp.at(link.retryAtNanos);
         for (SendAttempt flight : lost) {
             Batch batch = flight.batch();
-            batch.fateUnknown = true;
-            if (flight.queue.land(flight) && batch.told) {
+            batch.outcomeUnknown = true;
+            if (flight.queue.endAttempt(flight) && batch.reported) {
                 outcomes.drop(flight.queue, batch);
             }
             outcomes.release(batch);
@@ -197,7 +197,7 @@ public final class ProducerCore {
             if ((queue.leader == node || queue.flightNode == node) && queue.hasWork()) {
                 // If these batches expire, they report this error unless a later one replaces it.
                 queue.lastError = error;
-                if (Reasons.isHopeless(error)) {
+                if (Reasons.isPermanent(error)) {
                     outcomes.giveUp(queue, error);
                 }
                 ask(queue);
@@ -210,14 +210,14 @@ public final class ProducerCore {
     /** Stops sending to a node for the throttle time that it has requested. */
     public void throttle(int node, long pauseNanos, long now) {
         NodeLink link = links.to(node);
-        link.holdUntilNanos = now + pauseNanos;
-        alarm.at(link.holdUntilNanos);
+        link.throttledUntilNanos = now + pauseNanos;
+        wakeUp.at(link.throttledUntilNanos);
     }
 
     /** Handles a stored batch. The offset is -1 if the leader no longer knows it. */
     public void stored(SendAttempt flight, long baseOffset, long logAppendTimeMs, long now) {
         PartitionQueue queue = flight.queue;
-        if (queue.land(flight)) {
+        if (queue.endAttempt(flight)) {
             queue.failures = 0;
             flight.link.failures = 0;
             flight.batch().settled = true;
@@ -236,9 +236,9 @@ public final class ProducerCore {
             return;
         }
         Batch batch = flight.batch();
-        batch.fateUnknown |= error.outcome() == Outcome.INDETERMINATE;
-        if (flight.queue.land(flight)) {
-            if (batch.told) {
+        batch.outcomeUnknown |= error.outcome() == Outcome.INDETERMINATE;
+        if (flight.queue.endAttempt(flight)) {
+            if (batch.reported) {
                 outcomes.drop(flight.queue, batch);
             } else if (refusals.decide(flight.queue, batch, error, now)) {
                 ask(flight.queue);
@@ -254,14 +254,14 @@ public final class ProducerCore {
         if (closedBy != null) {
             return;
         }
-        if (now >= alarm.atNanos()) {
+        if (now >= wakeUp.atNanos()) {
             expireAndRetry(now);
         }
         dispatcher.tick(now);
     }
 
     private void expireAndRetry(long now) {
-        alarm.clear();
+        wakeUp.clear();
         links.resetSilent(now);
         for (PartitionQueue queue : queues) {
             outcomes.expire(queue, now);
@@ -271,9 +271,9 @@ public final class ProducerCore {
             afterChange(queue, now);
         }
         abandonIfSpent();
-        alarm.at(identity.nextAskNanos(now));
+        wakeUp.at(identity.nextAskNanos(now));
         for (PartitionQueue queue : queues) {
-            alarm.at(queue.nextDeadline(now, links.nextChanceNanos(queue.leader, now)));
+            wakeUp.at(queue.nextDeadline(now, links.usableAtNanos(queue.leader, now)));
         }
     }
 
@@ -284,7 +284,7 @@ public final class ProducerCore {
         for (PartitionQueue queue : queues) {
             outcomes.takeOpen(queue);
             for (Batch b : queue.admitted) {
-                outcomes.end(b, error, b.fateUnknown || b.flight != null);
+                outcomes.end(b, error, b.outcomeUnknown || b.flight != null);
             }
             for (Batch b : queue.waiting) {
                 outcomes.end(b, error, false);
@@ -334,8 +334,8 @@ public final class ProducerCore {
     private void ask(PartitionQueue queue) {
         queue.awaitingMetadata = true;
         Topic topic = topics.get(queue.topic());
-        if (topic != null && !topic.asking) {
-            topic.asking = true;
+        if (topic != null && !topic.requesting) {
+            topic.requesting = true;
             port.refreshMetadata(queue.topic());
         }
     }
@@ -384,7 +384,7 @@ public final class ProducerCore {
 
     private static final class Topic {
         final Map<Integer, PartitionQueue> queues = new HashMap<>();
-        boolean asking;
+        boolean requesting;
 
         @Nullable
         TopicView view;

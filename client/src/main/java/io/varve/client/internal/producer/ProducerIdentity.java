@@ -13,7 +13,7 @@ final class ProducerIdentity {
     private long id = NONE;
     private short epoch;
     private boolean transactionSpent;
-    private boolean asking;
+    private boolean requesting;
     private int failures;
     private long retryAtNanos;
 
@@ -87,20 +87,20 @@ final class ProducerIdentity {
 
     /** Returns whether to request a producer id now, and if so, marks the request as in flight. */
     boolean ask(long nowNanos) {
-        if (transactional || present() || asking || nowNanos < retryAtNanos) {
+        if (transactional || present() || requesting || nowNanos < retryAtNanos) {
             return false;
         }
-        asking = true;
+        requesting = true;
         return true;
     }
 
     /** Returns when to retry a failed request for an id, or {@link PartitionQueue#NEVER} if no backoff is running. */
     long nextAskNanos(long nowNanos) {
-        return present() || asking || retryAtNanos <= nowNanos ? PartitionQueue.NEVER : retryAtNanos;
+        return present() || requesting || retryAtNanos <= nowNanos ? PartitionQueue.NEVER : retryAtNanos;
     }
 
     void granted(long newId, short newEpoch) {
-        asking = false;
+        requesting = false;
         failures = 0;
         id = newId;
         epoch = newEpoch;
@@ -108,9 +108,9 @@ final class ProducerIdentity {
 
     /** Notes a failed request for an id, and returns when to retry. */
     long refused(long nowNanos) {
-        asking = false;
+        requesting = false;
         failures++;
-        retryAtNanos = nowNanos + ProducerCore.PAUSES.nanos(failures, nowNanos);
+        retryAtNanos = nowNanos + ProducerCore.BACKOFF.nanos(failures, nowNanos);
         return retryAtNanos;
     }
 }

@@ -50,13 +50,13 @@ public final class Reasons {
      * Returns whether a conditional batch can never be stored (T28). A log that is too short may still grow to the
      * expected offset before a delayed earlier attempt arrives.
      */
-    static boolean isFinalForCondition(ErrorDetails error, boolean fateUnknown) {
+    static boolean isFinalForCondition(ErrorDetails error, boolean outcomeUnknown) {
         return error.reason().equals("OFFSET_MISMATCH")
-                || (error.reason().equals("OFFSET_OUT_OF_RANGE") && !fateUnknown);
+                || (error.reason().equals("OFFSET_OUT_OF_RANGE") && !outcomeUnknown);
     }
 
     /** Returns whether a retry at this node would fail in the same way. */
-    static boolean isHopeless(ErrorDetails error) {
+    static boolean isPermanent(ErrorDetails error) {
         if (error.cause() instanceof LinkageError) {
             return true; // The application's class path is at fault.
         }

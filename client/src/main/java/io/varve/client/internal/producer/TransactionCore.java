@@ -236,14 +236,14 @@ public final class TransactionCore {
     public void written(Handle transaction, @Nullable ErrorDetails failure, long now) {
         transaction.pendingWrites--;
         if (failure != null) {
-            doom(transaction, failure);
+            requireAbort(transaction, failure);
         }
         if (busy && transaction == current && transaction.pendingWrites == 0) {
             advance(now);
         }
     }
 
-    private void doom(Handle transaction, ErrorDetails failure) {
+    private void requireAbort(Handle transaction, ErrorDetails failure) {
         if (fatal == null && failure.reason().equals(TransactionErrors.FENCED)) {
             fatal = failure.withOutcome(Outcome.NOT_APPLIED);
         }
@@ -283,7 +283,7 @@ public final class TransactionCore {
             transaction.mayHaveCommitted |=
                     !wasDirect || (refusal.outcome() == Outcome.INDETERMINATE && !TransactionErrors.isVerdict(refusal));
         }
-        long pauseNanos = wasDirect ? 0 : ProducerCore.PAUSES.nanos(++failures, now);
+        long pauseNanos = wasDirect ? 0 : ProducerCore.BACKOFF.nanos(++failures, now);
         if (refusal.retriable() && now + pauseNanos - deadlineNanos < 0) {
             port.retryAfter(pauseNanos);
         } else if (transaction != null && committing) {

@@ -94,7 +94,7 @@ final class ProduceCall extends ClientCall.Listener<ProduceResponse> {
 
     /** Removes and returns the attempt that a result refers to, or null if there is none. */
     @Nullable
-    SendAttempt landed(BatchResult result) {
+    SendAttempt removeAttempt(BatchResult result) {
         return flights.remove(result.getNumber());
     }
 

@@ -173,14 +173,14 @@ final class RecordBatch {
     void fail(VarveException error) {
         origin.answered();
         String bad = error.metadata().get(RECORD);
-        VarveException others = bad == null || builder.count() == 1 ? error : notBy(error);
+        VarveException others = bad == null || builder.count() == 1 ? error : causedByOtherRecord(error);
         for (int i = 0; i < builder.count(); i++) {
             Waiters.failed(waiters[i], Integer.toString(i).equals(bad) ? error : others);
         }
         done.complete(null);
     }
 
-    private static VarveException notBy(VarveException error) {
+    private static VarveException causedByOtherRecord(VarveException error) {
         return Exceptions.of(new ErrorDetails(
                 error.code(),
                 error.reason(),
@@ -212,8 +212,8 @@ final class RecordBatch {
                 error.cause());
     }
 
-    private int refused(Map<String, String> said) {
-        String timestamp = said.get("timestampMs");
+    private int refused(Map<String, String> metadata) {
+        String timestamp = metadata.get("timestampMs");
         for (int run = 0; run < timestamps.runs(); run++) {
             if (Long.toString(timestamps.timestampMs(run)).equals(timestamp)) {
                 return timestamps.start(run);

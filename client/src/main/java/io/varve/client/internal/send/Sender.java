@@ -55,7 +55,7 @@ final class Sender implements ProducerPort, ProduceCall.Events, TopicBuffers.Sen
     private final ProducerSettings settings;
     private final Callbacks callbacks;
     private final ProducerBuffer budget;
-    private final BufferBackpressure room;
+    private final BufferBackpressure backpressure;
     private final Counts counts;
     private final Map<String, TopicBuffers> topics;
     private final Set<RecordBatch> incomplete = ConcurrentHashMap.newKeySet();
@@ -78,7 +78,7 @@ final class Sender implements ProducerPort, ProduceCall.Events, TopicBuffers.Sen
             ProducerSettings settings,
             Callbacks callbacks,
             ProducerBuffer budget,
-            BufferBackpressure room,
+            BufferBackpressure backpressure,
             Counts counts,
             Map<String, TopicBuffers> topics,
             @Nullable TransactionCalls transactions) {
@@ -87,7 +87,7 @@ final class Sender implements ProducerPort, ProduceCall.Events, TopicBuffers.Sen
         this.settings = settings;
         this.callbacks = callbacks;
         this.budget = budget;
-        this.room = room;
+        this.backpressure = backpressure;
         this.counts = counts;
         this.topics = topics;
         this.completions = new Completions(callbacks, budget, incomplete);
@@ -194,7 +194,7 @@ final class Sender implements ProducerPort, ProduceCall.Events, TopicBuffers.Sen
         mailbox.post(() -> {
             finished = done;
             streams.values().forEach(ProduceCall::finish);
-            tellIfFinished();
+            completeIfFinished();
         });
         if (stopped) {
             done.complete(null);
@@ -202,7 +202,7 @@ final class Sender implements ProducerPort, ProduceCall.Events, TopicBuffers.Sen
         return done;
     }
 
-    private void tellIfFinished() {
+    private void completeIfFinished() {
         if (finished != null && streams.isEmpty()) {
             finished.complete(null);
         }
@@ -237,7 +237,7 @@ final class Sender implements ProducerPort, ProduceCall.Events, TopicBuffers.Sen
         mailbox.post(() -> {
             if (streams.remove(stream.node, stream)) {
                 core.nodeDown(stream.node, stream.lost(), error, System.nanoTime());
-                tellIfFinished();
+                completeIfFinished();
             }
         });
     }
@@ -268,7 +268,7 @@ final class Sender implements ProducerPort, ProduceCall.Events, TopicBuffers.Sen
             log.error("the producer could not shut down cleanly after the fatal error", e);
         }
         completions.endOfTurn();
-        room.close(why);
+        backpressure.close(why);
         topics.values().forEach(topic -> discovery.failUnrouted(topic, why));
         VarveException error = Exceptions.of(why.withOutcome(Outcome.INDETERMINATE));
         for (RecordBatch batch : incomplete) {
@@ -316,9 +316,9 @@ final class Sender implements ProducerPort, ProduceCall.Events, TopicBuffers.Sen
             core.throttle(stream.node, response.getThrottleMs() * 1_000_000L, now);
         }
         for (BatchResult result : response.getResultsList()) {
-            SendAttempt flight = stream.landed(result);
+            SendAttempt flight = stream.removeAttempt(result);
             if (flight == null) {
-                notice(stream, result);
+                logRejection(stream, result);
             } else if (result.hasError()) {
                 refused(flight, Errors.of(result.getError()), now);
             } else {
@@ -340,7 +340,7 @@ final class Sender implements ProducerPort, ProduceCall.Events, TopicBuffers.Sen
     }
 
     /** Logs a failure with acks=0, where the batch has already been reported as sent. */
-    private void notice(ProduceCall stream, BatchResult result) {
+    private void logRejection(ProduceCall stream, BatchResult result) {
         long now = System.nanoTime();
         if (result.hasError() && now - lastNoticeNanos >= Duration.ofSeconds(1).toNanos()) {
             lastNoticeNanos = now;
@@ -358,7 +358,7 @@ final class Sender implements ProducerPort, ProduceCall.Events, TopicBuffers.Sen
         stopped = true;
         mailbox.close();
         transactionEnded.complete(null);
-        room.close(why);
+        backpressure.close(why);
         topics.values().forEach(TopicBuffers::close);
         discovery.stop();
         for (TopicBuffers topic : topics.values()) {
@@ -374,7 +374,7 @@ final class Sender implements ProducerPort, ProduceCall.Events, TopicBuffers.Sen
             core.nodeDown(stream.node, stream.lost(), why, now);
         }
         streams.clear();
-        tellIfFinished();
+        completeIfFinished();
     }
 
     // ---- the core's port ----

@@ -47,7 +47,7 @@ public final class StreamProducer<K, V> implements Producer<K, V> {
     private final Serde<K> keySerde;
     private final Serde<V> valueSerde;
     private final ProducerBuffer budget;
-    private final BufferBackpressure room;
+    private final BufferBackpressure backpressure;
     private final Counts counts = new Counts();
     private final Callbacks callbacks;
     private final Map<String, TopicBuffers> topics = new ConcurrentHashMap<>();
@@ -67,11 +67,11 @@ public final class StreamProducer<K, V> implements Producer<K, V> {
         this.keySerde = keySerde;
         this.valueSerde = valueSerde;
         this.budget = new ProducerBuffer(settings.bufferMemoryBytes());
-        this.room = new BufferBackpressure(budget, settings.waitPolicy());
+        this.backpressure = new BufferBackpressure(budget, settings.waitPolicy());
         String name = context.threadName("producer");
         this.callbacks = new Callbacks(name + "-callbacks");
         TransactionCalls calls = transactional == null ? null : new TransactionCalls(context, transactional);
-        this.sender = new Sender(context, settings, callbacks, budget, room, counts, topics, calls);
+        this.sender = new Sender(context, settings, callbacks, budget, backpressure, counts, topics, calls);
         this.transactions = calls == null
                 ? null
                 : new ProducerTransactions<>(
@@ -249,7 +249,7 @@ public final class StreamProducer<K, V> implements Producer<K, V> {
         return known != null
                 ? known
                 : topics.computeIfAbsent(
-                        topic, name -> new TopicBuffers(name, settings.batchSize(), budget, room, sender));
+                        topic, name -> new TopicBuffers(name, settings.batchSize(), budget, backpressure, sender));
     }
 
     private static VarveException notSerialized(String topic, RuntimeException e) {
@@ -348,7 +348,7 @@ public final class StreamProducer<K, V> implements Producer<K, V> {
         if (!closed.compareAndSet(false, true)) {
             return;
         }
-        room.close(TopicBuffers.closed()); // Sends that wait for memory fail, and are not flushed.
+        backpressure.close(TopicBuffers.closed()); // Sends that wait for memory fail, and are not flushed.
         try {
             if (!callbacks.isCurrentThread()) {
                 long start = System.nanoTime();

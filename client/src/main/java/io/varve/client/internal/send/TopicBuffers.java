@@ -37,7 +37,7 @@ final class TopicBuffers {
     final String topic;
     private final BatchSize batchSize;
     private final ProducerBuffer budget;
-    private final BufferBackpressure room;
+    private final BufferBackpressure backpressure;
     private final SenderPort sender;
     private final AtomicInteger sticky = new AtomicInteger();
     private volatile PartitionBuffer @Nullable [] partitions;
@@ -47,17 +47,22 @@ final class TopicBuffers {
     private volatile long retentionMs;
     private final List<KeptRecord> kept = new ArrayList<>(); // guarded by this
     private CompletableFuture<Void> routed = CompletableFuture.completedFuture(null); // guarded by this
-    private boolean asking; // guarded by this
+    private boolean requesting; // guarded by this
     private boolean closed; // guarded by this
 
     /** When the topic was first found missing, or 0. It is confined to the sender thread. */
     long missingSinceNanos;
 
-    TopicBuffers(String topic, BatchSize batchSize, ProducerBuffer budget, BufferBackpressure room, SenderPort sender) {
+    TopicBuffers(
+            String topic,
+            BatchSize batchSize,
+            ProducerBuffer budget,
+            BufferBackpressure backpressure,
+            SenderPort sender) {
         this.topic = topic;
         this.batchSize = batchSize;
         this.budget = budget;
-        this.room = room;
+        this.backpressure = backpressure;
         this.sender = sender;
     }
 
@@ -80,7 +85,7 @@ final class TopicBuffers {
         PartitionBuffer[] known = partitions;
         if (known == null) {
             int bytes = sizeUpperBound(key, value, headers);
-            VarveException full = room.reserve(bytes, sender::hurry);
+            VarveException full = backpressure.reserve(bytes, sender::hurry);
             if (full != null) {
                 return full;
             }
@@ -91,7 +96,7 @@ final class TopicBuffers {
             known = partitions;
         }
         return known == null
-                ? Exceptions.of(room.closedBy())
+                ? Exceptions.of(backpressure.closedBy())
                 : append(known, partition, timestampMs, key, value, headers, waiter, hurry, false);
     }
 
@@ -99,7 +104,7 @@ final class TopicBuffers {
     @Nullable
     VarveException add(ConditionalBatch records) {
         int bytes = Math.min(records.sizeUpperBound(), maxBatchBytes);
-        VarveException full = room.reserve(bytes, sender::hurry);
+        VarveException full = backpressure.reserve(bytes, sender::hurry);
         if (full != null) {
             return full;
         }
@@ -108,7 +113,7 @@ final class TopicBuffers {
         }
         PartitionBuffer[] known = partitions;
         try {
-            return known == null ? Exceptions.of(room.closedBy()) : append(known, records);
+            return known == null ? Exceptions.of(backpressure.closedBy()) : append(known, records);
         } finally {
             budget.release(bytes);
         }
@@ -135,7 +140,7 @@ final class TopicBuffers {
         PartitionBuffer.Append result = buffer.append(records, bytes);
         sender.look(buffer);
         return switch (result) {
-            case CLOSED -> Exceptions.of(room.closedBy());
+            case CLOSED -> Exceptions.of(backpressure.closedBy());
             case TOO_LARGE ->
                 Exceptions.of(tooLarge("a conditional append of up to " + needed + " bytes", needed, bytes));
             default -> null;
@@ -157,8 +162,8 @@ final class TopicBuffers {
                 routed = new CompletableFuture<>();
             }
             kept.add(record);
-            ask = !asking;
-            asking = true;
+            ask = !requesting;
+            requesting = true;
         }
         if (ask) {
             sender.ask(this);
@@ -219,7 +224,7 @@ final class TopicBuffers {
                             number = moveToOtherLeader(number, known);
                             choice = Choice.MOVED;
                         }
-                        VarveException full = room.reserve(known[number], batchBytes, sender::hurry);
+                        VarveException full = backpressure.reserve(known[number], batchBytes, sender::hurry);
                         if (full != null) {
                             return full;
                         }
@@ -231,7 +236,7 @@ final class TopicBuffers {
                     return Exceptions.of(tooLarge(what, needed, batchBytes));
                 }
                 case CLOSED -> {
-                    return Exceptions.of(room.closedBy());
+                    return Exceptions.of(backpressure.closedBy());
                 }
             }
         }
@@ -305,11 +310,11 @@ final class TopicBuffers {
                     ? append(now, records)
                     : append(now, r.partition, r.timestampMs, r.key, r.value, r.headers, r.waiter, r.hurry, true);
             if (error != null) {
-                refused.tell(r.waiter, error);
+                refused.report(r.waiter, error);
             }
         }
         kept.clear();
-        asking = false;
+        requesting = false;
         partitions = now;
         routed.complete(null);
     }
@@ -322,7 +327,7 @@ final class TopicBuffers {
             before = routed;
             all = List.copyOf(kept);
             kept.clear();
-            asking = false;
+            requesting = false;
         }
         all.forEach(record -> budget.release(record.reservedBytes)); // A callback may need this memory.
         callbacks.run(() -> {
@@ -399,7 +404,7 @@ final class TopicBuffers {
 
     /** Receives the failure of a kept record. */
     interface Refused {
-        void tell(Object waiter, VarveException error);
+        void report(Object waiter, VarveException error);
     }
 
     /** A record whose partition cannot be chosen yet. */

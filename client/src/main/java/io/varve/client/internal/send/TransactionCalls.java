@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  * client. <i>Thread-safe.</i>
  */
 final class TransactionCalls {
-    private static final Backoff PAUSES = Backoff.upToMillis(500);
+    private static final Backoff BACKOFF = Backoff.upToMillis(500);
 
     /** A coordinator that is silent for this long may have failed, so the next attempt goes to any node. */
     private static final long DIRECT_TIMEOUT_NANOS = 2_000_000_000;
@@ -173,7 +173,7 @@ final class TransactionCalls {
         }
 
         private void ended(@Nullable ErrorDetails error) {
-            long pauseNanos = PAUSES.nanos(++failures);
+            long pauseNanos = BACKOFF.nanos(++failures);
             if (error != null && isStaleEpoch(error)) {
                 var unused = explainStaleEpoch(request.getProducerId(), (short) request.getProducerEpoch())
                         .thenAccept(done);

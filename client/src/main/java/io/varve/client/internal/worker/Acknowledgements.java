@@ -36,7 +36,7 @@ final class Acknowledgements {
 
     private static final int MAX_RANGES_PER_MESSAGE = 256;
 
-    private static final Backoff PAUSES = Backoff.upToMillis(500);
+    private static final Backoff BACKOFF = Backoff.upToMillis(500);
     private static final Comparator<Decision> BY_RECORD =
             Comparator.<Decision>comparingLong(d -> d.job().lease.number).thenComparingLong(d -> d.job().offset);
 
@@ -233,7 +233,7 @@ final class Acknowledgements {
                 complete(range, error);
             } else {
                 range.problem = error.message();
-                range.retryAtNanos = now + PAUSES.nanos(++range.failures, now);
+                range.retryAtNanos = now + BACKOFF.nanos(++range.failures, now);
                 leaders.refresh(range.route, range.retryAtNanos);
                 enqueue(range);
             }

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Keeps a stream to each node that leads a partition of the worker's topics, with those partitions attached. */
 final class LeaderStreams {
-    private static final Backoff PAUSES = Backoff.upToMillis(1000);
+    private static final Backoff BACKOFF = Backoff.upToMillis(1000);
 
     /** A topic that was just created takes a moment to be known everywhere. */
     private static final long UNKNOWN_TOPIC_GRACE_NANOS = 2_000_000_000;
@@ -138,7 +138,7 @@ final class LeaderStreams {
         if (!error.retriable()) {
             fail(error);
         }
-        refresh(topic, now + PAUSES.nanos(++topic.failures, now));
+        refresh(topic, now + BACKOFF.nanos(++topic.failures, now));
     }
 
     /** Schedules a lookup of the partition's leader. */
@@ -213,7 +213,7 @@ final class LeaderStreams {
         }
         lose(route, link);
         route.failures = now - route.attachAtNanos > STABLE_NANOS ? 0 : route.failures;
-        route.attachAtNanos = now + PAUSES.nanos(++route.failures, now);
+        route.attachAtNanos = now + BACKOFF.nanos(++route.failures, now);
         refresh(route, route.attachAtNanos);
         report(error, route.failures);
     }
@@ -221,7 +221,7 @@ final class LeaderStreams {
     void ended(Link link, ErrorDetails error, long now) {
         link.reset();
         link.failures = now - link.openAtNanos > STABLE_NANOS ? 0 : link.failures;
-        link.openAtNanos = now + PAUSES.nanos(++link.failures, now);
+        link.openAtNanos = now + BACKOFF.nanos(++link.failures, now);
         for (Topic topic : topics.values()) {
             for (WorkerPartition route : topic.routes) {
                 if (route.leader == link) {

@@ -32,7 +32,7 @@ final class GroupSimulation {
     private final Random random;
     private final PriorityQueue<Event> events =
             new PriorityQueue<>((a, b) -> a.at == b.at ? Long.compare(a.number, b.number) : Long.compare(a.at, b.at));
-    private final Map<String, Long> heardAt = new HashMap<>();
+    private final Map<String, Long> lastHeartbeatAt = new HashMap<>();
     final List<Program> programs = new ArrayList<>();
     final FakeGroup group;
     final List<Topic> topics = new ArrayList<>();
@@ -81,15 +81,15 @@ final class GroupSimulation {
 
     private void expire() {
         for (String member : group.memberIds()) {
-            if (now - heardAt.getOrDefault(member, now) > SESSION_TIMEOUT) {
+            if (now - lastHeartbeatAt.getOrDefault(member, now) > SESSION_TIMEOUT) {
                 group.expel(member);
             }
         }
-        tellNews();
+        pushAssignments();
         at(100, this::expire);
     }
 
-    private void tellNews() {
+    private void pushAssignments() {
         group.news().forEach((member, news) -> programs.forEach(p -> p.push(member, news)));
     }
 
@@ -197,15 +197,15 @@ final class GroupSimulation {
                     session = open.session();
                     up = true;
                     memberId = open.first().getMemberId();
-                    say(open.session(), open.first());
+                    sendHeartbeat(open.session(), open.first());
                 } else if (action instanceof MemberAction.Send send) {
-                    say(send.session(), send.heartbeat());
+                    sendHeartbeat(send.session(), send.heartbeat());
                 } else if (action instanceof MemberAction.Close) {
                     up = false;
                 } else if (action instanceof MemberAction.Leave leave && !happens(0.3)) {
                     at(random.nextInt(100), () -> {
                         group.heartbeat(leave.heartbeat());
-                        tellNews();
+                        pushAssignments();
                     });
                 }
             }
@@ -216,7 +216,7 @@ final class GroupSimulation {
             }
         }
 
-        private void say(int in, HeartbeatRequest heartbeat) {
+        private void sendHeartbeat(int in, HeartbeatRequest heartbeat) {
             lastThere = Math.max(lastThere, now + (happens(0.05) ? random.nextInt(4_000) : random.nextInt(20)) * MS);
             events.add(new Event(lastThere, ++lastNumber, () -> {
                 if (in != session || !up) {
@@ -226,7 +226,7 @@ final class GroupSimulation {
                     breakOff(in);
                     return;
                 }
-                heardAt.put(heartbeat.getMemberId(), now);
+                lastHeartbeatAt.put(heartbeat.getMemberId(), now);
                 if (knownSession != in) {
                     knownSession = in;
                     group.opened(heartbeat.getMemberId());
@@ -234,11 +234,11 @@ final class GroupSimulation {
                 Object answer = group.heartbeat(heartbeat);
                 if (answer instanceof Error error) {
                     up = false;
-                    hear(in, () -> perform(core.ended(in, details(error), now)));
+                    receive(in, () -> perform(core.ended(in, details(error), now)));
                 } else {
-                    hear(in, () -> perform(core.answered(in, (HeartbeatResponse) answer, now)));
+                    receive(in, () -> perform(core.answered(in, (HeartbeatResponse) answer, now)));
                 }
-                tellNews();
+                pushAssignments();
             }));
         }
 
@@ -260,11 +260,11 @@ final class GroupSimulation {
         void push(String member, HeartbeatResponse news) {
             int in = session;
             if (member.equals(memberId) && up && in == knownSession) {
-                hear(in, () -> perform(core.answered(in, news, now)));
+                receive(in, () -> perform(core.answered(in, news, now)));
             }
         }
 
-        private void hear(int in, Runnable what) {
+        private void receive(int in, Runnable what) {
             lastBack = Math.max(lastBack, now + random.nextInt(20) * MS);
             events.add(new Event(lastBack, ++lastNumber, () -> {
                 if (in == session) {

@@ -62,7 +62,7 @@ class MemberCoreTest {
     }
 
     @Test
-    void shouldSayEverythingFirstAndOnlyWhatIsNewLater() {
+    void shouldSendTheFullStateFirstAndOnlyChangesLater() {
         HeartbeatRequest first = open(core.subscribe(TOPIC, 0)).first();
         assertThat(first.getMemberEpoch()).isZero();
         assertThat(first.getSubscription()).isEqualTo(TOPIC);
@@ -93,7 +93,7 @@ class MemberCoreTest {
     }
 
     @Test
-    void shouldTellThatAPartitionIsGoneOnlyWhenTheProgramHasReleasedIt() {
+    void shouldReportARevokedPartitionAsOwnedUntilItIsReleased() {
         core.subscribe(TOPIC, 0);
         core.answered(1, answer(1, 0, 1), 1);
         core.changes();
@@ -108,7 +108,7 @@ class MemberCoreTest {
         core.givenUp(Set.of(T1));
         assertThat(core.has(T1)).isFalse();
         assertThat(core.holds(T1)).as("commits of it may still arrive").isTrue();
-        assertThat(core.hasNews()).isFalse();
+        assertThat(core.hasChanges()).isFalse();
         assertThat(core.released("another", Set.of(T1), 3)).isEmpty();
         assertThat(sent(core.released(core.memberId(), Set.of(T1), 3))
                         .getOwned()
@@ -122,7 +122,7 @@ class MemberCoreTest {
                         .getTopics(0)
                         .getPartitionsList())
                 .containsExactly(0);
-        assertThat(core.hasNews()).isFalse();
+        assertThat(core.hasChanges()).isFalse();
     }
 
     @Test
@@ -134,10 +134,10 @@ class MemberCoreTest {
         core.changes();
         core.givenUp(Set.of(T1));
         core.answered(1, answer(3, 0, 1), 3);
-        assertThat(core.hasNews()).isFalse();
+        assertThat(core.hasChanges()).isFalse();
         assertThat(core.changes().assigned()).isEmpty();
         core.released(core.memberId(), Set.of(T1), 4);
-        assertThat(core.hasNews()).isTrue();
+        assertThat(core.hasChanges()).isTrue();
         assertThat(core.changes().assigned()).containsExactly(T1);
     }
 
@@ -194,17 +194,17 @@ class MemberCoreTest {
         assertThat(again.getSubscription()).isEqualTo(TOPIC);
         assertThat(again.getOwned().getTopicsCount()).isEqualTo(1);
         assertThat(core.answered(1, answer(9), now))
-                .as("said in the old session")
+                .as("a response in the old session")
                 .isEmpty();
         assertThat(core.epoch()).isEqualTo(1);
     }
 
     @Test
-    void shouldSendOnlyNewsWhileAnAnswerIsDue() {
+    void shouldSendOnlyChangesWhileAResponseIsOutstanding() {
         core.subscribe(TOPIC, 0);
         sent(core.answered(1, answer(1, 0, 1), 0));
         core.changes();
-        assertThat(core.nextDeadlineNanos()).as("the end of its patience").isEqualTo(3_000 * MS);
+        assertThat(core.nextDeadlineNanos()).as("the heartbeat timeout").isEqualTo(3_000 * MS);
         assertThat(core.tick(2_000 * MS)).isEmpty();
         GroupSubscription more = TOPIC.toBuilder().addTopics("u").build();
         assertThat(sent(core.subscribe(more, 2_001 * MS)).getSubscription()).isEqualTo(more);
@@ -214,7 +214,7 @@ class MemberCoreTest {
     }
 
     @Test
-    void shouldLeaveWhenNobodyPollsAndTellBothNumbers() {
+    void shouldLeaveWhenPollIsOverdueAndReportTheDelayAndTheLimit() {
         core.subscribe(TOPIC, 0);
         core.answered(1, answer(1, 0), 0);
         core.changes();
@@ -230,11 +230,11 @@ class MemberCoreTest {
         assertThat(open(core.polled(75_000 * MS)).first().getMemberId()).isEqualTo("m2");
         PartitionChanges changes = core.changes();
         assertThat(changes.lost()).containsExactly(T0);
-        assertThat(changes.lostWhy()).contains("75000 ms", "maxPollInterval is 60000 ms", "maxPollRecords");
+        assertThat(changes.lossReason()).contains("75000 ms", "maxPollInterval is 60000 ms", "maxPollRecords");
     }
 
     @Test
-    void shouldTellWhatDoesNotPassAndTryAgainAfterThat() {
+    void shouldReportALastingFailureAndRetryAtTheNextPoll() {
         core.subscribe(TOPIC, 0);
         assertThat(core.ended(1, error("INVALID_GROUP_ID", false, Map.of()), 1)).isEmpty();
         assertThat(core.tick(5_000 * MS)).isEmpty();
@@ -248,7 +248,7 @@ class MemberCoreTest {
         assertThat(core.changes().failure()).isNull();
         open(core.tick(11_000 * MS));
         core.ended(3, error("COORDINATOR_NOT_AVAILABLE", true, Map.of()), 11_001 * MS);
-        assertThat(core.changes().failure()).as("of somebody who answers").isNull();
+        assertThat(core.changes().failure()).as("a node has responded").isNull();
         open(core.tick(12_000 * MS));
         core.ended(4, error("NETWORK_EXCEPTION", true, Map.of()), 21_001 * MS);
         assertThat(core.changes().failure())

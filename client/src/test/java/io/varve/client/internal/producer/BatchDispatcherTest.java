@@ -87,7 +87,7 @@ class BatchDispatcherTest {
             core.nodeReady(2, now);
             core.tick(now);
         }
-        assertThat(port.told).hasSize(600);
+        assertThat(port.reported).hasSize(600);
         assertThat(core.nextDeadlineNanos()).isGreaterThan(now);
     }
 

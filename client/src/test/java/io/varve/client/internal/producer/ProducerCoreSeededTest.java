@@ -37,10 +37,10 @@ class ProducerCoreSeededTest {
     }
 
     @Test
-    void shouldTellEachOutcomeOnceAndInOrderWithoutIdempotence() {
+    void shouldReportEachOutcomeOnceAndInOrderWithoutIdempotence() {
         for (long seed = FIRST_SEED; seed < FIRST_SEED + SEEDS / 4; seed++) {
             try {
-                shouldTellEverythingOnceInOrder(run(seed, false));
+                assertReportedOnceInOrder(run(seed, false));
             } catch (AssertionError | RuntimeException e) {
                 throw new AssertionError("seed " + seed + " (-Dvarve.seed=" + seed + "): " + e, e);
             }
@@ -83,7 +83,7 @@ class ProducerCoreSeededTest {
     }
 
     private static void shouldAgreeWithTheLogs(ProducerSimulation s) {
-        shouldTellEverythingOnceInOrder(s);
+        assertReportedOnceInOrder(s);
         Set<Integer> present = new HashSet<>();
         for (SimulatedLog log : s.logs) {
             int before = -1;
@@ -96,10 +96,10 @@ class ProducerCoreSeededTest {
                     assertThat(record).as("stored in the order sent").isGreaterThan(before);
                     before = record;
                     String outcome = s.outcomes.get(record);
-                    long toldOffset = s.offsets.getOrDefault(record, -1L);
-                    if ("NOT_APPLIED".equals(outcome) || (toldOffset >= 0 && toldOffset != offset)) {
+                    long reportedOffset = s.offsets.getOrDefault(record, -1L);
+                    if ("NOT_APPLIED".equals(outcome) || (reportedOffset >= 0 && reportedOffset != offset)) {
                         throw new AssertionError("record " + record + " is stored at " + offset + ", the user was told "
-                                + outcome + " " + toldOffset);
+                                + outcome + " " + reportedOffset);
                     }
                     offset++;
                 }
@@ -112,15 +112,15 @@ class ProducerCoreSeededTest {
         });
     }
 
-    private static void shouldTellEverythingOnceInOrder(ProducerSimulation s) {
-        for (List<Integer> order : s.toldOrder) {
+    private static void assertReportedOnceInOrder(ProducerSimulation s) {
+        for (List<Integer> order : s.reportedOrder) {
             for (int i = 1; i < order.size(); i++) {
                 if (order.get(i) <= order.get(i - 1)) {
-                    throw new AssertionError("told of " + order.get(i) + " after " + order.get(i - 1));
+                    throw new AssertionError("reported " + order.get(i) + " after " + order.get(i - 1));
                 }
             }
         }
-        for (Batch b : s.told) {
+        for (Batch b : s.reported) {
             if (b.openFlights == 0 && !s.released.contains(b)) {
                 throw new AssertionError("bytes never released");
             }

@@ -110,7 +110,7 @@ class ProducerCoreTermsTest {
         refuse(0, "OUT_OF_ORDER_SEQUENCE_NUMBER");
         Batch late = batch(0);
         String cause = "another write of the record's transaction failed: OUT_OF_ORDER_SEQUENCE_NUMBER";
-        assertThat(port.told)
+        assertThat(port.reported)
                 .containsExactly(
                         "failed NOT_APPLIED OUT_OF_ORDER_SEQUENCE_NUMBER",
                         "failed INDETERMINATE " + cause,
@@ -121,7 +121,7 @@ class ProducerCoreTermsTest {
         refuse(1, "INVALID_PRODUCER_EPOCH");
 
         assertThat(identity(batch(1))).isEqualTo("1:0");
-        assertThat(port.told).hasSize(3);
+        assertThat(port.reported).hasSize(3);
         assertThat(port.released).contains(inFlight);
     }
 
@@ -137,7 +137,7 @@ class ProducerCoreTermsTest {
         topic(3);
         batch(0);
 
-        assertThat(port.told).hasSize(3).last().asString().contains("was deleted and recreated");
+        assertThat(port.reported).hasSize(3).last().asString().contains("was deleted and recreated");
     }
 
     @Test
@@ -153,7 +153,7 @@ class ProducerCoreTermsTest {
 
         refuse(2, "OFFSET_MISMATCH");
 
-        assertThat(port.told).containsExactly("stored 0", "failed NOT_APPLIED OFFSET_MISMATCH");
+        assertThat(port.reported).containsExactly("stored 0", "failed NOT_APPLIED OFFSET_MISMATCH");
         assertThat(identity(behind)).isEqualTo("0:2").isEqualTo(identity(conditional));
     }
 
@@ -167,7 +167,7 @@ class ProducerCoreTermsTest {
 
         refuse(2, "OFFSET_OUT_OF_RANGE");
 
-        assertThat(port.told)
+        assertThat(port.reported)
                 .containsExactly("failed NOT_APPLIED OFFSET_OUT_OF_RANGE", "failed INDETERMINATE OFFSET_OUT_OF_RANGE");
         assertThat(identity(batch(0))).isEqualTo("1:0");
     }

@@ -53,7 +53,7 @@ class ProducerCoreTest {
         core.producerId(7, (short) 0, now);
         core.stored(port.sent.get(0), 0, -1, now);
         port.sent.clear();
-        port.told.clear();
+        port.reported.clear();
         port.released.clear();
     }
 
@@ -85,7 +85,7 @@ class ProducerCoreTest {
         assertThat(b.sequence()).isZero();
         assertThat(b.producerId()).isEqualTo(7);
         core.stored(port.sent.get(0), 40, -1, now);
-        assertThat(port.told).containsExactly("stored 40");
+        assertThat(port.reported).containsExactly("stored 40");
         assertThat(port.released).containsExactly(b);
     }
 
@@ -101,7 +101,7 @@ class ProducerCoreTest {
                         ErrorCode.PERMISSION_DENIED, reason, reason, "", false, Outcome.NOT_APPLIED, Map.of(), null),
                 now);
 
-        assertThat(port.told).containsExactly("failed NOT_APPLIED " + reason);
+        assertThat(port.reported).containsExactly("failed NOT_APPLIED " + reason);
     }
 
     @Test
@@ -121,7 +121,7 @@ class ProducerCoreTest {
     }
 
     @Test
-    void shouldKeepAtMostFiveUnderWay() {
+    void shouldKeepAtMostFiveBatchesInFlight() {
         start();
         for (int i = 0; i < 7; i++) {
             batch(0, 2);
@@ -174,38 +174,38 @@ class ProducerCoreTest {
         port.sent.clear();
         core.refused(first, error("NOT_LEADER_OR_FOLLOWER", true, Outcome.NOT_APPLIED), now);
         passes(50);
-        assertThat(port.sent).as("the second is still under way").isEmpty();
+        assertThat(port.sent).as("the second is still in flight").isEmpty();
         core.refused(second, refusal("OUT_OF_ORDER_SEQUENCE_NUMBER"), now);
         metadata(1, 1);
         passes(50);
         assertThat(port.sent).extracting(SendAttempt::batch).containsExactly(one, two);
         assertThat(one.sequence()).isEqualTo(1);
         assertThat(two.sequence()).isEqualTo(2);
-        assertThat(port.told).isEmpty();
+        assertThat(port.reported).isEmpty();
     }
 
     @Test
-    void shouldTellTheSecondOnlyAfterTheFirst() {
+    void shouldReportTheSecondBatchOnlyAfterTheFirst() {
         start();
         batch(0, 1);
         batch(0, 1);
         List<SendAttempt> flights = List.copyOf(port.sent);
         core.refused(flights.get(0), error("REQUEST_TIMED_OUT", true, Outcome.INDETERMINATE), now);
         core.stored(flights.get(1), 2, -1, now);
-        assertThat(port.told).isEmpty();
+        assertThat(port.reported).isEmpty();
         passes(50);
         core.stored(port.sent.get(2), 1, -1, now);
-        assertThat(port.told).containsExactly("stored 1", "stored 2");
+        assertThat(port.reported).containsExactly("stored 1", "stored 2");
     }
 
     @Test
-    void shouldReportAnUnknownFateAndHoldTheBytesUntilTheConnectionLetsGo() {
+    void shouldReportAnUnknownOutcomeAndKeepTheBytesUntilTheAttemptEnds() {
         start();
         Batch b = batch(0, 1);
         passes(399);
         now += 700 * MS;
         core.tick(now);
-        assertThat(port.told).hasSize(1).first().asString().startsWith("failed INDETERMINATE");
+        assertThat(port.reported).hasSize(1).first().asString().startsWith("failed INDETERMINATE");
         assertThat(port.log).contains("reset 1");
         assertThat(port.released).isEmpty();
         core.nodeDown(1, List.of(port.sent.get(0)), LOST, now);
@@ -222,8 +222,8 @@ class ProducerCoreTest {
             }
             passes(50);
         }
-        assertThat(port.told).hasSize(1).first().asString().startsWith("failed NOT_APPLIED DISK_FULL");
-        assertThat(port.told.get(0)).contains("gave up after 1000 ms");
+        assertThat(port.reported).hasSize(1).first().asString().startsWith("failed NOT_APPLIED DISK_FULL");
+        assertThat(port.reported.get(0)).contains("gave up after 1000 ms");
         Batch next = batch(0, 1);
         passes(50);
         assertThat(next.producerEpoch()).as("its sequence is a hole").isEqualTo((short) 1);
@@ -259,7 +259,7 @@ class ProducerCoreTest {
         batch(0, 1);
         core.nodeDown(1, List.copyOf(port.sent), LOST, now);
         passes(701);
-        assertThat(port.told).hasSize(1);
+        assertThat(port.reported).hasSize(1);
 
         Batch healthy = batch(1, 1);
 
@@ -289,11 +289,11 @@ class ProducerCoreTest {
         metadata(1, 1);
         ready(1);
         passes(1_000);
-        assertThat(port.told).singleElement().asString().contains("not acknowledged");
+        assertThat(port.reported).singleElement().asString().contains("not acknowledged");
     }
 
     @Test
-    void shouldNeverSendABatchOfUnknownFateUnderANewEpoch() {
+    void shouldNeverSendABatchWithAnUnknownOutcomeUnderANewEpoch() {
         start();
         batch(0, 1);
         now += 500 * MS;
@@ -302,12 +302,12 @@ class ProducerCoreTest {
         port.sent.clear();
         now += 501 * MS;
         core.tick(now);
-        assertThat(port.told).hasSize(1);
+        assertThat(port.reported).hasSize(1);
         metadata(1, 1);
         ready(1);
         // The first batch has expired. The node may still have both batches in its receive buffer.
         core.refused(port.sent.get(0), refusal("OUT_OF_ORDER_SEQUENCE_NUMBER"), now);
-        assertThat(port.told).hasSize(2).allMatch(t -> t.startsWith("failed INDETERMINATE"));
+        assertThat(port.reported).hasSize(2).allMatch(t -> t.startsWith("failed INDETERMINATE"));
         assertThat(port.sent).hasSize(1);
         Batch fresh = batch(0, 1);
         assertThat(fresh.producerEpoch()).isEqualTo((short) 1);
@@ -318,10 +318,10 @@ class ProducerCoreTest {
         batch(0, 1);
         ErrorDetails missing = error("UNKNOWN_TOPIC_OR_PARTITION", true, Outcome.NOT_APPLIED);
         core.metadata(new TopicView("t", null, missing, List.of(), 0), now);
-        assertThat(port.told).isEmpty();
+        assertThat(port.reported).isEmpty();
         passes(101);
         core.metadata(new TopicView("t", null, missing, List.of(), 0), now);
-        assertThat(port.told).containsExactly("failed NOT_APPLIED UNKNOWN_TOPIC_OR_PARTITION");
+        assertThat(port.reported).containsExactly("failed NOT_APPLIED UNKNOWN_TOPIC_OR_PARTITION");
     }
 
     @Test
@@ -334,11 +334,11 @@ class ProducerCoreTest {
         assertThat(port.sent).hasSize(2);
         assertThat(port.sent.get(1).batch()).isSameAs(b);
         core.stored(port.sent.get(1), 9, -1, now);
-        assertThat(port.told).containsExactly("stored 9");
+        assertThat(port.reported).containsExactly("stored 9");
         assertThat(port.released).as("the old connection may still read it").isEmpty();
         core.refused(old, refusal("NOT_LEADER_OR_FOLLOWER"), now);
         assertThat(port.released).containsExactly(b);
-        assertThat(port.told).hasSize(1);
+        assertThat(port.reported).hasSize(1);
     }
 
     @Test
@@ -349,7 +349,7 @@ class ProducerCoreTest {
         ready(2);
         assertThat(port.sent).hasSize(2);
         core.stored(port.sent.get(1), 5, -1, now);
-        assertThat(port.told).containsExactly("stored 5");
+        assertThat(port.reported).containsExactly("stored 5");
         assertThat(port.released).as("node 1 may still read them").isEmpty();
         assertThat(core.nextDeadlineNanos()).isLessThanOrEqualTo(now + 400 * MS);
         passes(399);
@@ -366,13 +366,13 @@ class ProducerCoreTest {
         Batch b = batch(0, 4);
         metadata(1);
         ready(1);
-        assertThat(port.told).containsExactly("stored -1");
+        assertThat(port.reported).containsExactly("stored -1");
         assertThat(port.released).containsExactly(b);
         assertThat(b.sequence()).isEqualTo(-1);
     }
 
     @Test
-    void shouldHoldBackWhileTheStreamIsFull() {
+    void shouldNotSendWhileTheStreamIsFull() {
         start();
         port.full = true;
         batch(0, 1);
@@ -411,7 +411,7 @@ class ProducerCoreTest {
                         Map.of(),
                         null),
                 now);
-        assertThat(port.told).containsExactly("failed NOT_APPLIED no such thing");
+        assertThat(port.reported).containsExactly("failed NOT_APPLIED no such thing");
     }
 
     @Test
@@ -433,13 +433,13 @@ class ProducerCoreTest {
             batch(0, 1);
         }
         core.abort(error("CLOSED", false, Outcome.NOT_APPLIED));
-        assertThat(port.told).hasSize(6);
-        assertThat(port.told.subList(0, 5)).allMatch(t -> t.startsWith("failed INDETERMINATE"));
-        assertThat(port.told.get(5)).startsWith("failed NOT_APPLIED");
+        assertThat(port.reported).hasSize(6);
+        assertThat(port.reported.subList(0, 5)).allMatch(t -> t.startsWith("failed INDETERMINATE"));
+        assertThat(port.reported.get(5)).startsWith("failed NOT_APPLIED");
         core.nodeDown(1, List.copyOf(port.sent), LOST, now);
         assertThat(port.released).hasSize(6);
         batch(0, 1);
-        assertThat(port.told).hasSize(7);
+        assertThat(port.reported).hasSize(7);
     }
 
     @Test

@@ -38,9 +38,9 @@ final class ProducerSimulation implements ProducerPort {
     final Map<Integer, Stream> streams = new TreeMap<>();
     final List<Request> strays = new ArrayList<>();
     final Map<Integer, String> outcomes = new HashMap<>();
-    final List<List<Integer>> toldOrder = new ArrayList<>();
+    final List<List<Integer>> reportedOrder = new ArrayList<>();
     final Map<Integer, Long> offsets = new HashMap<>();
-    final Set<Batch> told = new HashSet<>();
+    final Set<Batch> reported = new HashSet<>();
     final Set<Batch> released = new HashSet<>();
     final Map<Batch, Integer> partitionOf = new HashMap<>();
     UUID topicId = new UUID(1, 1);
@@ -61,7 +61,7 @@ final class ProducerSimulation implements ProducerPort {
             logs.add(new SimulatedLog(topicId, 1 + random.nextInt(NODES)));
             collecting.add(new ArrayList<>());
             openSince.add(PartitionQueue.NEVER);
-            toldOrder.add(new ArrayList<>());
+            reportedOrder.add(new ArrayList<>());
         }
     }
 
@@ -344,7 +344,7 @@ final class ProducerSimulation implements ProducerPort {
 
     @Override
     public void complete(Batch batch, long baseOffset, long logAppendTimeMs) {
-        tell(batch, "STORED");
+        report(batch, "STORED");
         int i = 0;
         for (int record : records(batch)) {
             offsets.put(record, baseOffset < 0 ? -1 : baseOffset + i++);
@@ -353,21 +353,21 @@ final class ProducerSimulation implements ProducerPort {
 
     @Override
     public void fail(Batch batch, ErrorDetails error) {
-        tell(batch, error.outcome().name());
+        report(batch, error.outcome().name());
     }
 
-    private void tell(Batch batch, String outcome) {
-        require(told.add(batch), "told twice");
+    private void report(Batch batch, String outcome) {
+        require(reported.add(batch), "reported twice");
         int partition = partitionOf.getOrDefault(batch, -1);
         for (int record : records(batch)) {
-            require(outcomes.put(record, outcome) == null, "a record told twice");
-            toldOrder.get(partition).add(record);
+            require(outcomes.put(record, outcome) == null, "a record reported twice");
+            reportedOrder.get(partition).add(record);
         }
     }
 
     @Override
     public void release(Batch batch) {
-        require(told.contains(batch), "released before it was told");
+        require(reported.contains(batch), "released before it was reported");
         require(released.add(batch), "released twice");
         for (Stream s : streams.values()) {
             require(s.flights.stream().noneMatch(f -> f.batch() == batch), "a connection still has it");

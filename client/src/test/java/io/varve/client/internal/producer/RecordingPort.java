@@ -11,7 +11,7 @@ import java.util.Map;
 final class RecordingPort implements ProducerPort {
     final List<String> log = new ArrayList<>();
     final List<SendAttempt> sent = new ArrayList<>();
-    final List<String> told = new ArrayList<>();
+    final List<String> reported = new ArrayList<>();
     final List<Batch> released = new ArrayList<>();
     final List<Batch> open = new ArrayList<>();
     final Map<Integer, Batch> openByPartition = new HashMap<>();
@@ -55,12 +55,12 @@ final class RecordingPort implements ProducerPort {
 
     @Override
     public void complete(Batch batch, long baseOffset, long logAppendTimeMs) {
-        told.add("stored " + baseOffset);
+        reported.add("stored " + baseOffset);
     }
 
     @Override
     public void fail(Batch batch, ErrorDetails error) {
-        told.add("failed " + error.outcome() + " " + error.message());
+        reported.add("failed " + error.outcome() + " " + error.message());
     }
 
     @Override

@@ -21,14 +21,14 @@ class PartitionBufferTest {
             new PartitionBuffer("t", 0, BatchCodec.NONE, new ProducerBuffer(1 << 20), new HashSet<>());
 
     @Test
-    void shouldGatherRecordsWithoutKeyBehindABatchThatIsUnderWay() {
+    void shouldAccumulateKeylessRecordsBehindABatchInFlight() {
         sendOne(new CompletableFuture<>());
         assertThat(offer()).isEqualTo(Append.DONE_LOOK);
         assertThat(offer()).isEqualTo(Append.DONE);
     }
 
     @Test
-    void shouldMoveWhoeverWaitsForEachAnswer() {
+    void shouldChangeThePartitionWhenTheCallerAwaitsEachResponse() {
         CompletableFuture<Object> answer = new CompletableFuture<>();
         CompletableFuture<Append> next = answer.thenApply(stored -> offer());
         sendOne(answer).complete(0, -1);
@@ -42,7 +42,7 @@ class PartitionBufferTest {
     }
 
     @Test
-    void shouldEndEachTurnAtTheSizeOfABatchThoughSomethingIsAlwaysUnderWay() {
+    void shouldChangeThePartitionAfterABatchSizeEvenWithBatchesInFlight() {
         for (int turn = 0; turn < 2; turn++) {
             int bytes = sendOne(new CompletableFuture<>()).sizeBytes();
             while (bytes < BATCH_BYTES) {
@@ -73,7 +73,7 @@ class PartitionBufferTest {
     }
 
     @Test
-    void shouldNotMakeWaitAgainWhoBringsRoomForARecordThatNeedsANewBatch() {
+    void shouldOpenANewBatchWithTheCallersReservationWithoutASecondWait() {
         ProducerBuffer budget = new ProducerBuffer(200_000);
         PartitionBuffer keyed = new PartitionBuffer("t", 0, BatchCodec.NONE, budget, new HashSet<>());
         offerKilobyte(keyed, 0);
