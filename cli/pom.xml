@@ -95,7 +95,7 @@
   <build>
     <plugins>
       <plugin>
-        <!-- The jar knows its class path: an installation has all jars in one directory. -->
+        <!-- The manifest lists the class path, because an installation has all jars in one directory. -->
         <artifactId>maven-jar-plugin</artifactId>
         <configuration>
           <archive>

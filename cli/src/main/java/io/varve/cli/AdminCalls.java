@@ -53,7 +53,7 @@ public record AdminCalls(Console console, ConnectionOptions connection, VarveCli
         return join("the response", operation.apply(messages()));
     }
 
-    /** @param what is awaited, as the object of a sentence */
+    /** @param what the awaited event, which is printed after "waiting for" */
     public <T> T join(String what, CompletableFuture<T> answer) {
         try (WaitIndicator wait = waitFor(what)) {
             return wait.join(answer);

@@ -3,10 +3,7 @@ package io.varve.cli;
 
 import java.util.Map;
 
-/**
- * The one way for a command to end without success: what the user reads, and the exit code that a script sees. Never
- * shown with a stack trace. Immutable.
- */
+/** A command's failure: the message for the user and the exit code for scripts. It has no stack trace. Immutable. */
 public final class CommandFailure extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
@@ -17,10 +14,10 @@ public final class CommandFailure extends RuntimeException {
     private final transient Map<String, String> metadata;
 
     /**
-     * @param code the broad kind: a canonical RPC code such as {@code NOT_FOUND}
-     * @param reason a constant like {@code UNKNOWN_TOPIC_OR_PARTITION}
-     * @param message one sentence that names the thing
-     * @param hint the way out; empty when there is nothing to add
+     * @param code a canonical RPC code such as {@code NOT_FOUND}
+     * @param reason a constant such as {@code UNKNOWN_TOPIC_OR_PARTITION}
+     * @param message one sentence that names the affected resource
+     * @param hint how to fix the problem, or empty
      */
     public CommandFailure(
             ExitStatus status, String code, String reason, String message, String hint, Map<String, String> metadata) {
@@ -40,12 +37,12 @@ public final class CommandFailure extends RuntimeException {
         return new CommandFailure(ExitStatus.USAGE, "USAGE", message, hint);
     }
 
-    /** The same failure with another hint, where the command knows a better way out than the server. */
+    /** Returns a copy with another hint, for a command that has better advice than the node. */
     public CommandFailure withHint(String other) {
         return new CommandFailure(status, code, reason, message(), other, metadata);
     }
 
-    /** The same failure told in another sentence. */
+    /** Returns a copy with another message. */
     public CommandFailure withMessage(String other) {
         return new CommandFailure(status, code, reason, other, hint, metadata);
     }

@@ -6,17 +6,14 @@ import java.nio.charset.StandardCharsets;
 import java.util.Locale;
 import picocli.CommandLine.Option;
 
-/** {@code -y} of every command that destroys something. Confined to the thread of the command. */
+/** The {@code -y} option of destructive commands. Confined to the thread of the command. */
 public final class Confirmation {
     @Option(
             names = {"-y", "--yes"},
             description = "Do not ask for confirmation. Required when the command does not run in a terminal.")
     private boolean yes;
 
-    /**
-     * Whether to go on: by the option, or because the user says so. Where nobody can be asked, that is a usage error and
-     * never a wait.
-     */
+    /** Returns whether {@code -y} is set or the user confirms the plan. Throws a usage error if it would have to ask without a terminal. */
     public boolean given(Console console, String plan) throws IOException {
         if (yes) {
             return true;

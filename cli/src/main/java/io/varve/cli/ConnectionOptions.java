@@ -23,7 +23,7 @@ import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** How every command that talks to a cluster finds it. Confined to the thread of the command. */
+/** The options that select a cluster and connect to it. Confined to the thread of the command. */
 public final class ConnectionOptions implements ConnectionMixin {
     /** The ports of a single node, and of the other two nodes of docker-compose.yml. */
     private static final List<Integer> DEFAULT_PORTS = List.of(7171, 7271, 7371);
@@ -67,8 +67,8 @@ public final class ConnectionOptions implements ConnectionMixin {
     private @Nullable CommandSpec command;
 
     /**
-     * The option of the command, else the one before it, else --profile, else the variable, else a profile, else the nodes that run of a local cluster in
-     * its usual place (any one of them may be down), else the default.
+     * Returns the bootstrap addresses from the first source that has any: the command's {@code -b}, a {@code -b} before the command, {@code --owner},
+     * an explicitly named profile, VARVE_BOOTSTRAP, the profile in use, the running nodes of the default local cluster, and the default ports.
      */
     public String bootstrap(Console console) {
         return Optional.ofNullable(bootstrap)
@@ -80,7 +80,7 @@ public final class ConnectionOptions implements ConnectionMixin {
                 .orElseGet(() -> defaultBootstrap(console));
     }
 
-    /** Says so when it uses other ports than the first, because they may belong to another cluster. */
+    /** Prints a note when it uses ports other than the first, because they may belong to another cluster. */
     private String defaultBootstrap(Console console) {
         if (found == null) {
             found = Reachability.localBootstrap(DEFAULT_PORTS);
@@ -104,14 +104,14 @@ public final class ConnectionOptions implements ConnectionMixin {
                 : Optional.empty();
     }
 
-    /** No variable that was left over mixes another cluster into a profile that somebody has named. */
+    /** Reads an environment variable, unless a profile is named explicitly: a leftover variable may belong to another cluster. */
     private Optional<String> variable(Console console, String name) {
         return profile == null && console.variable("VARVE_PROFILE").isEmpty()
                 ? console.variable(name)
                 : Optional.empty();
     }
 
-    /** One that nobody has named does not lend its login to another cluster that somebody has. */
+    /** Returns the profile to use. An explicit address disables the default profile, so that its credentials never go to another cluster. */
     private Profile profile(Console console) {
         Profiles all = new Profiles(console);
         Optional<String> named = Optional.ofNullable(profile).or(() -> console.variable("VARVE_PROFILE"));
@@ -153,19 +153,19 @@ public final class ConnectionOptions implements ConnectionMixin {
         login.credentials(who, console).ifPresent(builder::credentials);
     }
 
-    /** How long to wait for any answer. */
+    /** Returns the request timeout. */
     public Duration timeout(Console console) {
         return Optional.ofNullable(timeout)
                 .or(() -> TimeoutVariable.ofEnvironment(console))
                 .orElse(DEFAULT_TIMEOUT);
     }
 
-    /** A client that has found a node that answers. */
+    /** Returns a new client once a node has responded to it. */
     public VarveClient client(Console console) {
         return client(console, "");
     }
 
-    /** The same for a client in a rack. */
+    /** As {@link #client(Console)}, for a client in this rack. */
     public VarveClient client(Console console, String rack) {
         VarveClient client;
         boolean isAddressRead = false;
@@ -194,7 +194,7 @@ public final class ConnectionOptions implements ConnectionMixin {
         }
     }
 
-    /** Empty without any of the files. */
+    /** Loads the TLS configuration from PEM files. Returns empty if no file is given. */
     public static Optional<Tls> tls(Optional<Path> trusted, Optional<Path> certificate, Optional<Path> key) {
         if (certificate.isPresent() != key.isPresent() || (certificate.isPresent() && trusted.isEmpty())) {
             throw CommandFailure.usage(
@@ -246,14 +246,14 @@ public final class ConnectionOptions implements ConnectionMixin {
                         : "start a local cluster with varve local up, or select another cluster with -b or VARVE_BOOTSTRAP");
     }
 
-    /** Asks something that waits for its answer, on another thread: this one says so if it takes long. */
+    /** Runs a blocking call on another thread, while this thread shows a wait indicator. */
     public <T> T ask(Console console, Supplier<T> question) {
         try (WaitIndicator wait = waitFor("the response", console)) {
             return wait.join(CompletableFuture.supplyAsync(question));
         }
     }
 
-    /** @param what is awaited, as the object of a sentence */
+    /** @param what the awaited event, which is printed after "waiting for" */
     public WaitIndicator waitFor(String what, Console console) {
         OptionSpec output = command == null ? null : command.findOption("--output");
         boolean json = output != null && "json".equalsIgnoreCase(String.valueOf((Object) output.getValue()));

@@ -14,19 +14,17 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * The three streams of the command, as bytes, and what is known about them. Text on them is UTF-8 whatever the locale
- * says. Commands write here and nowhere else, so that tests can run them in-process. Thread-safe for {@link #err()};
- * {@link #out()} is confined to the thread of the command.
+ * A command's standard streams and environment. Text is UTF-8 regardless of the locale. Commands write only to these streams, so that tests can run
+ * them in-process. {@link #err()} is thread-safe, and {@link #out()} is confined to the thread of the command.
  *
- * @param terminals the digits of the file descriptors that are terminals, as found out by the launcher (a JVM cannot
- *     ask for one of them)
+ * @param terminals the numbers of the file descriptors that are terminals; the launcher passes them because a JVM cannot test a single descriptor
  */
 public record Console(
         InputStream in, OutputStream out, PrintStream err, String terminals, Map<String, String> environment) {
 
     private static final int BUFFER_BYTES = 64 * 1024;
 
-    /** The streams of this process. Output is buffered: flush before waiting. */
+    /** Returns the streams of this process. Output is buffered: flush before waiting. */
     public static Console ofProcess() {
         return new Console(
                 new FileInputStream(FileDescriptor.in),
@@ -55,7 +53,7 @@ public record Console(
         err.println("note: " + text);
     }
 
-    /** Whether a person sits there who can be asked. */
+    /** Returns whether the command can prompt the user. */
     public boolean canAsk() {
         return terminals.contains("0") && terminals.contains("2");
     }
@@ -64,23 +62,23 @@ public record Console(
         return terminals.contains("0");
     }
 
-    /** Whether standard error is a screen, where a progress line may overwrite itself. */
+    /** Returns whether standard error is a terminal on which a progress line can overwrite itself. */
     public boolean showsProgress() {
         return terminals.contains("2") && !"dumb".equals(environment.get("TERM"));
     }
 
-    /** Whether standard error takes colours; NO_COLOR (no-color.org) says no. */
+    /** Returns whether standard error may be coloured. NO_COLOR (no-color.org) disables colours. */
     public boolean takesColour() {
         String noColour = environment.get("NO_COLOR");
         return showsProgress() && (noColour == null || noColour.isEmpty());
     }
 
-    /** A variable of the environment; an empty one counts as absent. */
+    /** Returns an environment variable. An empty value counts as absent. */
     public Optional<String> variable(String name) {
         return Optional.ofNullable(environment.get(name)).filter(value -> !value.isEmpty());
     }
 
-    /** Whoever read our output has gone, as in {@code varve consume t | head -1}. Not a failure: they had enough. */
+    /** Thrown when standard output cannot be written. A closed pipe, as in {@code varve consume t | head -1}, is not reported as a failure. */
     public static final class OutputClosed extends RuntimeException {
         private static final long serialVersionUID = 1L;
 
@@ -88,7 +86,7 @@ public record Console(
             super(cause);
         }
 
-        /** Whether it was a pipe whose other end went away, as that of {@code head} does. */
+        /** Returns whether the reading process closed the pipe. */
         boolean isByReader() {
             return why().contains("Broken pipe");
         }

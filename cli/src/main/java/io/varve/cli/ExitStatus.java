@@ -37,7 +37,7 @@ public enum ExitStatus {
         return code;
     }
 
-    /** The canonical RPC code that stands for this status where there is no finer one. */
+    /** Returns the canonical RPC code for failures that have no more specific one. */
     public String rpcCode() {
         return rpcCode;
     }

@@ -12,14 +12,13 @@ import java.util.Map;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
 
-/** The one place where what went wrong becomes what the user reads. Stateless. */
+/** Converts exceptions and API errors to {@link CommandFailure}, and prints them. Stateless. */
 public final class Failures {
     private static final String HEALTH = "run varve cluster health to find the cause";
     private static final String LONGER = "to wait longer, raise --timeout or VARVE_TIMEOUT";
 
     private Failures() {}
 
-    /** What to tell about any throwable. */
     public static CommandFailure of(Throwable thrown) {
         if ((thrown instanceof CompletionException || thrown instanceof ExecutionException)
                 && thrown.getCause() != null) {
@@ -45,7 +44,7 @@ public final class Failures {
                 "set VARVE_DEBUG=1 to print the stack trace");
     }
 
-    /** What to tell about an error inside an answer. */
+    /** Converts an error that is embedded in a response. */
     public static CommandFailure of(io.varve.proto.v1.Error error) {
         String code = ErrorReasons.grpcCodeName(error.getReason());
         return new CommandFailure(
@@ -73,7 +72,7 @@ public final class Failures {
                 metadata);
     }
 
-    /** With the commands and variables that neither the client nor a node can know of. */
+    /** Returns the exception's hint, extended with advice that is specific to the command line. */
     private static String hint(VarveException failure) {
         String said = failure.hint().orElse("");
         String more = switch (failure.reason()) {
@@ -89,7 +88,7 @@ public final class Failures {
         return said.isEmpty() || more.isEmpty() ? said + more : said + "; " + more;
     }
 
-    /** Prints a failure: two lines for people, one object for programs. Never a stack trace, unless VARVE_DEBUG is set. */
+    /** Prints a failure as an error line and a hint line, or as a JSON object. VARVE_DEBUG adds the stack trace. */
     public static void print(Throwable thrown, boolean json, Console console) {
         CommandFailure failure = of(thrown);
         if (console.variable("VARVE_DEBUG").isPresent()) {

@@ -111,7 +111,7 @@ public final class InputFile {
         return OptionalInt.empty();
     }
 
-    /** The number, from 1, of the line that contains this index. */
+    /** Returns the number, from 1, of the line that contains this index. */
     public static long lineAt(String text, int index) {
         return 1 + text.chars().limit(index).filter(c -> c == '\n').count();
     }

@@ -5,10 +5,7 @@ import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
-/**
- * What a long command does on Ctrl-C: it is told to stop, and gets a moment to tell what it did so far. The exit code is
- * that of the signal. Thread-safe.
- */
+/** Handles Ctrl-C for a long-running command: stops it, and gives it time to report its results. The exit code is that of the signal. Thread-safe. */
 public final class Interruption implements AutoCloseable {
     private final CountDownLatch finished = new CountDownLatch(1);
     private final Thread hook;
@@ -31,21 +28,21 @@ public final class Interruption implements AutoCloseable {
                 "interruption");
     }
 
-    /** Until closed, a signal runs {@code stop} on another thread and then waits for the close, as long as patience goes. */
+    /** Installs a shutdown hook that runs {@code stop}, and then waits for {@link #close} for at most the timeout. */
     public static Interruption stopsBy(Runnable stop, Duration patience) {
         Interruption interruption = new Interruption(stop, patience);
         Runtime.getRuntime().addShutdownHook(interruption.hook);
         return interruption;
     }
 
-    /** The command has ended, by itself or because it was told to. */
+    /** Marks the command as finished, and removes the shutdown hook. */
     @Override
     public void close() {
         finished.countDown();
         try {
             Runtime.getRuntime().removeShutdownHook(hook);
         } catch (IllegalStateException e) {
-            // The signal came: the hook is running, and ends now that it is told.
+            // The JVM is already shutting down, and the latch has released the hook.
         }
     }
 }

@@ -9,19 +9,19 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** Of several things that one command was asked to do, those that failed. Confined to one thread. */
+/** Collects the failures of a command that acts on several items. Confined to one thread. */
 public final class ItemFailures {
     private final List<CommandFailure> failures = new ArrayList<>();
     private int items;
 
-    /** Notes the outcome of one thing; true if it succeeded. */
+    /** Records the outcome of one item, and returns whether it succeeded. */
     public boolean note(Optional<VarveException> error) {
         items++;
         error.ifPresent(failure -> failures.add(Failures.of(failure)));
         return error.isEmpty();
     }
 
-    /** Notes the outcome of one thing, as the API tells it; true if it succeeded. */
+    /** Records the outcome of one item in a response, and returns whether it succeeded. */
     public boolean note(boolean failed, Error error) {
         items++;
         if (failed) {
@@ -61,8 +61,8 @@ public final class ItemFailures {
     }
 
     /**
-     * Ends the command. One failure of one thing is thrown like any other; several are printed here, unless the answer
-     * that was printed as JSON holds them already.
+     * Returns the exit code, or throws the failure if there was only one item. Other failures are printed, unless the JSON output already contains
+     * them.
      */
     public int finish(boolean json, Console console) {
         if (failures.isEmpty()) {

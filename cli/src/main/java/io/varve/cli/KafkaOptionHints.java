@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** What options of Kafka's tools, of kcat and of rpk are called here, for hands that know those. Stateless. */
+/** Suggests Varve's equivalents for the options of Kafka's tools, kcat and rpk. Stateless. */
 final class KafkaOptionHints {
     private static final String TOPIC = "give the topic as an argument: COMMAND TOPIC";
     private static final String CLUSTER = "use -b HOST:PORT";
@@ -75,19 +75,19 @@ final class KafkaOptionHints {
                     "-P", "use varve produce TOPIC",
                     "-t", "use varve consume TOPIC or varve produce TOPIC"));
 
-    /** Positions of kcat, where -o is one. */
+    /** Start positions that a kcat user may pass to {@code -o}. */
     private static final List<String> POSITIONS = List.of("beginning", "end", "earliest", "latest", "stored");
 
     private KafkaOptionHints() {}
 
-    /** What to write instead of an option that the command does not have. */
+    /** Returns what to write instead of an option that the command does not have. */
     static Optional<String> answer(String command, String option) {
         return Optional.ofNullable(BY_COMMAND.getOrDefault(command, Map.of()).get(option))
                 .or(() -> Optional.ofNullable(ANYWHERE.get(option)))
                 .map(answer -> answer.replace("COMMAND", command));
     }
 
-    /** What to write instead of a value that {@code -o} does not take. */
+    /** Returns what to write instead of a value that {@code -o} does not take. */
     static Optional<String> position(String command, String value) {
         if (!command.equals("varve consume")) {
             return Optional.empty();

@@ -6,10 +6,7 @@ import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
-/**
- * Commands that the launcher hands to the node's own programs. They stand here so that help, completion and the search
- * for mistyped words know them.
- */
+/** Placeholders for the commands that the launcher passes to the node's programs, so that help, completion and spelling suggestions include them. */
 final class LauncherCommands {
     private LauncherCommands() {}
 

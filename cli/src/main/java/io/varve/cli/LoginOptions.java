@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** Who a command says it is. Passwords come from a file, a variable or a prompt, never as an argument. Confined to the thread of the command. */
+/** The authentication options. Passwords come from a file, a variable or a prompt, never from an argument. Confined to the thread of the command. */
 public final class LoginOptions implements ConnectionMixin {
     @Option(
             names = "--user",
@@ -59,12 +59,12 @@ public final class LoginOptions implements ConnectionMixin {
     private @Nullable String knownPassword;
     private final Predicate<String> given;
 
-    /** @param given whether the command has this option, which then says more than VARVE_OWNER */
+    /** @param given tests whether an option is on the command line, in which case it overrides VARVE_OWNER */
     LoginOptions(Predicate<String> given) {
         this.given = given;
     }
 
-    /** Where the node of {@code --owner} listens, and whose certificates to believe there. */
+    /** Returns the address of the node that {@code --owner} selects. */
     Optional<String> ownersAddress(Console console) {
         return owner(console).map(file -> file.getOrDefault("address", ""));
     }
@@ -76,7 +76,7 @@ public final class LoginOptions implements ConnectionMixin {
                 .map(Path::of);
     }
 
-    /** Who somebody is comes whole from options and variables, or else whole from the profile. */
+    /** Returns the identity from options and variables if they set any part of it, and otherwise from the profile. The two are never mixed. */
     Profile over(Profile kept, Function<String, Optional<String>> variables, Console console) {
         BiFunction<Optional<Path>, String, String> file = (option, variable) -> option.or(
                         () -> variables.apply(variable).map(text -> UserPath.of(text, console.environment())))
@@ -127,10 +127,10 @@ public final class LoginOptions implements ConnectionMixin {
     }
 
     /**
-     * A password, from wherever it is given.
+     * Reads a password from a file, an environment variable or the terminal, in that order.
      *
-     * @param variable that has it, or with {@code _FILE} behind it the name of a file
-     * @param prompt where there is neither, and somebody can be asked
+     * @param variable the variable that holds the password; with the suffix {@code _FILE}, it names a file
+     * @param prompt the text to show on the terminal
      */
     public static String password(Console console, @Nullable Path file, String variable, String prompt) {
         Optional<Path> from = Optional.ofNullable(file).or(() -> fileOf(variable, console));

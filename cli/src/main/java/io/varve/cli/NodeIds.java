@@ -4,7 +4,7 @@ package io.varve.cli;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/** Sets of nodes in tables. Stateless. */
+/** Formats lists of node ids for tables. Stateless. */
 public final class NodeIds {
     private NodeIds() {}
 

@@ -71,7 +71,7 @@ public final class OidcOptions implements ConnectionMixin {
     }
 
     Credentials credentials(Profile.Oidc login, Console console) {
-        check(login); // before a prompt
+        check(login); // Fail before prompting for the secret.
         Optional<Path> file = Optional.ofNullable(secretFile)
                 .or(() -> Profile.given(login.secretFile()).map(Path::of))
                 .or(() -> LoginOptions.fileOf(SECRET, console));

@@ -3,7 +3,7 @@ package io.varve.cli;
 
 import picocli.CommandLine.Option;
 
-/** {@code -o} of every command that lists something. Confined to the thread of the command. */
+/** The {@code -o} option, which selects text or JSON output. Confined to the thread of the command. */
 public final class OutputOptions {
     @Option(
             names = {"-o", "--output"},

@@ -26,7 +26,7 @@ public record PartitionName(String topic, OptionalInt partition) {
         return new PartitionName(text.substring(0, colon), OptionalInt.of(Integer.parseInt(number)));
     }
 
-    /** Where one partition is needed. */
+    /** Returns the partition, or throws a usage error if this names a whole topic. */
     public TopicPartition single() {
         return TopicPartition.of(
                 topic,
@@ -40,7 +40,6 @@ public record PartitionName(String topic, OptionalInt partition) {
         return partition.isPresent() ? topic + ":" + partition.getAsInt() : topic;
     }
 
-    /** Reads one from the command line. Stateless. */
     public static final class Converter implements ITypeConverter<PartitionName> {
         @Override
         public PartitionName convert(String value) {

@@ -8,22 +8,22 @@ import java.nio.file.Path;
 import java.util.Optional;
 
 /**
- * What the kernel says about a process in {@code /proc/PID/stat}. Immutable.
+ * A process's status from {@code /proc/PID/stat}. Immutable.
  *
  * @param state one letter, see proc(5)
- * @param cpuTicks processor time used so far, user and system, in ticks
- * @param startTicks when it began, in ticks since boot
+ * @param cpuTicks the user and system CPU time, in clock ticks
+ * @param startTicks the start time, in clock ticks since boot
  */
 public record ProcessStat(long pid, char state, long cpuTicks, long startTicks) {
     /** USER_HZ, which is 100 on every Linux that Java runs on. */
     public static final double TICKS_PER_SECOND = 100;
 
-    // Numbers of proc(5), minus the three fields up to the state and counted from 0.
+    // The field numbers of proc(5), relative to the state, which is field 3.
     private static final int UTIME = 14 - 3;
     private static final int STIME = 15 - 3;
     private static final int STARTTIME = 22 - 3;
 
-    /** Empty when there is no such process, or no /proc. */
+    /** Returns empty when there is no such process, or no /proc. */
     public static Optional<ProcessStat> of(long pid) {
         try {
             String stat = Files.readString(Path.of("/proc/" + pid + "/stat"), StandardCharsets.ISO_8859_1);
@@ -39,7 +39,7 @@ public record ProcessStat(long pid, char state, long cpuTicks, long startTicks) 
         }
     }
 
-    /** Dead, but its parent has not asked for its exit code yet; in a container perhaps nobody ever does. */
+    /** Returns whether the process has exited but has not been reaped. In a container, it may never be reaped. */
     public boolean isZombie() {
         return state == 'Z' || state == 'X';
     }

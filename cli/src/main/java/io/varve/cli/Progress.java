@@ -7,7 +7,7 @@ import me.tongfei.progressbar.ProgressBar;
 import me.tongfei.progressbar.ProgressBarBuilder;
 import me.tongfei.progressbar.ProgressBarStyle;
 
-/** A progress bar on standard error; nothing at all where that is no screen. Thread-safe. */
+/** A progress bar on standard error, shown only on a terminal. Thread-safe. */
 public final class Progress implements AutoCloseable {
     private static final int DEFAULT_COLUMNS = 80;
     private static final int UPDATE_MILLIS = 200;
@@ -18,12 +18,12 @@ public final class Progress implements AutoCloseable {
         this.bar = bar;
     }
 
-    /** Nothing to see. */
+    /** Returns an instance that shows nothing. */
     public static Progress none() {
         return new Progress(Optional.empty());
     }
 
-    /** A bar that counts up to {@code max} steps. */
+    /** Returns a bar that counts up to {@code max} steps. */
     public static Progress of(Console console, String task, long max) {
         if (!console.showsProgress()) {
             return none();

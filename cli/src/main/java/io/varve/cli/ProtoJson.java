@@ -5,11 +5,11 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.MessageOrBuilder;
 import com.google.protobuf.util.JsonFormat;
 
-/** Answers of the API in the JSON mapping of proto3: 64-bit integers are strings, bytes are base64. Stateless. */
+/** Formats responses in the proto3 JSON mapping, in which 64-bit integers are strings and bytes are base64. Stateless. */
 public final class ProtoJson {
     private ProtoJson() {}
 
-    /** Fields that are zero or empty are there, so that scripts need no defaults. */
+    /** Includes fields that are zero or empty, so that scripts need no defaults. */
     public static String of(MessageOrBuilder answer) {
         try {
             return Table.printableDocument(

@@ -15,12 +15,9 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/**
- * How long it makes sense to wait for a cluster that does not answer: not at all where it is certain that none runs, and not
- * for long where no connection can be made. Stateless.
- */
+/** Probes bootstrap addresses, so that a command fails before its timeout if a local port is closed or a host name does not resolve. Stateless. */
 final class Reachability {
-    /** A node that was just started by hand, or a name that was just given to a container. */
+    /** The time allowed for a starting node to open its port, or for a new container's name to resolve. */
     private static final Duration UNLIKELY = Duration.ofSeconds(5);
 
     private static final int CONNECT_MILLIS = 500;
@@ -44,7 +41,7 @@ final class Reachability {
         return others.isEmpty() ? "localhost:" + ports.get(0) : String.join(",", others);
     }
 
-    /** Completes when it is clear that nobody will answer at any of the addresses, with why; looks on a thread of its own. */
+    /** Probes the addresses on a background thread. The future completes with the reason if all of them are unreachable. */
     static CompletableFuture<String> watch(String bootstrap, BooleanSupplier answered) {
         CompletableFuture<String> hopeless = new CompletableFuture<>();
         long beganNanos = System.nanoTime();
@@ -64,7 +61,7 @@ final class Reachability {
         return hopeless;
     }
 
-    /** Why nobody will answer at any of the addresses, if that is clear after such a time; null while somebody may. */
+    /** Returns why all addresses are unreachable, or null if a node may still respond. */
     private static @Nullable String hopeless(String bootstrap, Duration waited) {
         boolean certain = !LocalNodes.anyProcess();
         if (!certain && waited.compareTo(UNLIKELY) < 0) {
@@ -74,7 +71,7 @@ final class Reachability {
         for (String address : List.of(bootstrap.split(",", -1))) {
             if (!LocalNodes.pidsBehind(LocalNodes.DEFAULT_DIRECTORY, address.strip())
                     .isEmpty()) {
-                return null; // it starts
+                return null; // The local node may still be starting.
             }
             int colon = address.lastIndexOf(':');
             String host = address.substring(0, colon).strip().replaceAll("^\\[|]$", "");
@@ -106,7 +103,7 @@ final class Reachability {
         } catch (java.net.ConnectException e) {
             return false;
         } catch (IOException e) {
-            return true; // it is slow: that is somebody
+            return true; // Only a refused connection proves that nothing listens.
         }
     }
 }

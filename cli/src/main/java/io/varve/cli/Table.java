@@ -6,15 +6,14 @@ import java.util.HexFormat;
 import java.util.List;
 
 /**
- * A text table: upper-case headers, two spaces between columns, no lines; numbers to the right, text to the left. No
- * spaces at line ends. Confined to one thread.
+ * A text table with two spaces between columns and no trailing spaces. Numbers are right-aligned, and text is left-aligned. Confined to one thread.
  */
 public final class Table {
     private final List<List<String>> rows = new ArrayList<>();
     private final boolean[] rightAligned;
     private final int[] widths;
 
-    /** Headers; one that begins with {@code >} names a column of numbers. */
+    /** Creates a table. A header that begins with {@code >} marks a right-aligned column. */
     public Table(String... headers) {
         rightAligned = new boolean[headers.length];
         widths = new int[headers.length];
@@ -35,17 +34,16 @@ public final class Table {
         add(texts);
     }
 
-    /** The text of a cell that may have nothing to say. */
     public static String orDash(String text) {
         return text.isEmpty() ? "-" : text;
     }
 
-    /** The text of a number that is negative if it is unknown. */
+    /** Returns a dash for a negative number, which stands for an unknown value. */
     public static String orDash(long number) {
         return number < 0 ? "-" : String.valueOf(number);
     }
 
-    /** Returns a text that others have chosen, with escapes for the characters that a terminal would act on. */
+    /** Escapes the characters of an untrusted text that a terminal would interpret. */
     public static String printable(String text) {
         StringBuilder plain = new StringBuilder();
         text.codePoints().forEach(c -> {
@@ -87,7 +85,7 @@ public final class Table {
         rows.add(List.copyOf(cells));
     }
 
-    /** The whole table, each line with its line feed. */
+    /** Returns the whole table, each line with its line feed. */
     public String render() {
         StringBuilder text = new StringBuilder();
         for (List<String> row : rows) {

@@ -4,9 +4,9 @@ package io.varve.cli;
 import java.util.Locale;
 
 /**
- * So much in so long. Immutable.
+ * The records and bytes that were transferred in a period. Immutable.
  *
- * @param bytes of keys and values
+ * @param bytes the size of the keys and values
  */
 public record Throughput(long records, long bytes, double seconds) {
     private static final double BYTES_PER_MEBIBYTE = 1 << 20;

@@ -6,13 +6,13 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.TypeConversionException;
 
-/** {@code VARVE_TIMEOUT}: how long commands wait on a machine or in a network that is slower than most. Stateless. */
+/** Reads {@code VARVE_TIMEOUT}, the default timeout of commands. Stateless. */
 public final class TimeoutVariable {
     private static final String VARIABLE = "VARVE_TIMEOUT";
 
     private TimeoutVariable() {}
 
-    /** What an option says, else the variable, but then not less than what a command takes that does more than ask. */
+    /** Returns the option if it is set, and otherwise the longer of the variable and {@code least}. */
     public static Duration orAtLeast(Duration least, @Nullable Duration option, Console console) {
         return option != null
                 ? option
@@ -21,7 +21,7 @@ public final class TimeoutVariable {
                         .orElse(least);
     }
 
-    /** Empty if nothing was said. */
+    /** Returns empty if the variable is not set. */
     public static Optional<Duration> ofEnvironment(Console console) {
         return console.variable(VARIABLE).map(text -> {
             try {

@@ -8,7 +8,7 @@ import java.util.function.Function;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
-/** Quantities as people read them, and the reading of those in options. Stateless. */
+/** Formats quantities for output, and parses them in options. Stateless. */
 public final class Units {
     private static final String[] BINARY = {"B", "KiB", "MiB", "GiB", "TiB"};
 
@@ -41,7 +41,7 @@ public final class Units {
         return String.format(Locale.ROOT, seconds < 10 ? "%.2fs" : "%.1fs", seconds);
     }
 
-    /** Writes {@code 80ms}, {@code 41s}, {@code 9m19s}, {@code 3d2h}: what a person wants to know of a span. */
+    /** Formats a duration in at most two units: {@code 80ms}, {@code 41s}, {@code 9m19s}, {@code 3d2h}. */
     public static String span(long millis) {
         if (millis < 1_000) {
             return millis + "ms";
@@ -62,7 +62,7 @@ public final class Units {
         return large + largeUnit + (small == 0 ? "" : small + smallUnit);
     }
 
-    /** Reads a size of an option. */
+    /** Parses a size such as {@code 64KiB}. */
     public static final class ByteSize implements ITypeConverter<Long> {
         @Override
         public Long convert(String value) {
@@ -70,7 +70,7 @@ public final class Units {
         }
     }
 
-    /** Reads a number of an option, in thousands. */
+    /** Parses a count such as {@code 100k}. */
     public static final class Count implements ITypeConverter<Long> {
         @Override
         public Long convert(String value) {
@@ -78,7 +78,7 @@ public final class Units {
         }
     }
 
-    /** Reads a time of an option. */
+    /** Parses a duration such as {@code 30s}. */
     public static final class Time implements ITypeConverter<Duration> {
         @Override
         public Duration convert(String value) {
@@ -86,7 +86,7 @@ public final class Units {
         }
     }
 
-    /** Reads a time of an option as milliseconds. It needs its unit, and must be a whole number that fits. */
+    /** Parses a duration, which must have a unit and be a whole number of milliseconds that fits in a long. */
     public static final class Millis implements ITypeConverter<Long> {
         @Override
         public Long convert(String value) {

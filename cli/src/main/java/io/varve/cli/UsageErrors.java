@@ -13,7 +13,7 @@ import picocli.CommandLine.MissingParameterException;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.UnmatchedArgumentException;
 
-/** Turns what picocli says about a command line into one sentence with a way out. Stateless. */
+/** Converts picocli's parse errors to a one-sentence message and a hint. Stateless. */
 final class UsageErrors {
     private UsageErrors() {}
 
@@ -74,7 +74,6 @@ final class UsageErrors {
         return names;
     }
 
-    /** Picocli ends a conversion's message with the name of the exception's class in some cases. */
     private static String sentence(ParameterException mistake) {
         String text = String.valueOf(mistake.getMessage());
         return text.isEmpty() ? "the command line is invalid" : text;

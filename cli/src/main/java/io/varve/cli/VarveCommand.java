@@ -132,7 +132,7 @@ public final class VarveCommand implements Runnable {
         System.exit(run(Console.ofProcess(), args));
     }
 
-    /** What went wrong is told by the command itself, once. VARVE_DEBUG lets libraries speak, too. */
+    /** Disables library logging unless VARVE_DEBUG is set, because the command reports its failures itself. */
     static void quietenLibraries() {
         if (System.getenv("VARVE_DEBUG") == null) {
             System.setProperty("slf4j.internal.verbosity", "ERROR");
@@ -159,7 +159,7 @@ public final class VarveCommand implements Runnable {
         }
     }
 
-    /** Java puts U+FFFD for what is not UTF-8 in an argument: a record would silently hold other bytes than were given. */
+    /** Rejects arguments that are not valid UTF-8. Java replaces such bytes with U+FFFD, which would silently corrupt a record. */
     private static void checkDecoded(String[] args) {
         if (!String.join("", args).contains("\ufffd")) {
             return;
@@ -172,11 +172,11 @@ public final class VarveCommand implements Runnable {
                     "an argument contains bytes that are not valid UTF-8",
                     "to send arbitrary bytes, pass them to varve produce on standard input or with --from-file");
         } catch (java.io.IOException e) {
-            // Not on Linux: nobody can tell.
+            // Without /proc, the original bytes cannot be checked.
         }
     }
 
-    /** Whoever reads may have enough; a disk that is full is a failure. */
+    /** Returns the exit code after a failed write. A closed pipe counts as success, and any other cause, such as a full disk, as a failure. */
     private static int end(Console.OutputClosed closed, boolean json, Console console) {
         if (closed.isByReader()) {
             return ExitStatus.OK.code();
@@ -187,7 +187,7 @@ public final class VarveCommand implements Runnable {
         return failure.status().code();
     }
 
-    /** Building the parsers of all commands would be most of a short command's work, so one that is named first stands alone. */
+    /** Returns only the command that the first argument names, if possible. Building all parsers would dominate a short command's run time. */
     private static List<Class<?>> subcommandsFor(String[] args) {
         for (Class<?> subcommand : SUBCOMMANDS) {
             if (args.length > 0
@@ -206,7 +206,7 @@ public final class VarveCommand implements Runnable {
     private static CommandLine commandLine(Console console, List<Class<?>> subcommands) {
         CommandLine command = new CommandLine(new VarveCommand(console));
         subcommands.forEach(command::addSubcommand);
-        // What users write is data, also where it begins with an @.
+        // An argument that begins with @ is data, not the name of an argument file.
         command.setExpandAtFiles(false);
         command.registerConverter(Path.class, new PathOption(console.environment()));
         command.setCaseInsensitiveEnumValuesAllowed(true);
@@ -246,7 +246,7 @@ public final class VarveCommand implements Runnable {
         return new CommandLine.RunLast().execute(parsed);
     }
 
-    /** Known before the command line is understood, because mistakes in it are told the same way. */
+    /** Detects {@code -o json} without the parser, so that usage errors can also be printed as JSON. */
     private static boolean asksForJson(String[] args) {
         List<String> words = List.of(args);
         int at = Math.max(words.indexOf("-o"), words.indexOf("--output"));
@@ -258,12 +258,12 @@ public final class VarveCommand implements Runnable {
         return console;
     }
 
-    /** The address given before the command. */
+    /** Returns the address given before the command. */
     Optional<String> bootstrap() {
         return Optional.ofNullable(bootstrap);
     }
 
-    /** Without a command: the help, as an answer and not as a mistake. */
+    /** Prints the help if no command is given, which is not a usage error. */
     @Override
     public void run() {
         if (spec != null) {

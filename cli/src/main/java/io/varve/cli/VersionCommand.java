@@ -32,7 +32,6 @@ final class VersionCommand extends Subcommand {
         return System.getProperty("java.version");
     }
 
-    /** For {@code --version}. */
     static final class Text implements CommandLine.IVersionProvider {
         @Override
         public String[] getVersion() {

@@ -11,8 +11,8 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.LongSupplier;
 
 /**
- * Says on standard error what a command waits for when that takes long: on a screen with the seconds, until it is over,
- * elsewhere once. Confined to one thread.
+ * Shows on standard error what a slow command is waiting for. A terminal gets a running timer, and other output gets one line. Confined to one
+ * thread.
  */
 public final class WaitIndicator implements AutoCloseable {
     private static final long TELL_AFTER_NANOS = 2_000_000_000;
@@ -30,11 +30,11 @@ public final class WaitIndicator implements AutoCloseable {
     private boolean told;
 
     /**
-     * Begins now.
+     * Starts the timer.
      *
-     * @param what is awaited, as the object of a sentence
-     * @param limit after which the command gives up
-     * @param forPrograms whether a program may read standard error, and expects nothing but an object there
+     * @param what the awaited event, which is printed after "waiting for"
+     * @param limit the command's timeout
+     * @param forPrograms whether a program may be reading standard error and expecting only JSON
      */
     WaitIndicator(Console console, String what, Duration limit, boolean forPrograms) {
         this(console, what, limit, forPrograms, System::nanoTime);
@@ -50,12 +50,12 @@ public final class WaitIndicator implements AutoCloseable {
         this.nextNanos = beganNanos + TELL_AFTER_NANOS;
     }
 
-    /** Begins now. */
+    /** Starts the timer. */
     public static WaitIndicator of(Console console, String what, Duration limit) {
         return new WaitIndicator(console, what, limit, false);
     }
 
-    /** To be called now and then: says what there is to say. */
+    /** Updates the indicator if an update is due. The waiting thread must call this periodically. */
     public void tick() {
         long now = nanoClock.getAsLong();
         if (silent || now - nextNanos < 0) {
@@ -81,12 +81,12 @@ public final class WaitIndicator implements AutoCloseable {
         return Duration.ofNanos(nanoClock.getAsLong() - beganNanos);
     }
 
-    /** What became of it, like {@link CompletableFuture#join}. */
+    /** Waits like {@link CompletableFuture#join}, and updates the indicator meanwhile. */
     public <T> T join(CompletableFuture<T> answer) {
         return join(answer, () -> {});
     }
 
-    /** @param look is run now and then, and may throw to give up */
+    /** @param look runs periodically, and may throw to abort the wait */
     <T> T join(CompletableFuture<T> answer, Runnable look) {
         while (true) {
             try {
@@ -103,7 +103,7 @@ public final class WaitIndicator implements AutoCloseable {
         }
     }
 
-    /** Takes the line off a screen, so that something else can be written; the next tick may bring it back. */
+    /** Erases the line from the terminal before other output. The next tick may redraw it. */
     public void clear() {
         if (told && console.showsProgress()) {
             console.err().print(ERASE);

@@ -11,7 +11,7 @@ import picocli.CommandLine.Model.ArgSpec;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 
-/** {@code --watch[=TIME]} of commands that show something. Confined to the thread of the command. */
+/** The {@code --watch[=TIME]} option. Confined to the thread of the command. */
 public final class WatchOptions {
     private static final String DEFAULT_INTERVAL = "2s";
     private static final String CLEAR_SCREEN = "\u001b[H\u001b[2J";
@@ -28,12 +28,12 @@ public final class WatchOptions {
                             + DEFAULT_INTERVAL + ").")
     private @Nullable Duration interval;
 
-    /** Without {@code --watch} looks once, else until the look says that it was the last by not being OK to go on. */
+    /** Output that is printed once, or periodically with {@code --watch}. */
     public interface Look {
-        /** Shows what there is; its exit code is that of the command when it is the last look. */
+        /** Prints the current state, and returns an exit code. */
         int show();
 
-        /** Whether to look again. */
+        /** Returns whether to keep watching. */
         default boolean again() {
             return true;
         }
@@ -43,7 +43,7 @@ public final class WatchOptions {
         return interval != null;
     }
 
-    /** Looks; returns the exit code of the last look. A watch outlasts an unavailable cluster; any other failure ends it. */
+    /** Shows the view, and returns its last exit code. A watch continues while the cluster is unavailable, but any other failure ends it. */
     public int run(Console console, Look look) {
         Duration pause = interval;
         while (true) {
@@ -65,7 +65,7 @@ public final class WatchOptions {
         }
     }
 
-    /** {@code --watch T} means the topic T and not an interval: that one is attached, {@code --watch=1s}. Stateless. */
+    /** Accepts an interval only in the form {@code --watch=1s}, so that {@code --watch T} leaves T as an argument. Stateless. */
     static final class OnlyAttached implements IParameterPreprocessor {
         @Override
         public boolean preprocess(

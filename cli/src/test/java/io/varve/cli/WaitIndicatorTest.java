@@ -62,7 +62,7 @@ class WaitIndicatorTest {
         return new WaitIndicator(console, "an answer of a:1", LIMIT, forPrograms, nanos::get);
     }
 
-    /** A tick each 100 ms. */
+    /** Advances the clock, with a tick every 100 ms. */
     private void passUntil(WaitIndicator wait, Duration elapsed) {
         while (wait.elapsed().compareTo(elapsed) < 0) {
             nanos.addAndGet(Math.min(100_000_000, elapsed.minus(wait.elapsed()).toNanos()));

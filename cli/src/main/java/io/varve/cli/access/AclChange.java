@@ -18,7 +18,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Adds rules. */
+/** The base of the commands that add ACLs. */
 abstract class AclChange extends ClientCommand {
     private final boolean allows;
 
@@ -151,7 +151,7 @@ abstract class AclChange extends ClientCommand {
             throw CommandFailure.usage(
                     "--schemas needs --produce or --consume", "add one of them, or name a subject: read subject:NAME");
         }
-        acls(new AclInput(List.of()), AclWords.ANY); // Only the principal needs the cluster to be checked.
+        acls(new AclInput(List.of()), AclWords.ANY); // Validate all but the principal before connecting.
         AdminCalls calls = connect();
         AclInput input = AclInput.of(calls);
         List<AccessRule> acls = acls(input, who);

@@ -42,7 +42,7 @@ final class AclInput {
         return new AclInput(users.orElse(null));
     }
 
-    /** What the operator may not expect of the input that was accepted. */
+    /** Returns warnings about accepted input whose effect may surprise the operator. */
     List<String> notes() {
         return List.copyOf(notes);
     }

@@ -12,7 +12,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/** Rules as people type and read them: {@code allow billing read topic:orders-*}. */
+/** Parses and formats ACLs in the command line's syntax: {@code allow billing read topic:orders-*}. */
 public final class AclSyntax {
     private static final String USER = AclWords.USER;
     private static final String ANY = AclWords.ANY;
@@ -48,7 +48,7 @@ public final class AclSyntax {
                 .build();
     }
 
-    /** {@code billing} is a user; what Kafka writes is taken as it stands. */
+    /** Adds {@code User:} to a name that has neither that prefix nor {@code Role:}. */
     static String principal(String who) {
         if (who.startsWith(USER) || who.startsWith(AclWords.ROLE)) {
             return who;
@@ -94,7 +94,7 @@ public final class AclSyntax {
                         "write topic:NAME, group:NAME, transactional-id:NAME, subject:NAME, mqtt:FILTER or cluster"));
     }
 
-    /** As the commands take it. */
+    /** Formats an ACL as command arguments. */
     public static String of(AccessRule rule) {
         return String.join(" ", AclWords.of(rule));
     }

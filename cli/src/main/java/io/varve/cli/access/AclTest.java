@@ -71,7 +71,7 @@ final class AclTest extends ReportCommand {
     @Override
     protected int run() {
         new AclInput(List.of())
-                .request(AclWords.ANY, operation, thing, host); // Only the principal needs the cluster to be checked.
+                .request(AclWords.ANY, operation, thing, host); // Validate all but the principal before connecting.
         AdminCalls calls = connect();
         AclInput input = AclInput.of(calls);
         AccessRule question = input.request(who, operation, thing, host);

@@ -10,7 +10,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** A password that somebody gets. Confined to the thread of the command. */
+/** The option that supplies a user's new password. Confined to the thread of the command. */
 final class NewPassword {
     @Option(
             names = "--new-password-file",

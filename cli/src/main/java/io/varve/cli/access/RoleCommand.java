@@ -144,7 +144,7 @@ public final class RoleCommand extends ParentCommand {
             return ExitStatus.OK.code();
         }
 
-        /** A mistyped member must not pass for one that has lost its permissions. */
+        /** Returns the stored member. Fails if there is none, so that a typo does not look like a successful removal. */
         private static String stored(AclInput input, List<String> stored, String role, String typed) {
             String exact = typed.startsWith(AclWords.GROUP) ? typed : AclSyntax.principal(typed);
             String member = stored.contains(exact) ? exact : input.member(typed);

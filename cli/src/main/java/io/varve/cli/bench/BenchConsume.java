@@ -120,7 +120,7 @@ final class BenchConsume extends ReportCommand {
         }
     }
 
-    /** From the beginning. */
+    /** Reads the partitions from the beginning. */
     private Throughput read(
             Consumer<byte[], byte[]> consumer,
             List<TopicPartition> partitions,

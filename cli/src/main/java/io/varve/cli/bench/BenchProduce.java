@@ -85,7 +85,7 @@ final class BenchProduce extends ReportCommand {
             description = "The number of producers, each with its own connection (default: ${DEFAULT-VALUE}).")
     private int producers = 1;
 
-    /** What each producer does. */
+    /** The options that shape the load. */
     static final class Load {
         @Option(
                 names = "--records",
@@ -192,7 +192,7 @@ final class BenchProduce extends ReportCommand {
                     "the benchmark needs at least one producer, one record per producer, and one byte per record",
                     "see varve bench produce --help");
         }
-        long room = Runtime.getRuntime().maxMemory() / 3; // the rest is for what carries them
+        long room = Runtime.getRuntime().maxMemory() / 3; // Leave the rest of the heap for other uses.
         if (load.buffer > room / producers) {
             throw CommandFailure.usage(
                     "--producers times --buffer is " + producers + " times " + load.buffer

@@ -13,10 +13,10 @@ import java.util.OptionalDouble;
 import org.HdrHistogram.Histogram;
 
 /**
- * What a measurement found. Immutable but for the histogram, which nobody changes any more.
+ * The results of a benchmark. Immutable, provided that the histogram is no longer modified.
  *
- * @param latency in microseconds, where it was measured
- * @param setting what it was measured with, for whoever reads the numbers later
+ * @param latency the latency in microseconds, if it was measured
+ * @param setting the benchmark's parameters, for the JSON output
  */
 record BenchReport(
         Throughput throughput,
@@ -65,7 +65,7 @@ record BenchReport(
         return text.toString();
     }
 
-    /** Times in milliseconds, sizes in bytes, rates per second; an absent figure is null. */
+    /** Returns the report as JSON. A CPU cost that is unknown is null. */
     String asJson() {
         Map<String, Object> all = new LinkedHashMap<>();
         all.put("setting", setting);

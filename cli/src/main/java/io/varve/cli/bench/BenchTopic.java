@@ -9,11 +9,11 @@ import io.varve.client.VarveClient;
 import java.util.List;
 import java.util.Map;
 
-/** The topic under load. Stateless. */
+/** Provides the topic for a benchmark. Stateless. */
 final class BenchTopic {
     private BenchTopic() {}
 
-    /** The topic as it is, or made now. One that exists keeps its partitions, replicas and durability, whatever is asked for. */
+    /** Describes the topic, creating it if necessary. An existing topic keeps its partitions, replicas and durability. */
     static TopicDescription describeOrCreate(
             VarveClient client, String name, int partitions, int replicas, String durability) {
         Admin admin = client.admin();

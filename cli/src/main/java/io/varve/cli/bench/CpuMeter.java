@@ -10,10 +10,7 @@ import java.util.Optional;
 import java.util.OptionalDouble;
 import picocli.CommandLine.Option;
 
-/**
- * Processor time of this process and of the nodes, user and system, from the kernel's count (a hundredth of a second
- * fine). Confined to one thread.
- */
+/** Measures the user and system CPU time of this process and of the nodes, with a resolution of 10 ms. Confined to one thread. */
 final class CpuMeter {
     private static final double BYTES_PER_GIGABYTE = 1e9;
 
@@ -21,7 +18,7 @@ final class CpuMeter {
     private final OptionalDouble clientBefore;
     private final OptionalDouble nodesBefore;
 
-    /** How to find the nodes' processes. */
+    /** The options that select the node processes. */
     static final class NodeOptions {
         @Option(
                 names = "--dir",
@@ -44,10 +41,7 @@ final class CpuMeter {
         }
     }
 
-    /**
-     * Seconds of processor time per 10^9 bytes of keys and values, of all nodes together; empty where a process cannot be
-     * seen.
-     */
+    /** CPU seconds per 10^9 bytes of payload, for the client and for all nodes together. A value is empty if it could not be measured. */
     record Cost(OptionalDouble client, OptionalDouble nodes) {}
 
     private CpuMeter(List<Long> nodePids) {

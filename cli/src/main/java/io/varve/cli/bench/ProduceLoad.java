@@ -23,9 +23,9 @@ import java.util.concurrent.locks.LockSupport;
 import org.HdrHistogram.Recorder;
 import org.jspecify.annotations.Nullable;
 
-/** Sends from one thread per producer and measures. Confined to one thread, but for what the callbacks count. */
+/** Generates and measures load, with one thread per producer. Confined to one thread, except for {@link #stop} and the callbacks' counters. */
 final class ProduceLoad {
-    /** Different enough for no codec to make anything of it, few enough to stay out of the way. */
+    /** The number of distinct random values: enough to hinder compression, and few enough to need little memory. */
     private static final int VALUES = 64;
 
     private static final int KEY_BYTES = 16;
@@ -43,7 +43,7 @@ final class ProduceLoad {
     private final LongAdder acknowledged = new LongAdder();
     private final LongAdder failed = new LongAdder();
     private final AtomicReference<@Nullable CommandFailure> failure = new AtomicReference<>();
-    // Written by the thread of a signal, read by those that send.
+    // Any thread may set this, and the sending threads read it.
     private volatile boolean stopped;
 
     ProduceLoad(Console console, List<Producer<byte[], byte[]>> producers, String topic, BenchProduce.Load load) {
@@ -106,7 +106,7 @@ final class ProduceLoad {
         return producers.stream().mapToLong(p -> p.metrics().batchesRetried()).sum();
     }
 
-    /** Returns when everything sent has its outcome. */
+    /** Sends the records, and waits until every send has completed. */
     private void sendAll(long records, Runnable onTick) throws InterruptedException {
         List<Thread> threads = new ArrayList<>();
         for (int i = 0; i < producers.size(); i++) {
@@ -128,7 +128,7 @@ final class ProduceLoad {
         double intervalNanos = load.rate == 0 ? 0 : 1e9 * producers.size() / load.rate;
         long beganNanos = System.nanoTime();
         for (long i = 0; i < records && !stopped; i++) {
-            // With a rate, a late record counts from when it was due: else a stall would hide itself.
+            // With a fixed rate, latency counts from the scheduled send time, to avoid coordinated omission.
             long dueNanos = load.rate == 0 ? System.nanoTime() : waitUntil(beganNanos + (long) (i * intervalNanos));
             byte[] value = values[(int) (i % VALUES)];
             ProducerRecord<byte[], byte[]> record = keys.length == 0

@@ -5,7 +5,7 @@ import io.varve.cli.Console;
 import java.nio.file.Path;
 import picocli.CommandLine.Option;
 
-/** {@code --dir} of commands that sign. Confined to the thread of the command. */
+/** The {@code --dir} option of the commands that sign certificates. Confined to the thread of the command. */
 final class CaDirectoryOption {
 
     @Option(

@@ -56,7 +56,7 @@ final class CertStatus extends ReportCommand {
         return ExitStatus.OK.code();
     }
 
-    /** The date, or also the time when the date alone says too little. */
+    /** Formats an expiry date, with the time of day if it is within a week of now. */
     static String until(Instant end, Instant now) {
         return Duration.between(now, end).abs().toDays() < DAYS_WITH_TIME
                 ? end.toString()

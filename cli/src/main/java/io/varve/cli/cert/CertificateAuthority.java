@@ -51,7 +51,7 @@ public final class CertificateAuthority {
     private static final Duration OWN_LIFE = Duration.ofDays(3650);
     private static final Duration ISSUED_LIFE = Duration.ofDays(365);
 
-    /** Clocks differ. */
+    /** Certificates are backdated by this much to allow for clock skew. */
     private static final Duration LEEWAY = Duration.ofHours(1);
 
     private final X509CertificateHolder certificate;
@@ -68,7 +68,7 @@ public final class CertificateAuthority {
             KeyPair pair = pair();
             byte[] mark = new byte[4];
             new SecureRandom().nextBytes(mark);
-            // Two clusters' authorities can be told apart in a message.
+            // The random suffix distinguishes the CAs of different clusters in error messages.
             X500Name name = name("Varve CA " + HexFormat.of().formatHex(mark));
             X509v3CertificateBuilder builder = builder(name, OWN_LIFE, name, pair.getPublic());
             builder.addExtension(Extension.basicConstraints, true, new BasicConstraints(0));
@@ -131,7 +131,7 @@ public final class CertificateAuthority {
         }
     }
 
-    /** The same for a key that is elsewhere. */
+    /** Signs an existing public key, writes tls.crt and ca.crt, and returns the serial number. */
     String sign(Subject subject, PublicKey itsKey, Path place) {
         try {
             X509v3CertificateBuilder builder =
@@ -151,12 +151,12 @@ public final class CertificateAuthority {
         }
     }
 
-    /** Whether strict verifiers accept this CA. The CAs of earlier releases lack the identifier. */
+    /** Returns whether strict verifiers accept this CA. The CAs of earlier releases lack the identifier. */
     boolean hasKeyIdentifier() {
         return certificate.getExtension(Extension.subjectKeyIdentifier) != null;
     }
 
-    /** The CA's own value if it has one, since verifiers compare the two and other tools compute it differently. */
+    /** Returns the CA's own value if it has one, since verifiers compare the two and other tools compute it differently. */
     private SubjectKeyIdentifier ownKeyIdentifier() {
         return hasKeyIdentifier()
                 ? SubjectKeyIdentifier.fromExtensions(certificate.getExtensions())
@@ -177,7 +177,7 @@ public final class CertificateAuthority {
                 Extension.authorityKeyIdentifier, false, new AuthorityKeyIdentifier(issuer.getKeyIdentifier()));
     }
 
-    /** Writes tls.key, and returns the file that asks an authority for its certificate. */
+    /** Writes tls.key and a certificate signing request, and returns the request's path. */
     static Path request(Subject subject, Path place) {
         try {
             KeyPair pair = pair();

@@ -19,7 +19,7 @@ import org.bouncycastle.openssl.PEMParser;
 import org.bouncycastle.openssl.jcajce.JcaPEMKeyConverter;
 import org.bouncycastle.pkcs.PKCS8EncryptedPrivateKeyInfo;
 
-/** The objects in a PEM file, which may have come by mail and through any editor. <i>Immutable.</i> */
+/** The objects in a PEM file. The parser ignores non-ASCII characters, which mail programs and editors may add. <i>Immutable.</i> */
 record PemInput(Path file, List<Object> objects) {
     static PemInput read(Path file) throws IOException {
         String text = new String(Files.readAllBytes(file), StandardCharsets.ISO_8859_1).replaceAll("[^ -~\\r\\n]", "");
@@ -36,7 +36,7 @@ record PemInput(Path file, List<Object> objects) {
         return new PemInput(file, objects);
     }
 
-    /** The distinct objects of one kind, in the order of the file. */
+    /** Returns the distinct objects of one kind, in the order of the file. */
     <T> List<T> all(Class<T> kind) {
         return objects.stream()
                 .filter(kind::isInstance)
@@ -45,7 +45,7 @@ record PemInput(Path file, List<Object> objects) {
                 .toList();
     }
 
-    /** The first private key. Curve parameters or certificates may precede it. */
+    /** Returns the first private key. Curve parameters or certificates may precede it. */
     PrivateKey privateKey() throws IOException {
         for (Object object : objects) {
             if (object instanceof PEMKeyPair pair) {

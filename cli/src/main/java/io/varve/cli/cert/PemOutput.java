@@ -14,11 +14,11 @@ import java.security.PrivateKey;
 import org.bouncycastle.openssl.jcajce.JcaPEMWriter;
 import org.bouncycastle.util.io.pem.PemObject;
 
-/** Writes keys and certificates, and never over others. Stateless. */
+/** Writes keys and certificates in PEM, and never overwrites a file. Stateless. */
 final class PemOutput {
     private PemOutput() {}
 
-    /** For this user only. */
+    /** Writes a key that only the file's owner can read. */
     static void secret(Path file, PrivateKey key) throws IOException {
         write(file, "rw-------", new PemObject("PRIVATE KEY", key.getEncoded()));
     }

@@ -23,10 +23,10 @@ import org.bouncycastle.pkcs.PKCS10CertificationRequest;
 import org.bouncycastle.util.IPAddress;
 
 /**
- * Whom a certificate is for: a node, or a client. <i>Immutable.</i>
+ * The subject of a certificate: a node or a client. <i>Immutable.</i>
  *
- * @param node its number; 0 for a client
- * @param hosts by which a node is reached
+ * @param node the node id, or 0 for a client
+ * @param hosts the node's host names and IP addresses
  */
 public record Subject(String name, int node, List<String> hosts) {
 
@@ -51,7 +51,7 @@ public record Subject(String name, int node, List<String> hosts) {
         return new Subject(name, 0, List.of());
     }
 
-    /** Whom a request asks for. Nothing else of it gets into the certificate. */
+    /** Extracts the subject from a signing request. Other requested attributes are not copied to the certificate. */
     static Subject of(PKCS10CertificationRequest request) throws UnknownHostException {
         GeneralNames names =
                 GeneralNames.fromExtensions(request.getRequestedExtensions(), Extension.subjectAlternativeName);
@@ -88,7 +88,7 @@ public record Subject(String name, int node, List<String> hosts) {
         return host;
     }
 
-    /** What the certificate says beside the name. */
+    /** Returns the key usages and, for a node, the subject alternative names. */
     Extensions extensions() throws IOException {
         ExtensionsGenerator all = new ExtensionsGenerator();
         all.addExtension(Extension.keyUsage, true, new KeyUsage(KeyUsage.digitalSignature));
@@ -110,7 +110,7 @@ public record Subject(String name, int node, List<String> hosts) {
         return all.generate();
     }
 
-    /** Where its files go, below this one. */
+    /** Returns the subdirectory for this subject's files. */
     Path place(Path directory) {
         return directory.resolve(node == 0 ? "client-" + name : "node-" + node);
     }

@@ -49,7 +49,7 @@ final class BrokerList extends ReportCommand {
         return table.render();
     }
 
-    /** What is free, and the state unless it is well. */
+    /** Formats the free space, and the disk's status if it is abnormal. */
     private static String disk(NodeListing node) {
         if (!node.hasDisk()) {
             return "-";

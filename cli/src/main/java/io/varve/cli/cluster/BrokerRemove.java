@@ -71,7 +71,7 @@ final class BrokerRemove extends ClientCommand {
                     "node " + id + " is a voter in the metadata quorum",
                     RemovalAdvice.forVoter(id, nodes.nodes()));
         }
-        plan(calls); // nothing is done if not everything can leave
+        plan(calls); // Fail before any change if a replica cannot be moved.
         int held = before.map(NodeListing::getReplicas).orElse(0);
         if (!confirmation.given(
                 console(),
@@ -98,7 +98,7 @@ final class BrokerRemove extends ClientCommand {
         return ExitStatus.OK.code();
     }
 
-    /** Again as long as topics that are made meanwhile, or moves to it that were under way, leave something there. */
+    /** Moves all replicas off the node. It repeats because new topics, or reassignments that were in flight, may add replicas. */
     private int empty(AdminCalls calls, NodeWatch nodes) {
         Moves moves = Moves.keepingPins(calls);
         while (nodes.node(id).map(NodeListing::getReplicas).orElse(0) > 0) {
@@ -114,7 +114,7 @@ final class BrokerRemove extends ClientCommand {
         return ExitStatus.OK.code();
     }
 
-    /** Asked while the node may still run, because only it knows its certificate. */
+    /** Returns advice on revoking the node's certificate. Call it before the node stops, because only the node knows the serial number. */
     private Optional<String> revocation(AdminCalls calls) {
         try {
             return RemovalAdvice.forCertificate(
@@ -124,7 +124,7 @@ final class BrokerRemove extends ClientCommand {
         }
     }
 
-    /** What has to move for the node to hold nothing. Fails if some of it cannot. */
+    /** Plans the reassignments that empty the node. Fails if a replica cannot be moved. */
     private PlanReassignmentsResponse plan(AdminCalls calls) {
         var request = PlanReassignmentsRequest.newBuilder().addLeavingNodes(id).setOnlyLeaving(true);
         PlanReassignmentsResponse plan = calls.call(getPlanReassignmentsMethod(), request.build());

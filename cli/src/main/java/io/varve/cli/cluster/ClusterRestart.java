@@ -62,7 +62,7 @@ final class ClusterRestart extends ClientCommand {
     protected int run() throws IOException, InterruptedException {
         NodeWatch nodes = new NodeWatch(connect());
         int controller = nodes.health().getControllerId();
-        // It would only hand over to a node that is yet to be restarted.
+        // The controller is last, so that it does not hand over to a node that must still restart.
         List<NodeListing> order = nodes.nodes().stream()
                 .sorted(Comparator.comparing((NodeListing node) -> node.getId() == controller)
                         .thenComparing(NodeListing::getId))
@@ -136,7 +136,7 @@ final class ClusterRestart extends ClientCommand {
         }
     }
 
-    /** @param restarted a node as it was before; it has to have registered again */
+    /** @param restarted a node's listing from before its restart; the node must have registered again since */
     private DescribeClusterResponse awaitHealth(NodeWatch nodes, Optional<NodeListing> restarted) {
         String what = restarted
                 .map(node -> "node " + node.getId() + " to rejoin and the cluster to be healthy")
@@ -156,9 +156,9 @@ final class ClusterRestart extends ClientCommand {
                     if (!(e.getCause() instanceof VarveException)) {
                         throw e;
                     }
-                    wrong = String.valueOf(e.getCause().getMessage()); // whom it asked may be the one that restarts
+                    wrong = String.valueOf(e.getCause().getMessage()); // The queried node may be restarting.
                 }
-                // What passes by itself in a few seconds is not worth a line.
+                // Do not report problems that resolve themselves within seconds.
                 if (!wrong.isEmpty() && !wrong.equals(told) && wait.elapsed().compareTo(TELL_AFTER) > 0) {
                     wait.clear();
                     printlnToErr(wrong);

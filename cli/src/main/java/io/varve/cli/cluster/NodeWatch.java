@@ -22,7 +22,7 @@ import java.util.Optional;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Predicate;
 
-/** Tells nodes to do something, and waits until it is seen. Confined to one thread. */
+/** Queries nodes, changes their duties, and waits for the changes to take effect. Confined to one thread. */
 final class NodeWatch {
     private static final long LOOK_NANOS = 300_000_000;
 
@@ -56,7 +56,7 @@ final class NodeWatch {
         return calls.messages().call(getDescribeClusterMethod()).join();
     }
 
-    /** Returns how many partitions the node leads when that gets no less any more. */
+    /** Waits until the number of partitions that the node leads stops falling, and returns that number. */
     int awaitFewestLeaders(int id) {
         int fewest = Integer.MAX_VALUE;
         try (WaitIndicator wait = calls.waitFor("other nodes to take over the partitions that node " + id + " leads")) {
@@ -71,7 +71,7 @@ final class NodeWatch {
         return fewest;
     }
 
-    /** @param hint what to do when the time is up */
+    /** @param hint the advice to print after a timeout */
     void await(String what, int id, Predicate<Optional<NodeListing>> condition, String hint) {
         try (WaitIndicator wait = calls.waitFor(what)) {
             while (!condition.test(node(id))) {

@@ -34,7 +34,7 @@ final class QuorumStatus extends ReportCommand {
         return watch.run(console(), () -> show(calls.call(getDescribeQuorumMethod())));
     }
 
-    /** What is known is shown in any case; a leader that could not be asked is a failure all the same. */
+    /** Prints the quorum's known state. The exit code is UNHEALTHY if there is no leader or it could not be queried. */
     private int show(DescribeQuorumResponse quorum) {
         print(quorum, () -> render(quorum));
         if (quorum.hasError() && !output.json()) {

@@ -11,7 +11,7 @@ import java.util.Optional;
 final class RemovalAdvice {
     private RemovalAdvice() {}
 
-    /** The way to free a voter for removal that keeps the number of failures that the quorum survives. */
+    /** Returns advice on removing a voter without reducing the number of failures that the quorum tolerates. */
     static String forVoter(int id, List<NodeListing> nodes) {
         long voters = nodes.stream().filter(NodeListing::getVoter).count();
         if (voters % 2 == 0) {

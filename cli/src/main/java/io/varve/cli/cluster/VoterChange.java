@@ -26,7 +26,7 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 
-/** What the commands have in common that change who votes. Stateless. */
+/** Implements the commands that add, remove and replace voters. Stateless. */
 final class VoterChange {
     private static final String WAY_OUT =
             "start the voters that still have their disks; if a majority of the disks is lost,"
@@ -98,7 +98,7 @@ final class VoterChange {
             String told = "";
             while (true) {
                 ChangeVotersRequest question = request.build();
-                request.setAgain(true); // The question may be applied even if its answer is lost.
+                request.setAgain(true); // The request may be applied even if its response is lost.
                 ChangeVotersResponse answer = connection.ask(
                         console,
                         () -> messages.call(getChangeVotersMethod(), question).join());

@@ -107,7 +107,7 @@ public final class WhyCommand extends ReportCommand {
             return List.of(ask(calls, topic(thing)));
         }
         Optional<ExplainResponse> mqtt = thing.equalsIgnoreCase("mqtt") ? findMqtt(calls, "") : Optional.empty();
-        // A group may be called as the topic that it reads.
+        // A group may have the same name as a topic.
         List<ExplainResponse> found = new ArrayList<>();
         mqtt.filter(WhyCommand::isInUse).ifPresent(found::add);
         boolean isOptional = !found.isEmpty();

@@ -18,11 +18,11 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Changes of topics' configs, as the command line asks for them. Immutable.
+ * A request to change topic configs. Immutable.
  *
- * @param set names and values
- * @param unset names of those that go back to their defaults
- * @param dryRun only looks whether it would work
+ * @param set the new values by config name
+ * @param unset the configs to reset to their defaults
+ * @param dryRun whether only to validate the change
  */
 public record ConfigChangeRequest(List<String> topics, Map<String, String> set, List<String> unset, boolean dryRun) {
     /** @param assignments as {@code KEY=VALUE} */
@@ -47,7 +47,7 @@ public record ConfigChangeRequest(List<String> topics, Map<String, String> set, 
         return set;
     }
 
-    /** Makes them, prints what has changed, and returns the exit code. */
+    /** Applies the changes, prints them, and returns the exit code. */
     public int make(AdminCalls calls, boolean json, Console console) {
         AlterTopicConfigsRequest.Builder request =
                 AlterTopicConfigsRequest.newBuilder().setValidateOnly(dryRun);

@@ -35,7 +35,7 @@ final class ConfigDiff extends ReportCommand {
     @Parameters(index = "2", paramLabel = "NAME", description = "The second topic name or node id.")
     private String second = "";
 
-    /** A value of either; empty for one that only the other has. */
+    /** A config whose values differ. A value is empty if that side does not have the config. */
     private record Difference(String name, String first, String second) {}
 
     @Override

@@ -18,11 +18,11 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Asks for what is in force. Stateless. */
+/** Fetches the effective configs of a topic or a node. Stateless. */
 final class ConfigLookup {
     private ConfigLookup() {}
 
-    /** By name, in their order. */
+    /** Returns the configs by name, in the order of the response. */
     static Map<String, ConfigValue> of(AdminMessages configs, Kind kind, String name) {
         List<ConfigValue> found;
         if (kind == Kind.BROKER) {
@@ -44,7 +44,7 @@ final class ConfigLookup {
         return byName;
     }
 
-    /** Fails with all that are not there, and what each was probably meant to be. */
+    /** Fails if any name is unknown, and suggests the nearest known name for each. */
     static void requireKnown(Collection<String> wanted, Collection<String> known, String what) {
         List<String> problems = new ArrayList<>();
         for (String name : wanted) {

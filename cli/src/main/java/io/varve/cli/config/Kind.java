@@ -5,20 +5,19 @@ import io.varve.cli.CommandFailure;
 import java.util.Locale;
 import picocli.CommandLine.ITypeConverter;
 
-/** Whose configs are meant. */
+/** The type of resource whose configs a command reads or changes. */
 enum Kind {
     TOPIC,
     BROKER,
     CLUSTER;
 
-    /** Refuses a name that nothing of this kind can have. */
+    /** Throws a usage error if this is {@code BROKER} and the name is not a node id. */
     void check(String name) {
         if (this == BROKER) {
             nodeId(name);
         }
     }
 
-    /** A node is named by its number. */
     static int nodeId(String name) {
         if (!name.matches("[1-9]\\d{0,8}")) {
             throw CommandFailure.usage("'" + name + "' is not a node id", "list the nodes with varve broker list");
@@ -26,7 +25,6 @@ enum Kind {
         return Integer.parseInt(name);
     }
 
-    /** Reads one from the command line. Stateless. */
     static final class Converter implements ITypeConverter<Kind> {
         @Override
         public Kind convert(String value) {

@@ -7,14 +7,14 @@ import java.util.Map;
 import java.util.stream.Collectors;
 
 /**
- * What one observer found, against what was acknowledged. Immutable.
+ * The result of comparing observed records with acknowledged ones. Immutable.
  *
- * @param records that it found
- * @param lost acknowledged and not found
- * @param duplicated found once more than they should
- * @param different found with other bytes, or elsewhere than where they were acknowledged
- * @param outOfOrder found behind one of the same partition that was sent later
- * @param strangers that nobody sent
+ * @param records all observed records
+ * @param lost records that were acknowledged but not observed
+ * @param duplicated repeated observations of a record
+ * @param different records with the wrong value, partition or offset
+ * @param outOfOrder records observed after a later record of the same partition
+ * @param strangers records that were never sent
  */
 record Comparison(long records, long lost, long duplicated, long different, long outOfOrder, long strangers) {
 
@@ -22,12 +22,12 @@ record Comparison(long records, long lost, long duplicated, long different, long
         return isComplete() && duplicated == 0;
     }
 
-    /** Nothing is wrong, but that some may have been found again. */
+    /** Returns whether there are no discrepancies other than duplicates. */
     boolean isComplete() {
         return lost == 0 && different == 0 && outOfOrder == 0 && strangers == 0;
     }
 
-    /** Everything that is wrong; "nothing lost, nothing duplicated" if nothing is. */
+    /** Describes the discrepancies, or returns "nothing lost, nothing duplicated". */
     String wrongs() {
         Map<String, Long> wrongs = new LinkedHashMap<>();
         wrongs.put("lost", lost);

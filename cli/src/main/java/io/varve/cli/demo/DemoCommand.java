@@ -70,7 +70,7 @@ public final class DemoCommand extends Subcommand {
                     ExitStatus.FAILURE, "IO_ERROR", "standard output was closed before anything was checked", "");
         } catch (IOException | RuntimeException e) {
             if (interrupted.get()) {
-                // The nodes were taken away under our feet; the exit code is that of the signal.
+                // The shutdown hook killed the nodes, which caused this failure. The signal sets the exit code.
                 return ExitStatus.FAILURE.code();
             }
             throw e;
@@ -90,7 +90,7 @@ public final class DemoCommand extends Subcommand {
             if (!over && !interrupted.get()) {
                 cluster.keep();
             }
-            // While a signal still has somebody who hears it.
+            // Clean up while the shutdown hook is still installed.
             cluster.close();
             keepLedger(run, cluster);
         }

@@ -19,20 +19,17 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 
-/** The demo from the first node to the verdict. Confined to one thread; load and readers have one each. */
+/** Runs the steps of the demo. Confined to one thread; the producer and each reader have their own threads. */
 final class DemoRun {
     private static final String TOPIC = "demo";
     private static final int PARTITIONS = 6;
     private static final int REPLICAS = 3;
     private static final double LOAD_SECONDS = 10;
     private static final double MAX_RECORDS_PER_SECOND = 20_000;
-    /** Of the records; the second half is not sent before the kill, however long that takes. */
+    /** The fraction of the records that must complete before the kill. The second half is held back until just before the kill. */
     private static final double KILL_AFTER_SHARE = 0.3;
 
-    /**
-     * Nobody wants to watch for the usual 15 s how a dead reader is missed; one that is missed though it lives joins anew.
-     * Partitions change hands by heartbeats.
-     */
+    /** A short session timeout detects the killed consumer quickly; a live member that expires rejoins. Frequent heartbeats speed up rebalances. */
     private static final String SETTINGS =
             "group.consumer.session.timeout.ms: 5000\ngroup.consumer.heartbeat.interval.ms: 200\n";
 
@@ -60,7 +57,7 @@ final class DemoRun {
         this.read = new ReadingGroup(cluster, display, records, PARTITIONS);
     }
 
-    /** Whether everything is as it should be; what is not was told. */
+    /** Runs the demo, prints its results, and returns whether all checks passed. */
     boolean run(RecordValues values) throws IOException {
         try {
             startSeconds = cluster.start(START_LIMIT, SETTINGS);
@@ -80,7 +77,7 @@ final class DemoRun {
         }
     }
 
-    /** Into the cluster's directory, as far as the demo has come. May be called by another thread, once. */
+    /** Writes the records sent so far to the cluster's directory. Any thread may call this, and only the first call has an effect. */
     void writeLedger() {
         try {
             if (ledgerWritten.compareAndSet(false, true)) {

@@ -14,7 +14,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletionException;
 
-/** The topic's partitions as the cluster's metadata has them, and who reads them. Confined to one thread. */
+/** Queries the state of the demo's topic and consumer group. Confined to one thread. */
 final class DemoTopic implements AutoCloseable {
     private static final Duration TIMEOUT = Duration.ofSeconds(2);
 
@@ -32,7 +32,7 @@ final class DemoTopic implements AutoCloseable {
         this.topic = topic;
     }
 
-    /** Ordered by number; empty while no node answers. */
+    /** Returns the partitions in order, or an empty list if the request fails. */
     List<PartitionListing> partitions() {
         try {
             lastSeen = client.admin()
@@ -46,12 +46,12 @@ final class DemoTopic implements AutoCloseable {
         }
     }
 
-    /** What the last answer was. */
+    /** Returns the last successful result of {@link #partitions}. */
     List<PartitionListing> lastSeen() {
         return lastSeen;
     }
 
-    /** Whether every replica of every partition is in sync. */
+    /** Returns whether every replica of every partition is in sync. */
     boolean isWhole(int partitionCount) {
         List<PartitionListing> partitions = partitions();
         return partitions.size() == partitionCount
@@ -61,7 +61,7 @@ final class DemoTopic implements AutoCloseable {
                                         == partition.replicaSets().replicas().size());
     }
 
-    /** Numbers of the partitions that each member of a group has, by member id; empty while nobody knows. */
+    /** Returns the assigned partitions by member id, or an empty map if the group cannot be described. */
     Map<String, List<Integer>> assignments(String group) {
         Map<String, List<Integer>> assignments = new HashMap<>();
         describe(group, false)
@@ -75,7 +75,7 @@ final class DemoTopic implements AutoCloseable {
         return assignments;
     }
 
-    /** Whether the group has committed everything that is there. */
+    /** Returns whether the group's lag is zero in every partition. */
     boolean isRead(String group, int partitionCount) {
         return describe(group, true)
                 .map(described -> described.positions().values())
@@ -94,7 +94,7 @@ final class DemoTopic implements AutoCloseable {
         }
     }
 
-    /** Node id of the active controller; 0 while there is none. */
+    /** Returns the node id of the active controller, or 0 if it is unknown. */
     int controller() {
         try {
             return client.admin().describeCluster().join().controllerId();

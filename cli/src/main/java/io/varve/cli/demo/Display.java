@@ -5,10 +5,7 @@ import io.varve.cli.Console;
 import io.varve.cli.Units;
 import java.util.Locale;
 
-/**
- * What happened, one line each with its time, and on a screen a last line that shows how far things are; elsewhere that
- * becomes a line every few seconds. Confined to one thread.
- */
+/** Prints timestamped events and a progress bar. Without a terminal, it prints progress as an event every few seconds. Confined to one thread. */
 final class Display {
     private static final long REDRAW_NANOS = 100_000_000;
     private static final long PLAIN_NANOS = 2_000_000_000;
@@ -34,7 +31,7 @@ final class Display {
         return millis < 1_000 ? millis + "ms" : Units.seconds(millis / 1e3);
     }
 
-    /** Shows how far things are, if that was not just done. */
+    /** Shows the progress, at a limited rate. */
     void progress(SentRecords ledger, ReadingGroup read, Pauses pauses) {
         long now = System.nanoTime();
         if (now - shownNanos < (console.showsProgress() ? REDRAW_NANOS : PLAIN_NANOS)) {
@@ -57,7 +54,7 @@ final class Display {
         }
     }
 
-    /** Takes the last line off the screen. */
+    /** Erases the progress bar. */
     void clear() {
         if (drawn) {
             console.err().print(ERASE);

@@ -16,11 +16,11 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends all records at a steady pace on a thread of its own and writes down what became of each. However slow the rest of
- * the machine is, the second half waits for {@link #goOn}. Thread-safe.
+ * Sends the records at a fixed rate on its own thread, and records each outcome. The second half waits for {@link #goOn}, so that a slow machine
+ * still has load during the failover. Thread-safe.
  */
 final class Load implements Runnable {
-    /** On a busy machine a leader is missed for longer than elsewhere. */
+    /** The delivery timeout is long because a failover takes longer on a busy machine. */
     private static final Duration DELIVERY = Duration.ofMinutes(2);
 
     private final String topic;
@@ -56,12 +56,11 @@ final class Load implements Runnable {
                 .build();
     }
 
-    /** The second half may be sent, too. */
     void goOn() {
         secondHalf.countDown();
     }
 
-    /** Every record has its outcome. */
+    /** Returns whether the producer has finished or failed. */
     boolean hasEnded() {
         return ended;
     }

@@ -8,8 +8,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The records that one observer found in the order of the log, to be compared with the ledger: a member of the group, or
- * a look into a replica's files. Confined to one thread; {@link #records} may be asked by any, the rest once that thread has ended.
+ * The records that a consumer read or a replica stored, for comparison with the ledger. Confined to one thread. Any thread may call {@link #records},
+ * and the other methods once the writing thread has ended.
  */
 final class ObservedRecords {
     private final byte[] times;
@@ -30,18 +30,18 @@ final class ObservedRecords {
         Arrays.fill(lastNumbers, -1);
     }
 
-    /** The key that a record goes by. */
+    /** Returns the key of the record with this number. */
     static byte[] key(int number) {
         return String.valueOf(number).getBytes(StandardCharsets.US_ASCII);
     }
 
-    /** A record was found, after all those with lower offsets in its partition. */
+    /** Adds a record. Calls must be in offset order within a partition. */
     void saw(int partition, long offset, byte @Nullable [] key, byte @Nullable [] value) {
         int number = number(key);
         if (number < 0 || value == null || partition >= lastNumbers.length) {
             strangers++;
         } else {
-            // One that comes twice is a duplicate, and not in the wrong order besides.
+            // A duplicate does not also count as out of order.
             outOfOrder += times[number] == 0 && number < lastNumbers[partition] ? 1 : 0;
             lastNumbers[partition] = Math.max(number, lastNumbers[partition]);
             if (times[number] == 0) {
@@ -74,12 +74,11 @@ final class ObservedRecords {
         return times[number];
     }
 
-    /** What this observer says about what was acknowledged. */
     Comparison compare(SentRecords ledger) {
         return compare(List.of(this), ledger);
     }
 
-    /** What several say that have shared the records. Each of them must have seen its part in the right order. */
+    /** Compares the combined records of several observers with the ledger. The order is checked for each observer separately. */
     static Comparison compare(List<ObservedRecords> observers, SentRecords ledger) {
         long lost = 0;
         long duplicated = 0;

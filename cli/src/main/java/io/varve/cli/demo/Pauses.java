@@ -4,8 +4,8 @@ package io.varve.cli.demo;
 import java.util.Arrays;
 
 /**
- * How long partitions kept records waiting: a pause begins with an acknowledgement, or with the send of the oldest record
- * that waits if that is later, and ends with the next acknowledgement. Acknowledgements come from one thread; the rest is thread-safe.
+ * Measures gaps in each partition's acknowledgements. A pause lasts from the previous acknowledgement, or from the record's send if that is later,
+ * until the record is acknowledged. Thread-safe.
  */
 final class Pauses {
     private static final long NONE = 0;
@@ -36,13 +36,13 @@ final class Pauses {
         }
     }
 
-    /** From now on the first acknowledgement of a record that is sent later counts. */
+    /** Records the time of the kill, for {@link #firstAfterKillMillis}. */
     synchronized void killed(long nowNanos) {
         killNanos = nowNanos;
         Arrays.fill(firstAfterNanos, NONE);
     }
 
-    /** Milliseconds from the kill to the first acknowledgement of a record sent after it; -1 if there is none yet. */
+    /** Returns the time from the kill to the first acknowledgement of a record sent after it, or -1 if there is none yet. */
     synchronized long firstAfterKillMillis(int partition) {
         return firstAfterNanos[partition] == NONE ? -1 : firstAfterNanos[partition] / 1_000_000;
     }

@@ -9,7 +9,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
-/** Writes down what a member of the group prints: a {@code varve consume} in a process of its own, which can be killed. Thread-safe. */
+/** Collects the output of one group member, which is a separate {@code varve consume} process so that it can be killed. Thread-safe. */
 final class Reader implements Runnable {
     private static final ObjectReader JSON = new JsonMapper().readerFor(JsonNode.class);
 
@@ -24,25 +24,25 @@ final class Reader implements Runnable {
         this.sightings = sightings;
     }
 
-    /** SIGKILL. What it has printed is read all the same. */
+    /** Sends SIGKILL to the consumer. The output that it has already written is still read. */
     void kill() {
         killed = true;
-        // Not by Process, which would also close the pipe.
+        // Process.destroyForcibly would also close the pipe.
         member.toHandle().destroyForcibly();
     }
 
-    /** All that it has printed is written down, and more will not come. */
+    /** Returns whether reading the consumer's output has ended. */
     boolean hasEnded() {
         return ended;
     }
 
-    /** What went wrong with what it printed; empty if nothing did. */
+    /** Returns why the output could not be read, or an empty string. */
     String trouble() {
         IOException broken = failure;
         return broken == null ? "" : String.valueOf(broken.getMessage());
     }
 
-    /** Whether it went although nobody killed it. */
+    /** Returns whether the consumer exited without being killed, or its output could not be read. */
     boolean hasFailed() {
         return ended && (!killed || failure != null);
     }
@@ -69,7 +69,7 @@ final class Reader implements Runnable {
             record = JSON.readTree(line);
         } catch (IOException e) {
             if (last && killed) {
-                return; // in the middle of a line
+                return; // The kill truncated the last line.
             }
             throw e;
         }

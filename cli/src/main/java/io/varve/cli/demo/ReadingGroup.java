@@ -12,8 +12,8 @@ import java.util.Map;
 import java.util.TreeSet;
 
 /**
- * Two members that share the topic's partitions, until one is killed and the other one reads on where the group has
- * committed. Confined to one thread, but for {@link #records} and {@link #times}.
+ * A consumer group with two members. When one is killed, the other resumes from the committed offsets. Confined to one thread, except for {@link
+ * #records} and {@link #times}.
  */
 final class ReadingGroup {
     static final String NAME = "demo";
@@ -39,7 +39,7 @@ final class ReadingGroup {
         }
     }
 
-    /** Returns at once; they join when they can. */
+    /** Starts the consumers without waiting for them to join. */
     void start(String topic) throws IOException {
         for (ObservedRecords seen : sightings) {
             Reader reader = new Reader(cluster.consume(topic, NAME), seen);
@@ -50,7 +50,7 @@ final class ReadingGroup {
         }
     }
 
-    /** Whether each member has its part of the partitions. */
+    /** Returns whether all partitions are assigned and each member has at least one. */
     boolean isShared(DemoTopic view) {
         requireAlive();
         readWhenShared = sightings.get(0).records();
@@ -60,7 +60,7 @@ final class ReadingGroup {
                 && assigned(shares) == partitionCount;
     }
 
-    /** Whether the one that is to be killed has read something since they share the partitions. */
+    /** Returns whether the member that will be killed has read a record since both members were assigned partitions. */
     boolean isAtWork() {
         requireAlive();
         return sightings.get(0).records() > readWhenShared;
@@ -71,7 +71,7 @@ final class ReadingGroup {
         readers.get(0).kill();
     }
 
-    /** Tells when the other member has everything. */
+    /** Checks whether the surviving member has all partitions, and reports that once. */
     void look(DemoTopic view) {
         requireAlive();
         if (takenOver) {
@@ -92,7 +92,7 @@ final class ReadingGroup {
         return takenOver;
     }
 
-    /** Everything is committed, and so it was printed before: nobody is needed any more. */
+    /** Kills the consumers. No output is lost once the lag is zero, because they print records before they commit. */
     void end() {
         readers.forEach(Reader::kill);
     }
@@ -102,7 +102,7 @@ final class ReadingGroup {
         return readers.stream().allMatch(Reader::hasEnded);
     }
 
-    /** How many were read; one that was read twice counts twice. */
+    /** Returns the number of records read, including duplicates. */
     long records() {
         return sightings.stream().mapToLong(ObservedRecords::records).sum();
     }
@@ -132,7 +132,6 @@ final class ReadingGroup {
         }
     }
 
-    /** The newest line that a member has left. */
     private String lastWords() {
         try {
             List<String> lines = Files.readAllLines(cluster.consumerLog());

@@ -13,14 +13,14 @@ import java.nio.file.Path;
 import java.util.Locale;
 import java.util.SplittableRandom;
 
-/** What the records hold, one value after the other, without an end. Confined to one thread. */
+/** An endless sequence of record values. Confined to one thread. */
 interface RecordValues extends AutoCloseable {
     byte[] next() throws IOException;
 
     @Override
     default void close() throws IOException {}
 
-    /** Made events of a shop, the same ones each time. */
+    /** Returns generated shop events, which are the same in every run. */
     static RecordValues events() {
         SplittableRandom random = new SplittableRandom(1);
         String[] events = {"viewed", "ordered", "paid", "shipped", "returned"};
@@ -34,12 +34,12 @@ interface RecordValues extends AutoCloseable {
                 .getBytes(StandardCharsets.UTF_8);
     }
 
-    /** The lines of a file, and again from its beginning. */
+    /** Returns the lines of a file, repeated endlessly. */
     static RecordValues lines(Path file) throws IOException {
         return new Lines(file);
     }
 
-    /** How many lines a file has; what follows the last line feed is one, too. */
+    /** Counts the lines of a file, including a last line without a line feed. */
     static long countLines(Path file) throws IOException {
         if (!Files.isRegularFile(file) || !Files.isReadable(file)) {
             throw new CommandFailure(

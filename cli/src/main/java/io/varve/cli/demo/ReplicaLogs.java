@@ -18,7 +18,7 @@ final class ReplicaLogs {
 
     private ReplicaLogs() {}
 
-    /** Every record in a node's log files of the topic, by a process of the node's own program. */
+    /** Reads the topic's records from a node's log files with {@code varve debug dump-records}. */
     static ObservedRecords read(TemporaryCluster cluster, int node, String topicId, SentRecords ledger)
             throws IOException {
         ObservedRecords sightings = new ObservedRecords(ledger.records(), ledger.partitionCount());
@@ -48,7 +48,7 @@ final class ReplicaLogs {
         return sightings;
     }
 
-    /** A field as {@code varve} prints it: text, or base64 if it is none. */
+    /** Decodes a key or value, which {@code varve} prints as text or, if it is binary, as base64. */
     static byte @Nullable [] bytes(JsonNode record, String name) throws IOException {
         JsonNode binary = record.get(name + "Base64");
         if (binary != null) {

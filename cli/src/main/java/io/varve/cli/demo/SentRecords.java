@@ -13,8 +13,8 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What became of every record that was sent. Records are numbered from 0 on. {@link #sent} is called by one thread, {@link #acknowledged} and
- * {@link #failed} by another, after the send of the same record; counts can be asked for at any time, records by themselves once all are counted.
+ * The ledger of sent records, numbered from 0. One thread calls {@link #sent}, and another then calls {@link #acknowledged} or {@link #failed}. The
+ * counts may be read at any time, and individual records once all sends have completed.
  */
 final class SentRecords {
     static final int NOWHERE = -1;
@@ -60,7 +60,7 @@ final class SentRecords {
         sent.incrementAndGet();
     }
 
-    /** @param offset {@link #NOWHERE} if the leader did not remember it */
+    /** @param offset {@link #NOWHERE} if the acknowledgement has no offset */
     void acknowledged(int number, int partition, long offset, long nowNanos) {
         partitions[number] = partition;
         offsets[number] = offset;
@@ -91,12 +91,11 @@ final class SentRecords {
         return firstFailure.get();
     }
 
-    /** Records that the partition acknowledged. */
     int acknowledgedCount(int partition) {
         return byPartition.get(partition);
     }
 
-    /** The one that acknowledged most. */
+    /** Returns the partition with the most acknowledged records. */
     int busiestPartition() {
         int busiest = 0;
         for (int partition = 1; partition < byPartition.length(); partition++) {
@@ -109,7 +108,7 @@ final class SentRecords {
         return partitions[number] != NOWHERE;
     }
 
-    /** Whether a record was found where it was acknowledged, as it was sent. */
+    /** Returns whether an observed record has the value that was sent, and the partition and offset that were acknowledged. */
     boolean agrees(int number, int partition, long offset, int checksum) {
         return checksums[number] == checksum
                 && (!isAcknowledged(number)

@@ -8,7 +8,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 
-/** The leader of the busiest partition is killed, and others take over what it led. Confined to one thread. */
+/** Kills the leader of the busiest partition, and tracks the failover of its partitions. Confined to one thread. */
 final class Takeover {
     private final TemporaryCluster cluster;
     private final Display display;
@@ -19,7 +19,7 @@ final class Takeover {
     private final Set<Integer> silent = new TreeSet<>();
     private long killedNanos;
 
-    /** @param partitions as they are before */
+    /** @param partitions their state before the kill */
     Takeover(TemporaryCluster cluster, Display display, Pauses pauses, List<PartitionListing> partitions, int victim) {
         this.cluster = cluster;
         this.display = display;
@@ -44,7 +44,7 @@ final class Takeover {
         cluster.kill(victim);
     }
 
-    /** Tells what is new. */
+    /** Reports new leaders, and each partition's first acknowledgement after the kill. */
     void look(List<PartitionListing> now) {
         for (PartitionListing partition : now) {
             int leader = partition.leader();

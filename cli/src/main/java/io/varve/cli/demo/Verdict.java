@@ -7,10 +7,10 @@ import io.varve.cli.Units;
 import java.util.Map;
 
 /**
- * The end of the demo. Immutable.
+ * The result of the demo. Immutable.
  *
- * @param read what the group found: its members may read again what was not committed when one of them died
- * @param replicas what is in the log of each node
+ * @param read the comparison for the consumer group, which may read uncommitted offsets again after a member is killed
+ * @param replicas the comparison for each node's log
  */
 record Verdict(
         SentRecords ledger, Pauses pauses, double startSeconds, Comparison read, Map<String, Comparison> replicas) {

@@ -4,7 +4,6 @@ package io.varve.cli.group;
 import io.varve.cli.ParentCommand;
 import picocli.CommandLine.Command;
 
-/** Groups of consumers. Confined to one thread. */
 @Command(
         name = "group",
         aliases = "groups",

@@ -21,7 +21,7 @@ import picocli.CommandLine.Option;
         description = "List consumer groups.",
         footer = {"  varve group list", "  varve group list --state empty,stable"})
 final class GroupList extends ReportCommand {
-    /** As people write them. */
+    /** The values of {@code --state}. */
     enum State {
         EMPTY,
         ASSIGNING,

@@ -15,7 +15,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 
-/** Groups as text. Stateless. */
+/** Formats consumer groups as text. Stateless. */
 final class GroupReport {
     private GroupReport() {}
 
@@ -34,7 +34,7 @@ final class GroupReport {
                         group.getCoordinator());
     }
 
-    /** Who is in it, and what each one reads. */
+    /** Formats the members and their assigned partitions. */
     static String members(GroupDescription group) {
         if (group.getMembersCount() == 0) {
             return head(group);
@@ -52,12 +52,12 @@ final class GroupReport {
         return head(group) + table.render();
     }
 
-    /** Instance ids are for people, member ids are not. */
+    /** Prefers the instance id, which is more readable than a generated member id. */
     private static String name(GroupMember member) {
         return member.getInstanceId().isEmpty() ? member.getMemberId() : member.getInstanceId();
     }
 
-    /** {@code orders:0-2,5 payments:1}. */
+    /** Formats partitions as in {@code orders:0-2,5 payments:1}. */
     static String partitions(List<PartitionName> partitions) {
         Map<String, List<Integer>> byTopic = partitions.stream()
                 .collect(Collectors.groupingBy(
@@ -85,7 +85,7 @@ final class GroupReport {
         return text.toString();
     }
 
-    /** How far it is with each partition. */
+    /** Formats the committed offset and the lag of each partition. */
     static String lag(GroupDescription group) {
         Map<String, GroupMember> members = new HashMap<>();
         group.getMembersList().forEach(member -> members.put(member.getMemberId(), member));

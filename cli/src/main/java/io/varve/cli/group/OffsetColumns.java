@@ -70,7 +70,7 @@ record OffsetColumns(int group, int topic, int partition, int offset, int count)
         return found.length == 0 ? -1 : found[0];
     }
 
-    /** Of three columns, one with an unknown name is the one that is missing, and two stand in the usual order. */
+    /** Infers the missing roles in a three-column header. One unknown column takes the missing role, and two must be in the default order. */
     private static void guess(int[] at, List<String> names, int group) {
         List<Integer> unknown = IntStream.range(0, names.size())
                 .filter(i -> i != group && IntStream.of(at).noneMatch(taken -> taken == i))

@@ -47,7 +47,7 @@ final class OffsetsFile {
     private List<String> separators = SEPARATORS;
     private @Nullable OffsetColumns header;
     private String headerSeparator = "";
-    /** Why a line above the table is no row. It is a title if a header follows, and a mistake otherwise. */
+    /** The parse error of a line above the table. It is discarded if a header follows, because the line was then a title. */
     private @Nullable CommandFailure doubt;
 
     private int lineNumber;
@@ -62,7 +62,7 @@ final class OffsetsFile {
     /**
      * Returns the rows of this group, which are all rows if the file has no group column.
      *
-     * @param notes is told of a line that has the cells of a row, and is taken for a title
+     * @param notes receives a note for each line that resembles a row but is skipped as a title
      */
     static List<OffsetReset> read(Path file, String group, Consumer<String> notes) {
         OffsetsFile reader = new OffsetsFile(file, group);

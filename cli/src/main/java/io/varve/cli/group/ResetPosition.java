@@ -9,11 +9,11 @@ import io.varve.proto.v1.OffsetResetResult;
 import java.time.Instant;
 import java.util.List;
 
-/** A position as people write it for a reset: those of {@link Position}, and steps from where the group is. Stateless. */
+/** Parses the target of an offset reset, a {@link Position} or a shift from the committed offset, and formats the results. Stateless. */
 public final class ResetPosition {
     private ResetPosition() {}
 
-    /** @throws IllegalArgumentException naming the forms that are known */
+    /** @throws IllegalArgumentException if the text is invalid; the message lists the valid forms */
     public static OffsetReset.Builder parse(String text, Instant now) {
         OffsetReset.Builder reset = OffsetReset.newBuilder();
         if (text.matches("[+-]\\d[\\d_,]*")) {

@@ -16,7 +16,7 @@ import java.util.OptionalInt;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/** Starts the nodes of a local cluster that do not run, all at the same time. Confined to one thread. */
+/** Starts the stopped nodes of a local cluster in parallel. Confined to one thread. */
 final class ClusterStart {
     private final LocalDirectory local;
     private final LocalSecurity security;
@@ -26,7 +26,7 @@ final class ClusterStart {
     private LocalState state;
     private long launchedNanos;
 
-    /** @param state as the directory has it, or will have it; the directory is locked */
+    /** @param state the current or intended state of the directory, to which the caller must have exclusive access */
     ClusterStart(LocalState state, LocalDirectory local, NodeLauncher launcher, Console console) {
         this.state = state;
         this.local = local;
@@ -36,12 +36,12 @@ final class ClusterStart {
         this.progress = new StartupProgress(console);
     }
 
-    /** Returns when every node takes part. A node that fails does not take the others with it. */
+    /** Starts the stopped nodes, and waits until all nodes are ready. If one fails, the others keep running. */
     LocalState run(Duration timeout) throws IOException {
         return run(state.dead(), state.nodes(), timeout);
     }
 
-    /** The same of one node alone. */
+    /** Starts one node, and waits until it is ready. */
     LocalState run(LocalNode dead, Duration timeout) throws IOException {
         return run(List.of(dead), List.of(dead), timeout);
     }
@@ -65,7 +65,7 @@ final class ClusterStart {
             }
         }
         state = state.in(local.root());
-        // Remembered before anything is made, so that a failed start can be wiped too.
+        // Save the state before formatting, so that a cluster that fails to start can be wiped.
         local.save(state);
         try {
             format(dead);
@@ -90,13 +90,13 @@ final class ClusterStart {
         return !Files.exists(first) || NodeFile.createsTopics(first);
     }
 
-    /** A node that joins opens no kind of port that the first node does not have. */
+    /** Returns the optional listeners for a new node: those of the first node, or all in a new cluster. */
     private Set<OptionalListener> listeners() throws IOException {
         Path first = local.config(state.nodes().get(0).id());
         return Files.exists(first) ? NodeFile.listeners(first) : Set.of(OptionalListener.values());
     }
 
-    /** What a node can do without is no reason to refuse it. */
+    /** Prints a note if an optional listener's port is in use. The node starts without that listener. */
     private void noteIfTaken(LocalNode node, OptionalListener listener) {
         OptionalInt port = node.addresses().port(listener);
         if (port.isPresent() && !PortOwner.isFree(port.getAsInt())) {
@@ -107,7 +107,7 @@ final class ClusterStart {
         }
     }
 
-    /** Since the first process of a node was started, formatted as it was. */
+    /** Returns the time since the nodes were launched, which excludes formatting. */
     double secondsSinceLaunch() {
         return (System.nanoTime() - launchedNanos) / 1e9;
     }
@@ -132,7 +132,7 @@ final class ClusterStart {
             NodeLauncher.Started started = launcher.run(node, local);
             all.add(started);
             state = state.with(started.node());
-            local.save(state); // at once: whoever stops this command leaves no node that nobody knows of
+            local.save(state); // Save each pid at once, so that an interruption leaves no untracked node.
         }
         return all;
     }

@@ -11,7 +11,7 @@ import picocli.CommandLine.Option;
         description = "Run a cluster on this machine for development and testing.",
         subcommands = {LocalUp.class, LocalStatus.class, LocalDown.class})
 public final class LocalCommand extends ParentCommand {
-    /** {@code --dir}, the same for every command here. */
+    /** The {@code --dir} option of the subcommands. */
     static final class DirectoryOption {
         @Option(
                 names = "--dir",
@@ -25,7 +25,7 @@ public final class LocalCommand extends ParentCommand {
             return new LocalDirectory(directory);
         }
 
-        /** How a command line that means this directory goes on. */
+        /** Returns the text to append to a suggested command so that it uses this directory. */
         String argument() {
             return isDefault() ? "" : " --dir " + directory;
         }

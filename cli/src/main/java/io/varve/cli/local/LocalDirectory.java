@@ -24,16 +24,16 @@ import java.util.stream.Stream;
  * The directory of a local cluster.
  *
  * <pre>
- * local.json        what is known of the nodes: {@link LocalState}
+ * local.json        the nodes' ports and process ids: {@link LocalState}
  * .lock             held while a command changes something
- * login/            of a cluster made with --secure: {@link LocalSecurity}
+ * login/            the credentials of a cluster created with --secure: {@link LocalSecurity}
  * remote-store/     the remote store of the nodes whose node.yaml names none
- * node-1/node.yaml  written once; yours to change
- * node-1/node.log   everything that the process wrote
+ * node-1/node.yaml  generated once; the user may edit it
+ * node-1/node.log   the process's output
  * node-1/data/      the node's storage directory
  * </pre>
  *
- * It may be moved and copied: {@link Relocation}. Confined to one thread, except for {@link #discard}; other processes are kept away by {@link #lock}.
+ * It may be moved and copied: {@link Relocation}. Confined to one thread, except for {@link #discard}; other processes are excluded by {@link #lock}.
  */
 final class LocalDirectory {
     private static final ObjectMapper JSON = new ObjectMapper();
@@ -70,12 +70,12 @@ final class LocalDirectory {
         return root.resolve("remote-store");
     }
 
-    /** The nodes that were ever started here and not wiped; empty for a directory that is no local cluster. */
+    /** Returns the cluster's nodes, running or not. The list is empty if the directory has no local cluster. */
     List<LocalNode> nodes() {
         return state().map(LocalState::nodes).orElse(List.of());
     }
 
-    /** Empty for a directory that is no local cluster. */
+    /** Returns empty if the directory has no local cluster. */
     Optional<LocalState> state() {
         Path file = root.resolve("local.json");
         if (!Files.exists(file)) {
@@ -119,7 +119,7 @@ final class LocalDirectory {
         return Files.exists(data(id).resolve("meta.properties"));
     }
 
-    /** Keeps other commands on this directory away until closed. Refuses at once when one is at work. */
+    /** Locks the directory until the channel is closed. Fails immediately if another command holds the lock. */
     FileChannel lock() {
         try {
             FileChannel channel =
@@ -139,7 +139,7 @@ final class LocalDirectory {
         }
     }
 
-    /** Deletes what belongs to the local cluster and nothing else, the directory itself only if that leaves it empty. */
+    /** Deletes only the local cluster's files, and then the directory if it is empty. */
     void wipe() {
         try {
             for (LocalNode node : nodes()) {
@@ -169,7 +169,7 @@ final class LocalDirectory {
         }
     }
 
-    /** Bytes in the nodes' directories and in the remote store. */
+    /** Returns the total size of the nodes' directories and the remote store. */
     long sizeBytes() {
         return sizeBytes(remoteStore().toFile())
                 + nodes().stream()

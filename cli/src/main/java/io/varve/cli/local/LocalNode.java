@@ -9,10 +9,10 @@ import java.nio.file.Path;
 import java.util.Optional;
 
 /**
- * A node that was started here, as remembered in {@code local.json}. Immutable.
+ * A node's entry in {@code local.json}. Immutable.
  *
- * @param pid of the process; 0 when it was stopped
- * @param startTicks when that process began, as the kernel counts: tells it from a later one with the same pid
+ * @param pid the process id, or 0 if the node was stopped
+ * @param startTicks the process's start time in clock ticks, which distinguishes it from a later process with the same pid
  */
 record LocalNode(
         @JsonProperty("id") int id,
@@ -32,17 +32,17 @@ record LocalNode(
         return new NodeAddresses(portBase);
     }
 
-    /** Whether its process works in this directory of a node. One that a copy of the directory remembers does not. */
+    /** Returns whether this is the process's working directory. It is not if {@code local.json} was copied from a running cluster. */
     boolean worksIn(Path nodeDirectory) {
         try {
             return Files.isSameFile(Path.of("/proc", String.valueOf(pid), "cwd"), nodeDirectory);
         } catch (IOException e) {
-            // A process of somebody else's, or a directory that was deleted under it: nothing speaks against it.
+            // The process may belong to another user, or its directory may be deleted. Assume that it matches.
             return true;
         }
     }
 
-    /** The listener's address. Empty unless the node's process listens there: another program may hold the port, such as Kafka itself. */
+    /** Returns the listener's address, or empty if the node does not listen there. Another program, such as Kafka, may hold the port. */
     Optional<String> address(OptionalListener listener) {
         return addresses().port(listener).stream()
                 .filter(port -> isAlive() && PortOwner.isListening(pid, port))

@@ -10,24 +10,21 @@ import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
-/** What other commands may ask about the nodes on this machine. Stateless. */
+/** Provides other commands with information about the nodes on this machine. Stateless. */
 public final class LocalNodes {
-    /** The node itself, and the commands and the launcher on their way to it; arguments end with a zero. */
+    /** Matches the NUL-separated command line of a node, or of a command or launcher that may be starting one. */
     private static final Pattern NODE =
             Pattern.compile("io\\.varve\\.node\\.NodeMain\0|(VarveCommand|/varve)\0(node|local)\0");
 
     private LocalNodes() {}
 
-    /**
-     * Where a cluster is started unless another place is named, as picocli reads it: what the launcher of an installation
-     * says, else under the current directory.
-     */
+    /** The default directory as a picocli expression: the one that an installation's launcher sets, or else one below the current directory. */
     public static final String DEFAULT = "${sys:varve.local:-.varve/local}";
 
-    /** The same for those who do not ask picocli. */
+    /** The resolved value of {@link #DEFAULT}. */
     public static final Path DEFAULT_DIRECTORY = Path.of(System.getProperty("varve.local", ".varve/local"));
 
-    /** Public addresses of the running nodes of the local cluster in this directory; empty if none runs. */
+    /** Returns the client addresses of the running nodes in this directory, or empty if none is running. */
     public static Optional<String> bootstrap(Path directory) {
         List<String> alive = new LocalDirectory(directory)
                 .nodes().stream()
@@ -37,13 +34,13 @@ public final class LocalNodes {
         return alive.isEmpty() ? Optional.empty() : Optional.of(String.join(",", alive));
     }
 
-    /** Whether there is a local cluster in this directory of which no node runs. */
+    /** Returns whether there is a local cluster in this directory of which no node runs. */
     public static boolean isStopped(Path directory) {
         List<LocalNode> nodes = new LocalDirectory(directory).nodes();
         return !nodes.isEmpty() && nodes.stream().noneMatch(LocalNode::isAlive);
     }
 
-    /** Whether any node runs on this machine, or is being started, as far as can be seen. */
+    /** Returns whether a node may be running or starting on this machine. */
     public static boolean anyProcess() {
         try (DirectoryStream<Path> processes = Files.newDirectoryStream(Path.of("/proc"), "[0-9]*")) {
             for (Path process : processes) {
@@ -53,7 +50,7 @@ public final class LocalNodes {
             }
             return false;
         } catch (IOException e) {
-            return true; // nobody knows
+            return true; // Without /proc, a running node cannot be ruled out.
         }
     }
 
@@ -61,11 +58,11 @@ public final class LocalNodes {
         try {
             return Files.readString(process.resolve("cmdline"), StandardCharsets.ISO_8859_1);
         } catch (IOException e) {
-            return ""; // it has just ended
+            return ""; // The process has just exited.
         }
     }
 
-    /** The processes of all running nodes of the local cluster in this directory, if one of them is at this address. */
+    /** Returns the processes of all running nodes of the local cluster in this directory, if one of them is at this address. */
     public static List<Long> pidsBehind(Path directory, String bootstrap) {
         String port = bootstrap.substring(bootstrap.lastIndexOf(':') + 1);
         List<LocalNode> running = new LocalDirectory(directory)

@@ -15,13 +15,13 @@ public final class LocalRestart {
     private final Console console;
     private final LocalDirectory local;
 
-    /** @param directory of the local cluster */
+    /** @param directory the local cluster's directory */
     public LocalRestart(Console console, Path directory) {
         this.console = console;
         this.local = new LocalDirectory(directory);
     }
 
-    /** Returns when it takes requests again. */
+    /** Restarts the node, and waits until it is ready. */
     public void restart(int id) throws IOException {
         LocalNode node = local.nodes().stream()
                 .filter(one -> one.id() == id)

@@ -23,14 +23,13 @@ import javax.net.ssl.SSLSocketFactory;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a local cluster made with {@code --secure} has more: an authority, certificates of its nodes, and an administrator whose
- * password is beside them. Confined to one thread.
+ * The CA, node certificates and administrator's credentials of a local cluster created with {@code --secure}. Confined to one thread.
  *
  * <pre>
- * login/ca.crt, ca.key   the authority
- * login/password         of the user {@value #USER}
- * login/admin            the same as nodes want it, for admin.file
- * login/http-token       for /metrics
+ * login/ca.crt, ca.key   the CA
+ * login/password         the password of the user {@value #USER}
+ * login/admin            NAME:PASSWORD, for admin.file
+ * login/http-token       the bearer token for /metrics
  * </pre>
  */
 public final class LocalSecurity {
@@ -45,7 +44,7 @@ public final class LocalSecurity {
         this.local = local;
     }
 
-    /** Of the cluster in this directory. */
+    /** Returns the security files of the cluster in this directory. */
     public static LocalSecurity in(Path directory) {
         return new LocalSecurity(new LocalDirectory(directory));
     }
@@ -62,12 +61,12 @@ public final class LocalSecurity {
         return login().resolve("password");
     }
 
-    /** Whether the cluster was made with it. */
+    /** Returns whether the cluster was created with {@code --secure}. */
     public boolean isOn() {
         return Files.exists(authorities());
     }
 
-    /** Before the first node is made. */
+    /** Creates the credentials and the CA. Call it before the first node is configured. */
     void begin() throws IOException {
         Files.createDirectories(login());
         String password = drawn();
@@ -77,7 +76,7 @@ public final class LocalSecurity {
         CertificateAuthority.create(login());
     }
 
-    /** Lines for node.yaml. A node works in its own directory, wherever the whole is moved. */
+    /** Returns the security settings for node.yaml. Paths are relative to the node's directory, so that the cluster can be moved. */
     String settings() {
         return isOn() ? "security: on\nadmin.file: ../login/admin\nhttp.token.file: ../login/http-token\n" : "";
     }
@@ -86,7 +85,7 @@ public final class LocalSecurity {
         return new Profile(bootstrap, authorities().toString(), USER, password().toString(), "", "");
     }
 
-    /** Returns its name: "local", unless another cluster has that. */
+    /** Saves the administrator's profile and returns its name: "local", with a numeric suffix if another cluster uses that name. */
     String saveProfile(Profiles profiles, String bootstrap) throws IOException {
         String name = "local";
         for (int n = 2; profiles.has(name) && !isOwn(profiles.get(name)); n++) {
@@ -108,7 +107,7 @@ public final class LocalSecurity {
         return profile.passwordFile().equals(password().toString());
     }
 
-    /** To the HTTP port of a node. */
+    /** Prepares a request to a node's HTTP port, with TLS and the token if the cluster is secure. */
     HttpURLConnection connect(int port, String path) throws IOException {
         URI uri = URI.create((isOn() ? "https" : "http") + "://127.0.0.1:" + port + path);
         HttpURLConnection connection = (HttpURLConnection) uri.toURL().openConnection();
@@ -131,7 +130,7 @@ public final class LocalSecurity {
         return sockets;
     }
 
-    /** Of a node that is formatted and has none yet. */
+    /** Issues a certificate for a formatted node, unless it already has one. */
     void certify(int node) throws IOException {
         Path place = local.data(node).resolve("tls");
         if (!Files.exists(place)) {

@@ -16,14 +16,12 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What is remembered of a local cluster. Immutable.
+ * The contents of {@code local.json}. Immutable.
  *
- * @param clusterId that its nodes are formatted with; null in a directory of an earlier version, whose only node is
- *     formatted
- * @param nodes those that were ever started here and not wiped, by id from 1 on
- * @param firstNodes how many it was made with, which decides who keeps the metadata; null if no node has joined since
- * @param directory where this was when nodes were started last: it may have been moved or copied since; null in a
- *     directory of an earlier version
+ * @param clusterId the cluster id; null if an earlier version created the directory, whose only node is then already formatted
+ * @param nodes all nodes, ordered by id from 1
+ * @param firstNodes the initial number of nodes, which determines the voters; null if no node has been added
+ * @param directory the directory's path at the last start, to detect a move or a copy; null if an earlier version wrote the file
  */
 @JsonIgnoreProperties(ignoreUnknown = true)
 record LocalState(
@@ -36,7 +34,7 @@ record LocalState(
         nodes = List.copyOf(nodes);
     }
 
-    /** A cluster that has not been started: the nth node's ports are those of the first + 100 * (n - 1). */
+    /** Returns a cluster that has not been started: the nth node's ports are those of the first + 100 * (n - 1). */
     static LocalState of(String clusterId, int count, int portBase) {
         List<LocalNode> nodes = new ArrayList<>();
         for (int i = 0; i < count; i++) {
@@ -45,7 +43,7 @@ record LocalState(
         return new LocalState(clusterId, nodes, null, null);
     }
 
-    /** A UUID in URL-safe base64, as the node prints it. */
+    /** Returns a random UUID in URL-safe base64, as the node prints it. */
     static String newClusterId() {
         UUID id = UUID.randomUUID();
         byte[] bytes = ByteBuffer.allocate(16)
@@ -55,12 +53,12 @@ record LocalState(
         return Base64.getUrlEncoder().withoutPadding().encodeToString(bytes);
     }
 
-    /** The last first port that leaves room for so many nodes. */
+    /** Returns the highest port base that leaves room for this many nodes. */
     static int lastPortBase(int count) {
         return NodeAddresses.LAST_PORT_BASE - PORTS_BETWEEN_NODES * (count - 1);
     }
 
-    /** With nodes that are yet to be made, and have no vote. */
+    /** Returns a copy that is extended to this many nodes. The new nodes are stopped and are not voters. */
     LocalState grownTo(int count) {
         List<LocalNode> all = new ArrayList<>(nodes);
         int portBase = nodes.get(0).portBase();
@@ -85,7 +83,7 @@ record LocalState(
         return new LocalState(clusterId, nodes, place.toString(), firstNodes);
     }
 
-    /** Takes those for stopped whose process is another one's. */
+    /** Returns a copy in which nodes count as stopped if their process belongs to another directory. */
     LocalState withoutStrangers(Predicate<LocalNode> own) {
         return new LocalState(
                 clusterId,
@@ -98,7 +96,7 @@ record LocalState(
                 firstNodes);
     }
 
-    /** Nodes that keep the metadata: 1, 3 or 5 of them, the first ones. */
+    /** Returns the voters of the metadata quorum: the first 1, 3 or 5 nodes. */
     List<LocalNode> voters() {
         int first = firstNodes == null ? nodes.size() : firstNodes;
         int count = first < 3 ? 1 : first < 5 ? 3 : 5;
@@ -109,7 +107,7 @@ record LocalState(
         return nodes.stream().filter(node -> !node.isAlive()).toList();
     }
 
-    /** Public addresses for clients. */
+    /** Returns the client addresses of all nodes. */
     String bootstrap() {
         return nodes.stream().map(node -> node.addresses().bootstrap()).collect(Collectors.joining(","));
     }

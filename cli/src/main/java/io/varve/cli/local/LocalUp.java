@@ -37,7 +37,7 @@ import picocli.CommandLine.Option;
 final class LocalUp extends Subcommand {
     private static final int DEFAULT_NODES = 3;
 
-    /** On a machine that is busy with something else; a node that fails ends the command at once. */
+    /** The default timeout allows for a busy machine. A node that fails ends the command immediately. */
     static final Duration LIMIT = Duration.ofMinutes(5);
 
     @Mixin
@@ -80,12 +80,12 @@ final class LocalUp extends Subcommand {
         NodeLauncher launcher = NodeLauncher.ofThisCommand();
         LocalDirectory local = directory.open();
         LocalState wanted = agreed(local);
-        PortCheck.of(wanted, local); // before anything is made
+        PortCheck.of(wanted, local); // Fail before any file is created.
         local.create(1);
         LocalState up;
         try (FileChannel lock = local.lock();
                 ServerSocket start = PortCheck.startAlone(wanted)) {
-            // Another command may have started it in between; its ports would not be free any more.
+            // Read the state again, because another command may have started the cluster before the lock was taken.
             LocalState there = local.state()
                     .filter(state -> state.nodes().size() >= wanted.nodes().size())
                     .orElse(wanted);
@@ -155,7 +155,7 @@ final class LocalUp extends Subcommand {
         security.begin();
     }
 
-    /** The cluster that the directory has, which is not changed by options, or a new one. */
+    /** Returns the state of a new cluster, or of the existing one with any added nodes. Fails if the options conflict with the latter. */
     private LocalState agreed(LocalDirectory local) {
         Optional<LocalState> known =
                 local.state().filter(state -> !state.nodes().isEmpty());

@@ -6,10 +6,9 @@ import java.util.Map;
 import java.util.OptionalInt;
 
 /**
- * Where a local node listens, all on loopback and counted from one port. Immutable.
+ * The loopback ports of a local node. Immutable.
  *
- * @param portBase the public port; other nodes come to the one after it, the metadata quorum has the second after it, HTTP the ninth, and the rest up to that
- *     is kept free for the node's other ports
+ * @param portBase the client port, from which the others are derived; the next nine ports are reserved for the node
  */
 record NodeAddresses(int portBase) {
     static final int DEFAULT_PORT_BASE = 7171;
@@ -47,8 +46,8 @@ record NodeAddresses(int portBase) {
     }
 
     /**
-     * Taken by whoever starts this node and its cluster, as long as that takes: two directories with the same ports, as a
-     * copy and its original, would else find themselves in one cluster.
+     * Returns the port that {@code local up} binds as a lock while it starts the cluster. Without it, the nodes of a directory and of its copy could
+     * start concurrently and form one cluster.
      */
     int startPort() {
         return portBase + START;
@@ -58,7 +57,7 @@ record NodeAddresses(int portBase) {
         return portBase + HTTP;
     }
 
-    /** Empty if the port would be above the highest one. */
+    /** Returns empty if the port would be above the highest one. */
     OptionalInt port(OptionalListener listener) {
         int port = switch (listener) {
             case KAFKA -> portBase + KAFKA;
@@ -76,12 +75,12 @@ record NodeAddresses(int portBase) {
         return isDefault ? standardPort + shift : portBase + offset;
     }
 
-    /** What clients are told. */
+    /** Returns the address that the node advertises to clients. */
     String bootstrap() {
         return "localhost:" + publicPort();
     }
 
-    /** Name and address of each listener, the public one first. */
+    /** Returns the addresses of the required listeners by name, with the client listener first. */
     Map<String, String> all() {
         Map<String, String> all = new LinkedHashMap<>();
         all.put("public", bootstrap());

@@ -11,7 +11,7 @@ import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/** The configuration that a local node is started with. Written once: from then on it is the user's. Stateless. */
+/** Generates and inspects a local node's node.yaml. The file is generated once, and the user may then edit it. Stateless. */
 final class NodeFile {
     private static final Pattern CREATES_TOPICS =
             Pattern.compile("(?im)^auto\\.create\\.topics\\.enable:\\s*[\"']?(true|on|yes)\\b");
@@ -24,7 +24,7 @@ final class NodeFile {
 
     private NodeFile() {}
 
-    /** @param voters of the cluster; a node that is alone need not be told */
+    /** @param voters the cluster's voters, which are omitted if this node is the only one */
     static String text(
             LocalNode node,
             Path data,
@@ -60,7 +60,7 @@ final class NodeFile {
         return voters.equals(List.of(node)) ? text : text + "quorum.voters: [" + voters(voters) + "]\n";
     }
 
-    /** Whether this file turns the automatic creation of topics on. */
+    /** Returns whether this file turns the automatic creation of topics on. */
     static boolean createsTopics(Path file) throws IOException {
         return CREATES_TOPICS
                 .matcher(Files.readString(file, StandardCharsets.ISO_8859_1))
@@ -80,7 +80,7 @@ final class NodeFile {
         return hasActions ? "console.actions: true\n" : "";
     }
 
-    /** Whether this text of a file sets {@code remote.url}, also as a nested key. */
+    /** Returns whether this text of a file sets {@code remote.url}, also as a nested key. */
     static boolean namesRemoteStore(String text) {
         return REMOTE_URL.matcher(text).find();
     }
@@ -126,7 +126,7 @@ final class NodeFile {
                 .collect(Collectors.joining(", "));
     }
 
-    /** A double-quoted YAML scalar. */
+    /** Returns a double-quoted YAML scalar. */
     private static String quoted(String text) {
         return '"' + escaped(text) + '"';
     }

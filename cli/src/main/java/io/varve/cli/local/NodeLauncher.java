@@ -15,7 +15,7 @@ import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Runs nodes, and what goes with them, through the launcher script that this command came from. Thread-safe. */
+/** Starts nodes and helper commands through the launcher script that started this command. Thread-safe. */
 final class NodeLauncher {
     private static final Pattern ERROR = Pattern.compile("^error: ([A-Z_]+): (.*)$", Pattern.MULTILINE);
     private static final Pattern HINT = Pattern.compile("^hint: (.*)$", Pattern.MULTILINE);
@@ -40,7 +40,7 @@ final class NodeLauncher {
         return new NodeLauncher(launcher);
     }
 
-    /** A node's directory that is being formatted, by a process of its own. */
+    /** A process that formats a node's storage directory. */
     record Formatting(LocalNode node, Process process, Path log, long loggedBefore) {
         void await() {
             try {
@@ -88,7 +88,7 @@ final class NodeLauncher {
         try {
             long logged = Files.exists(log) ? Files.size(log) : 0;
             List<String> command = new ArrayList<>();
-            // A session of its own. The script and setsid replace themselves, so the pid is that of the node.
+            // Start a new session. The script and setsid both exec, so the pid is that of the node.
             setsid().ifPresent(command::add);
             command.addAll(List.of(launcher, "node", "run", "--config", config.toString()));
             ProcessBuilder builder = processBuilder(command, node, config, log);
@@ -108,7 +108,7 @@ final class NodeLauncher {
         }
     }
 
-    /** Begins a command that prints to the process's standard output. */
+    /** Starts a {@code varve} command whose standard output the caller reads. */
     Process print(List<String> arguments, Path errors) throws IOException {
         List<String> command = new ArrayList<>(List.of(launcher));
         command.addAll(arguments);
@@ -131,16 +131,16 @@ final class NodeLauncher {
                 .redirectInput(new File("/dev/null"))
                 .redirectOutput(ProcessBuilder.Redirect.appendTo(log.toFile()))
                 .redirectErrorStream(true);
-        // It was built for this command a moment ago.
+        // The launcher has already checked the build for this command.
         builder.environment().put("VARVE_BUILD", "never");
         // The launcher's default would give each of these nodes a quarter of the machine.
         builder.environment().merge("VARVE_MEMORY", NODE_MEMORY, (set, fallback) -> set.isEmpty() ? fallback : set);
-        // Settings of somebody's real node would win over this one's file.
+        // Variables that were exported for another node would override this node's file.
         builder.environment()
                 .keySet()
                 .removeIf(name -> name.startsWith("VARVE_NODE_") && !name.equals("VARVE_NODE_LOG_LEVEL"));
         if (!Files.readString(config).contains("peer.bind")) {
-            // Written before nodes had a port for each other: its default would be the same for all local clusters.
+            // Older files lack peer.bind, whose default would be the same for all local clusters.
             builder.environment()
                     .putIfAbsent(
                             "VARVE_NODE_PEER_BIND",
@@ -157,7 +157,7 @@ final class NodeLauncher {
                 .findFirst();
     }
 
-    /** The node's own words, if it said what is wrong; else where to look. */
+    /** Returns the errors that the node logged or, if there are none, a failure that points to its log. */
     private static CommandFailure failure(String what, Path log, long loggedBefore, int exitCode) {
         String said = tail(log, loggedBefore);
         Matcher error = ERROR.matcher(said);

@@ -8,11 +8,11 @@ import java.net.HttpURLConnection;
 import java.util.Locale;
 import java.util.stream.Collectors;
 
-/** What a local node is doing, as seen from outside. */
+/** The state of a local node, according to its process and its readiness endpoint. */
 enum NodeState {
-    /** Takes requests. */
+    /** The node accepts requests. */
     READY,
-    /** The process is there, but does not say that it takes requests: it starts, stops or is in trouble. */
+    /** The process is running, but the node is starting, stopping or unhealthy. */
     NOT_READY,
     STOPPED;
 
@@ -40,7 +40,7 @@ enum NodeState {
         return connection;
     }
 
-    /** What a node that is not ready says is in its way, as the end of a sentence; empty if it does not say. */
+    /** Returns the problems that the readiness endpoint reports, each preceded by a semicolon, or an empty string. */
     static String complaints(LocalNode node, LocalSecurity security) {
         try (InputStream answer = ask(node.addresses(), security).getErrorStream()) {
             return answer == null

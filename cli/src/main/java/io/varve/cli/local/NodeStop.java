@@ -11,9 +11,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.locks.LockSupport;
 
-/** Stops nodes of a local cluster in good order. Confined to one thread. */
+/** Shuts down nodes of a local cluster gracefully. Confined to one thread. */
 final class NodeStop {
-    /** A node ends by itself after 30 s, whatever it is at. */
+    /** The default timeout. A node forces its own exit if its shutdown takes too long. */
     static final Duration LIMIT = Duration.ofSeconds(60);
 
     private static final long TICK_NANOS = 20_000_000;
@@ -27,16 +27,16 @@ final class NodeStop {
     }
 
     /**
-     * All are told at once: a cluster that goes down as a whole has nobody to hand anything to.
+     * Signals the nodes together and waits for them to exit. When the whole cluster stops, no node remains to take over leadership.
      *
-     * @param tellStopped whether to name those that did not run
+     * @param tellStopped whether to report the nodes that were not running
      */
     void stop(List<LocalNode> nodes, WaitIndicator wait, boolean tellStopped) {
         List<LocalNode> stopping = new ArrayList<>();
         for (LocalNode node : nodes) {
             if (node.isAlive()) {
                 stopping.add(node);
-                // SIGTERM. The process may end between the two looks at it; then there is nothing to tell it.
+                // Send SIGTERM, unless the process has exited since the check.
                 ProcessHandle.of(node.pid()).ifPresent(ProcessHandle::destroy);
             } else if (tellStopped) {
                 console.println("node " + node.id() + " was not running");

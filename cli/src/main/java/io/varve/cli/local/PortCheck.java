@@ -9,11 +9,11 @@ import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.util.Optional;
 
-/** Whether the ports of a cluster are free: here, because the nodes could not name the process that has one. Stateless. */
+/** Checks a cluster's ports before its nodes start, because a node cannot name the process that holds a port. Stateless. */
 final class PortCheck {
     private PortCheck() {}
 
-    /** Refuses unless the nodes that do not run can have their ports. */
+    /** Fails if a required port of a stopped node is in use. */
     static void of(LocalState state, LocalDirectory local) {
         for (LocalNode node : state.dead()) {
             node.addresses().ports().forEach((use, port) -> {
@@ -24,7 +24,7 @@ final class PortCheck {
         }
     }
 
-    /** Until this is closed nobody else starts a cluster with the same ports. */
+    /** Prevents other commands from starting a cluster with the same ports until the socket is closed. */
     static ServerSocket startAlone(LocalState state) {
         int port = state.nodes().get(0).addresses().startPort();
         try {

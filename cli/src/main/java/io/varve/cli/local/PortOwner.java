@@ -15,7 +15,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 
-/** Finds out who listens on a port of this machine, from /proc. Immutable. */
+/** The process that listens on a local port, according to /proc. Immutable. */
 record PortOwner(long pid, String command) {
     private static final Path PROC = Path.of("/proc");
     private static final String LISTENING = "0A";
@@ -32,7 +32,7 @@ record PortOwner(long pid, String command) {
         }
     }
 
-    /** Empty when nobody listens there, or when it is a process of somebody else that we may not look into. */
+    /** Returns empty if no process listens on the port, or if this user may not inspect it. */
     static Optional<PortOwner> of(int port) {
         Set<String> sockets = listeningSockets(port);
         if (sockets.isEmpty()) {
@@ -67,7 +67,7 @@ record PortOwner(long pid, String command) {
         return "process " + pid + " (" + command + ")";
     }
 
-    /** Where the local cluster is that this is a node of; empty if it is none. */
+    /** Returns the directory of this process's local cluster, or empty if it is not a local node. */
     Optional<Path> localCluster() {
         try {
             Path node = PROC.resolve(String.valueOf(pid)).resolve("cwd").toRealPath();
@@ -88,7 +88,7 @@ record PortOwner(long pid, String command) {
                 }
             }
         } catch (IOException e) {
-            // No such table (no IPv6), or no /proc: then the owner stays unknown.
+            // The table is missing without IPv6 or /proc, and then contributes no sockets.
         }
     }
 
@@ -100,12 +100,12 @@ record PortOwner(long pid, String command) {
                 }
             }
         } catch (IOException | java.nio.file.DirectoryIteratorException e) {
-            // Not ours to look into, or just gone.
+            // The process belongs to another user, or has just exited.
         }
         return false;
     }
 
-    /** Empty for a descriptor that the process has closed since it was listed. */
+    /** Returns empty for a descriptor that the process has closed since it was listed. */
     private static String targetOf(Path descriptor) {
         try {
             return Files.readSymbolicLink(descriptor).toString();
@@ -114,7 +114,7 @@ record PortOwner(long pid, String command) {
         }
     }
 
-    /** Program and arguments, without the many options of a Java process. */
+    /** Returns the command line without JVM options. */
     private static String commandOf(Path process) {
         try {
             String line = Files.readString(process.resolve("cmdline"), StandardCharsets.UTF_8);

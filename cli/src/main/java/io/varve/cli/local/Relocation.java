@@ -10,17 +10,14 @@ import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/**
- * A local cluster whose directory was moved or copied: its nodes' configurations name the place where it was, which is gone,
- * or belongs to the original. Stateless.
- */
+/** Updates the paths in the nodes' configuration files after a local cluster's directory has been moved or copied. Stateless. */
 final class Relocation {
     private static final Pattern DATA =
             Pattern.compile("^storage\\.directories: \\[\"(.*)/node-1/data\"]$", Pattern.MULTILINE);
 
     private Relocation() {}
 
-    /** Where the directory was before, if that is somewhere else. */
+    /** Returns the directory's previous path, or empty if it has not changed. */
     static Optional<Path> formerPlace(LocalDirectory local, LocalState state) throws IOException {
         Optional<Path> former =
                 state.directory() == null ? placeInConfiguration(local) : Optional.of(Path.of(state.directory()));
@@ -28,8 +25,8 @@ final class Relocation {
     }
 
     /**
-     * Earlier versions wrote down the place in the configurations only. There, somebody may also have named another disk,
-     * which has the data, but is no local cluster.
+     * Reads the previous path from node.yaml, the only file in which earlier versions recorded it. A path that has data but no local.json is ignored,
+     * because the user has deliberately put the data there.
      */
     private static Optional<Path> placeInConfiguration(LocalDirectory local) throws IOException {
         if (!local.isFormatted(1) || !Files.exists(local.config(1))) {
@@ -47,11 +44,11 @@ final class Relocation {
         try {
             return place.equals(root) || Files.isSameFile(place, root);
         } catch (IOException e) {
-            return false; // it is gone
+            return false; // The previous directory no longer exists.
         }
     }
 
-    /** Makes the nodes use what is in this directory; a node that runs would go on with the paths that it knows. */
+    /** Rewrites the configured paths to this directory. Fails if a node is running, because it would keep using the old paths. */
     static void adopt(LocalDirectory local, LocalState state, Path former) throws IOException {
         if (state.dead().size() < state.nodes().size()) {
             throw new CommandFailure(

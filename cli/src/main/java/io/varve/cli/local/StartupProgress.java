@@ -7,9 +7,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.locks.LockSupport;
 
-/**
- * One line for each node that says what is going on and for how long; on a screen the lines overwrite themselves. Confined to one thread.
- */
+/** Shows each node's start-up step and the elapsed time. On a terminal, the lines are redrawn in place. Confined to one thread. */
 final class StartupProgress {
     private static final long TICK_NANOS = 30_000_000;
     private static final String UP_AND_ERASE = "\u001b[A\r\u001b[K";
@@ -17,7 +15,7 @@ final class StartupProgress {
     private final Console console;
     private final long began = System.nanoTime();
     private final Map<Integer, String> steps = new TreeMap<>(); // by node
-    private int drawn; // lines on the screen that are ours
+    private int drawn; // the number of lines to erase before the next redraw
 
     StartupProgress(Console console) {
         this.console = console;
@@ -32,13 +30,13 @@ final class StartupProgress {
         }
     }
 
-    /** A node needs no line any more: what is printed next is what is to be said about it. */
+    /** Removes a node's line and clears the display, so that the caller can print the result. */
     void finish(int node) {
         clear();
         steps.remove(node);
     }
 
-    /** Waits a moment. */
+    /** Pauses briefly, and redraws the lines. */
     void tick() {
         LockSupport.parkNanos(TICK_NANOS);
         if (console.showsProgress()) {
@@ -46,7 +44,7 @@ final class StartupProgress {
         }
     }
 
-    /** Takes the lines off the screen; the next tick brings them back. */
+    /** Erases the lines until the next tick. */
     void clear() {
         console.err().print(UP_AND_ERASE.repeat(drawn));
         console.err().flush();

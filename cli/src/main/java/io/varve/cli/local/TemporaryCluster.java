@@ -19,13 +19,13 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * A cluster in a directory of its own that goes away with the command: {@link #close} kills what runs and deletes it, from
- * any thread and at any moment. Everything else is confined to one thread.
+ * A cluster in a temporary directory. Any thread may call {@link #close} at any time, to kill the processes and delete the directory. The other
+ * methods are confined to one thread.
  */
 public final class TemporaryCluster implements AutoCloseable {
     private static final long TICK_NANOS = 10_000_000;
     private static final Duration DEATH = Duration.ofSeconds(60);
-    // With all that a node adds to it, Kafka's port last, below those that the system hands out by itself.
+    // All derived ports, of which Kafka's is the highest, stay below the ephemeral port range.
     private static final int FIRST_PORT = 25_000;
     private static final int LAST_PORT = 30_000;
     private static final int PORT_TRIES = 200;
@@ -35,7 +35,7 @@ public final class TemporaryCluster implements AutoCloseable {
     private final NodeLauncher launcher;
     private final LocalDirectory local;
     private LocalState state;
-    // Those that were restarted: what their process says about an early end.
+    // The node that was restarted last, so that an early exit can be reported.
     private List<NodeLauncher.Started> restarted = List.of();
 
     private TemporaryCluster(Console console, boolean keep, NodeLauncher launcher, Path root, LocalState state) {
@@ -46,7 +46,7 @@ public final class TemporaryCluster implements AutoCloseable {
         this.state = state;
     }
 
-    /** A directory and free ports; nothing runs yet. */
+    /** Creates the directory and chooses free ports, but starts no node. */
     public static TemporaryCluster create(Console console, String name, int nodes, boolean keep) throws IOException {
         NodeLauncher launcher = NodeLauncher.ofThisCommand();
         LocalState state = freePorts(nodes);
@@ -74,7 +74,7 @@ public final class TemporaryCluster implements AutoCloseable {
         return local.root();
     }
 
-    /** What is in the directory stays when this is closed. */
+    /** Keeps the directory when the cluster is closed. */
     public void keep() {
         keep = true;
     }
@@ -83,12 +83,12 @@ public final class TemporaryCluster implements AutoCloseable {
         return keep;
     }
 
-    /** Public addresses of all nodes. */
+    /** Returns the client addresses of all nodes. */
     public String bootstrap() {
         return state.bootstrap();
     }
 
-    /** Public addresses of all nodes but one. */
+    /** Returns the client addresses of all nodes except this one. */
     public String bootstrapWithout(int id) {
         return state.nodes().stream()
                 .filter(node -> node.id() != id)
@@ -101,9 +101,9 @@ public final class TemporaryCluster implements AutoCloseable {
     }
 
     /**
-     * Formats and starts all nodes; returns the seconds from the first start until the last one took part.
+     * Formats and starts all nodes, and returns the seconds from their launch until all were ready.
      *
-     * @param settings further lines for the file of each
+     * @param settings additional lines for each node.yaml
      */
     public double start(Duration timeout, String settings) throws IOException {
         for (LocalNode node : state.nodes()) {
@@ -118,14 +118,14 @@ public final class TemporaryCluster implements AutoCloseable {
         return start.secondsSinceLaunch();
     }
 
-    /** SIGKILL; returns when the process is gone. */
+    /** Sends SIGKILL to a node, and waits until it has exited. */
     public void kill(int id) {
         LocalNode node = node(id);
         ProcessHandle.of(node.pid()).ifPresent(ProcessHandle::destroyForcibly);
         await(() -> !node.isAlive(), DEATH, "node " + id + " is still running after kill -9");
     }
 
-    /** Starts one that was killed, without waiting for it. */
+    /** Starts a killed node without waiting for it. */
     public void restart(int id) {
         LocalNode node = node(id);
         NodeLauncher.Started started = launcher.run(node, local);
@@ -134,7 +134,7 @@ public final class TemporaryCluster implements AutoCloseable {
         local.save(state);
     }
 
-    /** Whether the node takes part; fails if it stopped while starting. */
+    /** Returns whether the node is ready. Fails if the restarted node has exited. */
     public boolean isReady(int id) {
         for (NodeLauncher.Started started : restarted) {
             if (!started.process().isAlive()) {
@@ -148,7 +148,7 @@ public final class TemporaryCluster implements AutoCloseable {
         return node(id).isAlive();
     }
 
-    /** SIGTERM to all at once; returns when all have stopped. */
+    /** Sends SIGTERM to all nodes, and waits until they have exited. */
     public void stop(Duration timeout) {
         for (LocalNode node : state.nodes()) {
             if (node.isAlive()) {
@@ -166,9 +166,9 @@ public final class TemporaryCluster implements AutoCloseable {
     }
 
     /**
-     * Begins to print the records that a stopped node has of a topic: what {@code varve debug dump-records} prints.
+     * Starts {@code varve debug dump-records} for a topic's partitions on a stopped node.
      *
-     * @param topicId which the directories of its partitions are named after
+     * @param topicId the topic id, which is the prefix of the partitions' directory names
      */
     public Process dumpRecords(int id, String topicId) throws IOException {
         try (Stream<Path> logs = Files.list(local.data(id).resolve("logs"))) {
@@ -182,14 +182,14 @@ public final class TemporaryCluster implements AutoCloseable {
         }
     }
 
-    /** Begins to print the records of a topic as a member of a group: {@code varve consume} in a process of its own. */
+    /** Starts a {@code varve consume} process as a member of the group. */
     public Process consume(String topic, String group) throws IOException {
         return launcher.print(
                 List.of("consume", topic, "-g", group, "-F", "-o", "jsonl", "-b", bootstrap(), "--timeout", "3m"),
                 consumerLog());
     }
 
-    /** What {@link #consume} says beside the records. */
+    /** Returns the file that receives the standard error of {@link #consume}. */
     public Path consumerLog() {
         return local.root().resolve("consumers.log");
     }

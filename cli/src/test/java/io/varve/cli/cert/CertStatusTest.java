@@ -12,7 +12,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class CertStatusTest {
 
-    /** @param text peer.tls, the issuer, then whom it trusts */
+    /** @param text the value of peer.tls, the issuer and the trusted CAs, separated by spaces */
     private static NodeCertificate node(int id, String text) {
         List<String> words = List.of(text.split(" ", -1));
         return NodeCertificate.newBuilder()

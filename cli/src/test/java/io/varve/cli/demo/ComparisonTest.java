@@ -13,7 +13,7 @@ class ComparisonTest {
     private final SentRecords ledger = new SentRecords(RECORDS, 2);
     private final ObservedRecords read = new ObservedRecords(RECORDS, 2);
 
-    /** Numbers 0 and 2 in partition 0, 1 and 3 in partition 1. */
+    /** Acknowledges records 0 and 2 in partition 0, and records 1 and 3 in partition 1. */
     private void sendAndAcknowledgeAll() {
         for (int number = 0; number < RECORDS; number++) {
             ledger.sent(number, value(number), number);

@@ -30,7 +30,7 @@ class LoadTest {
         Thread thread = new Thread(load);
         thread.start();
 
-        // However long that takes: it does not end by itself.
+        // The load must block after the first half instead of ending.
         while (thread.getState() != Thread.State.WAITING) {
             assertThat(load.hasEnded()).isFalse();
             LockSupport.parkNanos(1_000_000);
@@ -43,7 +43,7 @@ class LoadTest {
         assertThat(load.hasEnded()).isTrue();
     }
 
-    /** One that only counts. */
+    /** Supplies a producer that only counts sends. */
     @SuppressWarnings("unchecked")
     private Supplier<Producer<byte[], byte[]>> producers() {
         return () -> (Producer<byte[], byte[]>) Proxy.newProxyInstance(

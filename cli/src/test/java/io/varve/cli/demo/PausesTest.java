@@ -13,7 +13,7 @@ class PausesTest {
     @Test
     void shouldCountOnlyTheTimeInWhichARecordWaited() {
         pauses.acknowledged(0, 0, 3 * MS);
-        // Nothing was sent for a second: that is no pause.
+        // A second without sends does not count as a pause.
         pauses.acknowledged(0, 1_000 * MS, 1_004 * MS);
 
         assertThat(pauses.longestMillis()).isEqualTo(4);

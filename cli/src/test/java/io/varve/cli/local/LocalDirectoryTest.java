@@ -241,7 +241,7 @@ class LocalDirectoryTest {
         node.get();
     }
 
-    /** A process that works where a node does. */
+    /** Starts a stand-in process in the node's working directory. */
     private LocalNode running(LocalDirectory local, int id) throws IOException {
         local.create(id);
         process = new ProcessBuilder("sleep", "600")

@@ -45,14 +45,14 @@ class RelocationTest {
         Files.copy(original.config(1), copy.config(1), StandardCopyOption.REPLACE_EXISTING);
 
         assertThat(Relocation.formerPlace(copy, unplaced)).contains(original.root());
-        // Not a cluster any more, but a place for data that somebody has chosen.
+        // Without local.json, the path counts as a data directory that the user chose.
         Files.delete(original.root().resolve("local.json"));
         assertThat(Relocation.formerPlace(copy, unplaced)).isEmpty();
         Files.move(original.root(), temporary.resolve("gone"));
         assertThat(Relocation.formerPlace(copy, unplaced)).contains(original.root());
     }
 
-    /** Two nodes that were formatted. */
+    /** Creates a directory with two formatted nodes. */
     private LocalDirectory made(String name) throws IOException {
         LocalDirectory local = new LocalDirectory(temporary.resolve(name));
         LocalState state = LocalState.of("id", 2, 9000);
