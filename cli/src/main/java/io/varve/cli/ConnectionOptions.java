@@ -43,7 +43,7 @@ public final class ConnectionOptions implements ConnectionMixin {
             names = "--ca",
             paramLabel = "FILE",
             description = "Connect with TLS, and trust the CA certificate in this PEM file (default: VARVE_CA).")
-    private @Nullable Path authorities;
+    private @Nullable Path caFile;
 
     @Option(
             names = "--timeout",
@@ -135,22 +135,22 @@ public final class ConnectionOptions implements ConnectionMixin {
     }
 
     private void secure(VarveClient.Builder builder, Console console) {
-        Profile kept = profile(console);
+        Profile stored = profile(console);
         Function<String, Optional<String>> variables = name -> variable(console, name);
-        Profile who = login.over(kept, variables, console);
-        Optional<Path> trusted = Optional.ofNullable(authorities)
+        Profile identity = login.identity(stored, variables, console);
+        Optional<Path> trusted = Optional.ofNullable(caFile)
                 .or(() -> login.ownersAddress(console).isPresent()
-                        ? login.ownersAuthorities(console)
+                        ? login.ownersCaFile(console)
                         : variables
                                 .apply("VARVE_CA")
-                                .or(() -> Profile.given(kept.ca()))
+                                .or(() -> Profile.given(stored.ca()))
                                 .map(text -> UserPath.of(text, console.environment())));
         tls(
                         trusted,
-                        Profile.given(who.cert()).map(Path::of),
-                        Profile.given(who.key()).map(Path::of))
+                        Profile.given(identity.cert()).map(Path::of),
+                        Profile.given(identity.key()).map(Path::of))
                 .ifPresent(builder::tls);
-        login.credentials(who, console).ifPresent(builder::credentials);
+        login.credentials(identity, console).ifPresent(builder::credentials);
     }
 
     /** Returns the request timeout. */
@@ -221,35 +221,35 @@ public final class ConnectionOptions implements ConnectionMixin {
     }
 
     private void findNode(VarveClient client, Console console) {
-        String places = bootstrap(console);
-        boolean patient =
+        String addresses = bootstrap(console);
+        boolean hasExplicitTimeout =
                 timeout != null || TimeoutVariable.ofEnvironment(console).isPresent();
         CompletableFuture<?> answer = client.admin().serverInfo();
-        CompletableFuture<String> hopeless =
-                patient ? new CompletableFuture<>() : Reachability.watch(places, answer::isDone);
-        try (WaitIndicator wait = waitFor("a response from " + places, console)) {
+        CompletableFuture<String> unreachable =
+                hasExplicitTimeout ? new CompletableFuture<>() : Reachability.watch(addresses, answer::isDone);
+        try (WaitIndicator wait = waitFor("a response from " + addresses, console)) {
             wait.join(answer, () -> {
-                if (hopeless.isDone()) {
-                    throw nobody(places, hopeless.join());
+                if (unreachable.isDone()) {
+                    throw noNodeRunning(addresses, unreachable.join());
                 }
             });
         }
     }
 
-    private static CommandFailure nobody(String places, String why) {
+    private static CommandFailure noNodeRunning(String addresses, String why) {
         return new CommandFailure(
                 ExitStatus.UNAVAILABLE,
                 "NETWORK_EXCEPTION",
-                "no node is running at " + places + ": " + why,
+                "no node is running at " + addresses + ": " + why,
                 LocalNodes.isStopped(LocalNodes.DEFAULT_DIRECTORY)
                         ? "restart the cluster in " + LocalNodes.DEFAULT_DIRECTORY + " with varve local up"
                         : "start a local cluster with varve local up, or select another cluster with -b or VARVE_BOOTSTRAP");
     }
 
     /** Runs a blocking call on another thread, while this thread shows a wait indicator. */
-    public <T> T ask(Console console, Supplier<T> question) {
+    public <T> T ask(Console console, Supplier<T> call) {
         try (WaitIndicator wait = waitFor("the response", console)) {
-            return wait.join(CompletableFuture.supplyAsync(question));
+            return wait.join(CompletableFuture.supplyAsync(call));
         }
     }
 

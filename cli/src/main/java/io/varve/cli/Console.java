@@ -87,7 +87,7 @@ public record Console(
         }
 
         /** Returns whether the reading process closed the pipe. */
-        boolean isByReader() {
+        boolean isBrokenPipe() {
             return why().contains("Broken pipe");
         }
 

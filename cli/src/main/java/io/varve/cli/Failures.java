@@ -74,7 +74,7 @@ public final class Failures {
 
     /** Returns the exception's hint, extended with advice that is specific to the command line. */
     private static String hint(VarveException failure) {
-        String said = failure.hint().orElse("");
+        String original = failure.hint().orElse("");
         String more = switch (failure.reason()) {
             case "NETWORK_EXCEPTION" -> LONGER;
             case "REQUEST_TIMED_OUT" -> HEALTH + "; " + LONGER;
@@ -85,7 +85,7 @@ public final class Failures {
                     "QUORUM_UNAVAILABLE" -> HEALTH;
             default -> "";
         };
-        return said.isEmpty() || more.isEmpty() ? said + more : said + "; " + more;
+        return original.isEmpty() || more.isEmpty() ? original + more : original + "; " + more;
     }
 
     /** Prints a failure as an error line and a hint line, or as a JSON object. VARVE_DEBUG adds the stack trace. */

@@ -10,7 +10,7 @@ public final class Interruption implements AutoCloseable {
     private final CountDownLatch finished = new CountDownLatch(1);
     private final Thread hook;
 
-    private Interruption(Runnable stop, Duration patience) {
+    private Interruption(Runnable stop, Duration timeout) {
         hook = new Thread(
                 () -> {
                     if (finished.getCount() == 0) {
@@ -18,7 +18,7 @@ public final class Interruption implements AutoCloseable {
                     }
                     stop.run();
                     try {
-                        if (!finished.await(patience.toMillis(), TimeUnit.MILLISECONDS)) {
+                        if (!finished.await(timeout.toMillis(), TimeUnit.MILLISECONDS)) {
                             return;
                         }
                     } catch (InterruptedException e) {
@@ -29,8 +29,8 @@ public final class Interruption implements AutoCloseable {
     }
 
     /** Installs a shutdown hook that runs {@code stop}, and then waits for {@link #close} for at most the timeout. */
-    public static Interruption stopsBy(Runnable stop, Duration patience) {
-        Interruption interruption = new Interruption(stop, patience);
+    public static Interruption stopsBy(Runnable stop, Duration timeout) {
+        Interruption interruption = new Interruption(stop, timeout);
         Runtime.getRuntime().addShutdownHook(interruption.hook);
         return interruption;
     }

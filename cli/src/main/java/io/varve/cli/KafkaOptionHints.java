@@ -81,10 +81,10 @@ final class KafkaOptionHints {
     private KafkaOptionHints() {}
 
     /** Returns what to write instead of an option that the command does not have. */
-    static Optional<String> answer(String command, String option) {
+    static Optional<String> hint(String command, String option) {
         return Optional.ofNullable(BY_COMMAND.getOrDefault(command, Map.of()).get(option))
                 .or(() -> Optional.ofNullable(ANYWHERE.get(option)))
-                .map(answer -> answer.replace("COMMAND", command));
+                .map(hint -> hint.replace("COMMAND", command));
     }
 
     /** Returns what to write instead of a value that {@code -o} does not take. */

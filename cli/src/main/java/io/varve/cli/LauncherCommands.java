@@ -20,7 +20,7 @@ final class LauncherCommands {
 
         @Override
         public Integer call() {
-            throw notHere("node", arguments);
+            throw launcherRequired("node", arguments);
         }
     }
 
@@ -34,11 +34,11 @@ final class LauncherCommands {
 
         @Override
         public Integer call() {
-            throw notHere("debug", arguments);
+            throw launcherRequired("debug", arguments);
         }
     }
 
-    private static CommandFailure notHere(String name, List<String> arguments) {
+    private static CommandFailure launcherRequired(String name, List<String> arguments) {
         String line = String.join(" ", arguments);
         return new CommandFailure(
                 ExitStatus.FAILURE,

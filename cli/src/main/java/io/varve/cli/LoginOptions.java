@@ -69,7 +69,7 @@ public final class LoginOptions implements ConnectionMixin {
         return owner(console).map(file -> file.getOrDefault("address", ""));
     }
 
-    Optional<Path> ownersAuthorities(Console console) {
+    Optional<Path> ownersCaFile(Console console) {
         return owner(console)
                 .map(file -> file.getOrDefault("authorities", ""))
                 .filter(text -> !text.isEmpty())
@@ -77,7 +77,7 @@ public final class LoginOptions implements ConnectionMixin {
     }
 
     /** Returns the identity from options and variables if they set any part of it, and otherwise from the profile. The two are never mixed. */
-    Profile over(Profile kept, Function<String, Optional<String>> variables, Console console) {
+    Profile identity(Profile stored, Function<String, Optional<String>> variables, Console console) {
         BiFunction<Optional<Path>, String, String> file = (option, variable) -> option.or(
                         () -> variables.apply(variable).map(text -> UserPath.of(text, console.environment())))
                 .map(Path::toString)
@@ -88,31 +88,31 @@ public final class LoginOptions implements ConnectionMixin {
         String name = Optional.ofNullable(user)
                 .or(() -> certificate == null && !oidc.isGiven() ? variables.apply("VARVE_USER") : Optional.empty())
                 .orElse("");
-        String shown = file.apply(Optional.ofNullable(certificate), "VARVE_CERT");
-        String itsKey = file.apply(Optional.ofNullable(key), "VARVE_CERT_KEY");
+        String certificateFile = file.apply(Optional.ofNullable(certificate), "VARVE_CERT");
+        String keyFile = file.apply(Optional.ofNullable(key), "VARVE_CERT_KEY");
         Profile.Oidc client = oidc.isGiven() || (user == null && certificate == null) ? oidc.chosen(variables) : null;
         if (client != null && !name.isEmpty()) {
             throw CommandFailure.usage(
                     "both the user " + name + " and a client of an identity provider are given",
                     "use either --user (VARVE_USER) or --oidc-client-id (VARVE_OIDC_CLIENT_ID)");
         }
-        return (name + shown + itsKey).isEmpty() && client == null
-                ? kept
-                : new Profile("", "", name, "", shown, itsKey, client);
+        return (name + certificateFile + keyFile).isEmpty() && client == null
+                ? stored
+                : new Profile("", "", name, "", certificateFile, keyFile, client);
     }
 
-    Optional<Credentials> credentials(Profile who, Console console) {
+    Optional<Credentials> credentials(Profile identity, Console console) {
         Optional<Credentials> ofOwner = owner(console).map(file -> Credentials.owner(file.getOrDefault("token", "")));
         if (ofOwner.isPresent()) {
             return ofOwner;
         }
-        if (who.oidc() != null) {
-            return Optional.of(oidc.credentials(who.oidc(), console));
+        if (identity.oidc() != null) {
+            return Optional.of(oidc.credentials(identity.oidc(), console));
         }
         Optional<Path> file = Optional.ofNullable(passwordFile)
-                .or(() -> Profile.given(who.passwordFile()).map(Path::of))
+                .or(() -> Profile.given(identity.passwordFile()).map(Path::of))
                 .or(() -> fileOf("VARVE_PASSWORD", console));
-        return Profile.given(who.user()).map(name -> {
+        return Profile.given(identity.user()).map(name -> {
             if (knownPassword == null) { // A command may connect several times.
                 knownPassword = password(console, file.orElse(null), "VARVE_PASSWORD", "Password of " + name);
             }
@@ -161,15 +161,15 @@ public final class LoginOptions implements ConnectionMixin {
     }
 
     private Optional<Map<String, String>> owner(Console console) {
-        boolean isSomebody = user != null || certificate != null || oidc.isGiven() || given.test("--profile");
-        if (owner != null && isSomebody) {
+        boolean hasIdentity = user != null || certificate != null || oidc.isGiven() || given.test("--profile");
+        if (owner != null && hasIdentity) {
             throw CommandFailure.usage(
                     "--owner cannot be combined with --user, --cert, --oidc-client-id or --profile",
                     "use only one of them");
         }
         Optional<Path> directory = Optional.ofNullable(owner)
                 .or(() -> console.variable("VARVE_OWNER")
-                        .filter(text -> !isSomebody && !given.test("--bootstrap"))
+                        .filter(text -> !hasIdentity && !given.test("--bootstrap"))
                         .map(text -> UserPath.of(text, console.environment())));
         if (directory.isEmpty()) {
             return Optional.empty();

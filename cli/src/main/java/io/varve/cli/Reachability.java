@@ -18,10 +18,10 @@ import org.jspecify.annotations.Nullable;
 /** Probes bootstrap addresses, so that a command fails before its timeout if a local port is closed or a host name does not resolve. Stateless. */
 final class Reachability {
     /** The time allowed for a starting node to open its port, or for a new container's name to resolve. */
-    private static final Duration UNLIKELY = Duration.ofSeconds(5);
+    private static final Duration GRACE_PERIOD = Duration.ofSeconds(5);
 
     private static final int CONNECT_MILLIS = 500;
-    private static final long LOOK_NANOS = 300_000_000;
+    private static final long POLL_NANOS = 300_000_000;
 
     private Reachability() {}
 
@@ -30,7 +30,7 @@ final class Reachability {
      * begins at any of its addresses. Otherwise it returns the others that listen, or the first if none does.
      */
     static String localBootstrap(List<Integer> ports) {
-        Predicate<Integer> listens = port -> whyNot("localhost", port, Duration.ZERO) == null;
+        Predicate<Integer> listens = port -> probe("localhost", port, Duration.ZERO) == null;
         List<String> others = listens.test(ports.get(0))
                 ? List.of()
                 : ports.stream()
@@ -43,28 +43,28 @@ final class Reachability {
 
     /** Probes the addresses on a background thread. The future completes with the reason if all of them are unreachable. */
     static CompletableFuture<String> watch(String bootstrap, BooleanSupplier answered) {
-        CompletableFuture<String> hopeless = new CompletableFuture<>();
+        CompletableFuture<String> unreachableReason = new CompletableFuture<>();
         long beganNanos = System.nanoTime();
         Thread thread = new Thread(
                 () -> {
-                    while (!answered.getAsBoolean() && !hopeless.isDone()) {
-                        LockSupport.parkNanos(LOOK_NANOS);
-                        String why = hopeless(bootstrap, Duration.ofNanos(System.nanoTime() - beganNanos));
+                    while (!answered.getAsBoolean() && !unreachableReason.isDone()) {
+                        LockSupport.parkNanos(POLL_NANOS);
+                        String why = unreachableReason(bootstrap, Duration.ofNanos(System.nanoTime() - beganNanos));
                         if (why != null) {
-                            hopeless.complete(why);
+                            unreachableReason.complete(why);
                         }
                     }
                 },
                 "reachability");
         thread.setDaemon(true);
         thread.start();
-        return hopeless;
+        return unreachableReason;
     }
 
     /** Returns why all addresses are unreachable, or null if a node may still respond. */
-    private static @Nullable String hopeless(String bootstrap, Duration waited) {
+    private static @Nullable String unreachableReason(String bootstrap, Duration waited) {
         boolean certain = !LocalNodes.anyProcess();
-        if (!certain && waited.compareTo(UNLIKELY) < 0) {
+        if (!certain && waited.compareTo(GRACE_PERIOD) < 0) {
             return null;
         }
         String why = null;
@@ -75,7 +75,7 @@ final class Reachability {
             }
             int colon = address.lastIndexOf(':');
             String host = address.substring(0, colon).strip().replaceAll("^\\[|]$", "");
-            why = whyNot(host, Integer.parseInt(address.substring(colon + 1).strip()), waited);
+            why = probe(host, Integer.parseInt(address.substring(colon + 1).strip()), waited);
             if (why == null) {
                 return null;
             }
@@ -83,7 +83,7 @@ final class Reachability {
         return why;
     }
 
-    private static @Nullable String whyNot(String host, int port, Duration waited) {
+    private static @Nullable String probe(String host, int port, Duration waited) {
         try {
             for (InetAddress address : InetAddress.getAllByName(host)) {
                 if (!address.isLoopbackAddress() || listens(new InetSocketAddress(address, port))) {
@@ -92,7 +92,7 @@ final class Reachability {
             }
             return "connection refused";
         } catch (UnknownHostException e) {
-            return waited.compareTo(UNLIKELY) < 0 ? null : "unknown host";
+            return waited.compareTo(GRACE_PERIOD) < 0 ? null : "unknown host";
         }
     }
 

@@ -27,7 +27,7 @@ final class UsageErrors {
                 && !unmatched.getUnmatched().isEmpty()) {
             return unmatched(unmatched.getUnmatched().get(0), command, name);
         }
-        String hint = habit(mistake, name).orElse("see " + name + " --help");
+        String hint = positionHint(mistake, name).orElse("see " + name + " --help");
         if (mistake instanceof MissingParameterException missing
                 && !missing.getMissing().isEmpty()) {
             List<String> labels = new ArrayList<>();
@@ -37,7 +37,7 @@ final class UsageErrors {
         return CommandFailure.usage(sentence(mistake), hint);
     }
 
-    private static Optional<String> habit(ParameterException mistake, String command) {
+    private static Optional<String> positionHint(ParameterException mistake, String command) {
         return mistake.getArgSpec() instanceof CommandLine.Model.OptionSpec option
                         && option.longestName().equals("--output")
                 ? KafkaOptionHints.position(command, String.valueOf(mistake.getValue()))
@@ -63,7 +63,7 @@ final class UsageErrors {
                 .map(nearest -> "did you mean " + (option ? nearest : name + " " + nearest) + "?");
         return CommandFailure.usage(
                 "'" + wrong + "' is not " + (option ? "an option" : "a command") + " of " + name,
-                KafkaOptionHints.answer(name, wrong).or(() -> meant).orElse("see " + name + " --help"));
+                KafkaOptionHints.hint(name, wrong).or(() -> meant).orElse("see " + name + " --help"));
     }
 
     private static Set<String> options(CommandLine command) {

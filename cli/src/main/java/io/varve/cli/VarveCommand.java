@@ -178,7 +178,7 @@ public final class VarveCommand implements Runnable {
 
     /** Returns the exit code after a failed write. A closed pipe counts as success, and any other cause, such as a full disk, as a failure. */
     private static int end(Console.OutputClosed closed, boolean json, Console console) {
-        if (closed.isByReader()) {
+        if (closed.isBrokenPipe()) {
             return ExitStatus.OK.code();
         }
         CommandFailure failure = new CommandFailure(

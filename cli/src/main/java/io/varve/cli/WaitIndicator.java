@@ -15,8 +15,8 @@ import java.util.function.LongSupplier;
  * thread.
  */
 public final class WaitIndicator implements AutoCloseable {
-    private static final long TELL_AFTER_NANOS = 2_000_000_000;
-    private static final long TELL_AGAIN_NANOS = 1_000_000_000;
+    private static final long INITIAL_DELAY_NANOS = 2_000_000_000;
+    private static final long REDRAW_NANOS = 1_000_000_000;
     private static final long TICK_MILLIS = 200;
     private static final String ERASE = "\r\u001b[K";
 
@@ -27,7 +27,7 @@ public final class WaitIndicator implements AutoCloseable {
     private final LongSupplier nanoClock;
     private final long beganNanos;
     private long nextNanos;
-    private boolean told;
+    private boolean shown;
 
     /**
      * Starts the timer.
@@ -47,7 +47,7 @@ public final class WaitIndicator implements AutoCloseable {
         this.silent = forPrograms && !console.showsProgress();
         this.nanoClock = nanoClock;
         this.beganNanos = nanoClock.getAsLong();
-        this.nextNanos = beganNanos + TELL_AFTER_NANOS;
+        this.nextNanos = beganNanos + INITIAL_DELAY_NANOS;
     }
 
     /** Starts the timer. */
@@ -61,16 +61,16 @@ public final class WaitIndicator implements AutoCloseable {
         if (silent || now - nextNanos < 0) {
             return;
         }
-        nextNanos = now + TELL_AGAIN_NANOS;
+        nextNanos = now + REDRAW_NANOS;
         if (console.showsProgress()) {
             console.err()
                     .print(ERASE + "waiting for " + what + " ... "
                             + Units.span(elapsed().toMillis()) + " of " + Units.span(limit.toMillis()));
             console.err().flush();
-        } else if (!told) {
+        } else if (!shown) {
             console.err().println("waiting for " + what + ", up to " + Units.span(limit.toMillis()) + " ...");
         }
-        told = true;
+        shown = true;
     }
 
     public Duration limit() {
@@ -86,13 +86,13 @@ public final class WaitIndicator implements AutoCloseable {
         return join(answer, () -> {});
     }
 
-    /** @param look runs periodically, and may throw to abort the wait */
-    <T> T join(CompletableFuture<T> answer, Runnable look) {
+    /** @param check runs periodically, and may throw to abort the wait */
+    <T> T join(CompletableFuture<T> answer, Runnable check) {
         while (true) {
             try {
                 return answer.get(TICK_MILLIS, TimeUnit.MILLISECONDS);
             } catch (TimeoutException e) {
-                look.run();
+                check.run();
                 tick();
             } catch (ExecutionException e) {
                 throw new CompletionException(e.getCause());
@@ -105,10 +105,10 @@ public final class WaitIndicator implements AutoCloseable {
 
     /** Erases the line from the terminal before other output. The next tick may redraw it. */
     public void clear() {
-        if (told && console.showsProgress()) {
+        if (shown && console.showsProgress()) {
             console.err().print(ERASE);
             console.err().flush();
-            told = false;
+            shown = false;
         }
     }
 

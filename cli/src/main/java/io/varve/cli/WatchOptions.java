@@ -29,7 +29,7 @@ public final class WatchOptions {
     private @Nullable Duration interval;
 
     /** Output that is printed once, or periodically with {@code --watch}. */
-    public interface Look {
+    public interface View {
         /** Prints the current state, and returns an exit code. */
         int show();
 
@@ -44,15 +44,15 @@ public final class WatchOptions {
     }
 
     /** Shows the view, and returns its last exit code. A watch continues while the cluster is unavailable, but any other failure ends it. */
-    public int run(Console console, Look look) {
+    public int run(Console console, View view) {
         Duration pause = interval;
         while (true) {
             if (pause != null && console.terminals().contains("1")) {
                 console.print(CLEAR_SCREEN);
             }
             try {
-                int code = look.show();
-                if (pause == null || !look.again()) {
+                int code = view.show();
+                if (pause == null || !view.again()) {
                     return code;
                 }
             } catch (RuntimeException failure) {

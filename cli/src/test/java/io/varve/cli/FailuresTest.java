@@ -23,7 +23,7 @@ class FailuresTest {
     }
 
     @Test
-    void shouldNameTheVariableForMorePatience() {
+    void shouldNameTheVariableThatRaisesTheTimeout() {
         assertThat(Failures.of(new NetworkException(details("NETWORK_EXCEPTION", "check that a node runs")))
                         .hint())
                 .isEqualTo("check that a node runs; to wait longer, raise --timeout or VARVE_TIMEOUT");

@@ -21,7 +21,7 @@ class PartitionNameTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"orders:", ":1", "orders:x", "orders:-1", "orders:12345678901"})
-    void shouldRefuseWhatIsNoPartition(String text) {
+    void shouldRefuseAnInvalidPartition(String text) {
         assertThatThrownBy(() -> PartitionName.parse(text))
                 .isInstanceOf(CommandFailure.class)
                 .hasMessageContaining("'" + text + "' is not a partition");

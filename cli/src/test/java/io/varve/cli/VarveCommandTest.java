@@ -52,7 +52,7 @@ class VarveCommandTest {
             topic list --ca none.crt  | the file none.crt does not exist              | set --ca or VARVE_CA to the cluster's ca.crt, which comes from varve cert ca or from your own CA
             local                     | varve local needs a command: up, status, down | see varve local --help
             """)
-    void shouldNameTheMistakeAndTheWayOut(String line, String sentence, String hint) {
+    void shouldNameTheMistakeAndGiveAHint(String line, String sentence, String hint) {
         CommandRun run = CommandRun.of(line.strip().split(" +"));
 
         assertThat(run.err()).isEqualTo("error: USAGE: " + sentence + "\nhint: " + hint + "\n");
@@ -112,7 +112,7 @@ class VarveCommandTest {
             completion fish                 | USAGE | fish
             local up --dir $VARVE_NOWHERE/x | USAGE | the path is '$VARVE_NOWHERE/x', but the variable VARVE_NOWHERE is not set
             """)
-    void shouldRefuseBadArgumentsWithoutTalkingToAnybody(String line, String reason, String part) {
+    void shouldRefuseBadArgumentsBeforeConnecting(String line, String reason, String part) {
         System.setProperty("varve.launcher", "/nonexistent/varve");
         CommandRun run = CommandRun.of(line.strip().split(" +"));
 
@@ -154,7 +154,7 @@ class VarveCommandTest {
     }
 
     @Test
-    void shouldTellItsVersionAndHelpInEveryUsualWay() {
+    void shouldPrintVersionAndHelpInEveryUsualWay() {
         assertThat(CommandRun.of("--version")).isEqualTo(CommandRun.of("version"));
         assertThat(CommandRun.of("-V")).isEqualTo(CommandRun.of("version"));
         assertThat(CommandRun.of("help")).isEqualTo(CommandRun.of("--help"));
@@ -196,7 +196,7 @@ class VarveCommandTest {
     }
 
     @Test
-    void shouldTellFailuresAsAnObjectWhenJsonIsAskedFor() throws IOException {
+    void shouldPrintFailuresAsJsonWhenRequested() throws IOException {
         CommandRun run = CommandRun.of("topic", "lits", "-o", "json");
 
         JsonNode error = new ObjectMapper().readTree(run.err());
@@ -250,7 +250,7 @@ class VarveCommandTest {
     }
 
     @Test
-    void shouldSayAtOnceThatNothingRunsWhereItWasLookedFor() throws IOException {
+    void shouldFailFastWhenNoNodeListens() throws IOException {
         int port;
         try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             port = free.getLocalPort();

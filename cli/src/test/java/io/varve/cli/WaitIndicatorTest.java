@@ -20,7 +20,7 @@ class WaitIndicatorTest {
     private final AtomicLong nanos = new AtomicLong(-5);
 
     @Test
-    void shouldSayOnceWhatIsAwaitedWhereNobodyLooks() {
+    void shouldPrintOneLineWithoutATerminal() {
         WaitIndicator wait = begin("", false);
 
         passUntil(wait, Duration.ofMillis(1_999));
@@ -44,7 +44,7 @@ class WaitIndicatorTest {
     }
 
     @Test
-    void shouldLeaveStandardErrorToObjectsWhereAProgramReadsIt() {
+    void shouldStaySilentWhenAProgramExpectsJson() {
         WaitIndicator wait = begin("", true);
 
         passUntil(wait, Duration.ofSeconds(10));

@@ -28,7 +28,7 @@ abstract class AclChange extends ClientCommand {
             description =
                     "A user name, a certificate subject such as CN=billing, a token's principal such as oidc:jane,"
                             + " Role:NAME for the members of a role, or '*' for all principals.")
-    private String who = "";
+    private String principalName = "";
 
     @Parameters(
             index = "1",
@@ -39,7 +39,7 @@ abstract class AclChange extends ClientCommand {
     private @Nullable String operation;
 
     @Parameters(index = "2", arity = "0..1", paramLabel = "RESOURCE", description = AclCommand.RESOURCE_HELP)
-    private @Nullable String thing;
+    private @Nullable String resource;
 
     @Option(
             names = "--from",
@@ -132,9 +132,9 @@ abstract class AclChange extends ClientCommand {
 
     @Override
     protected int run() {
-        if (operation != null && thing == null) {
+        if (operation != null && resource == null) {
             throw CommandFailure.usage(
-                    "no resource is given for the operation " + operation + " of " + who,
+                    "no resource is given for the operation " + operation + " of " + principalName,
                     "add topic:NAME, group:NAME or cluster");
         }
         if (operation == null
@@ -144,8 +144,8 @@ abstract class AclChange extends ClientCommand {
                 && queues.isEmpty()
                 && transactionalIds.isEmpty()) {
             throw CommandFailure.usage(
-                    "no operation is given for " + who,
-                    "for example: varve acl allow " + who + " --consume TOPIC --group GROUP");
+                    "no operation is given for " + principalName,
+                    "for example: varve acl allow " + principalName + " --consume TOPIC --group GROUP");
         }
         if (withSchemas && produced.isEmpty() && consumed.isEmpty()) {
             throw CommandFailure.usage(
@@ -154,13 +154,13 @@ abstract class AclChange extends ClientCommand {
         acls(new AclInput(List.of()), AclWords.ANY); // Validate all but the principal before connecting.
         AdminCalls calls = connect();
         AclInput input = AclInput.of(calls);
-        List<AccessRule> acls = acls(input, who);
+        List<AccessRule> acls = acls(input, principalName);
         var request = ChangeRulesRequest.newBuilder().addAllAdded(acls).build();
         calls.call(getChangeRulesMethod(), request);
         acls.forEach(acl -> println(AclSyntax.of(acl)));
         input.printNotes(console());
         if (acls.get(0).getPrincipal().startsWith(AclWords.ROLE)) {
-            String name = AclInput.role(who);
+            String name = AclInput.role(principalName);
             RoleCommand.find(calls, name)
                     .filter(role -> role.getMembersCount() == 0)
                     .ifPresent(role -> note(
@@ -173,8 +173,8 @@ abstract class AclChange extends ClientCommand {
 
     List<AccessRule> acls(AclInput input, String principal) {
         List<AccessRule> acls = new ArrayList<>();
-        if (operation != null && thing != null) {
-            acls.add(input.acl(allows, principal, operation, thing, host, isLiteral));
+        if (operation != null && resource != null) {
+            acls.add(input.acl(allows, principal, operation, resource, host, isLiteral));
         }
         produced.forEach(topic -> acls.add(input.acl(allows, principal, "write", "topic:" + topic, host, isLiteral)));
         consumed.forEach(topic -> acls.add(input.acl(allows, principal, "read", "topic:" + topic, host, isLiteral)));

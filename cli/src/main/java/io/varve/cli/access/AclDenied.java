@@ -30,7 +30,7 @@ final class AclDenied extends ReportCommand {
         Table table = new Table("WHO", "OPERATION", "THING", "FROM", ">TIMES", "LAST");
         for (Refusal one : refusals.getRefusalsList()) {
             table.row(
-                    AclSyntax.who(one.getPrincipal()),
+                    AclSyntax.principalName(one.getPrincipal()),
                     AclWords.of(one.getOperation()),
                     Table.printable(AclWords.resource(one.getResource(), one.getName(), false)),
                     one.getHost(),

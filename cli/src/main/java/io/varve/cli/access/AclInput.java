@@ -57,12 +57,18 @@ final class AclInput {
     }
 
     /** Returns an ACL that can match, or throws a usage error. */
-    AccessRule acl(boolean allows, String who, String operation, String thing, String host, boolean isLiteral) {
-        AccessRule acl = corrected(allows, who, operation, thing, host, isLiteral);
+    AccessRule acl(
+            boolean allows,
+            String principalName,
+            String operation,
+            String resourceText,
+            String host,
+            boolean isLiteral) {
+        AccessRule acl = corrected(allows, principalName, operation, resourceText, host, isLiteral);
         problem(acl).ifPresent(cause -> {
-            throw CommandFailure.usage("the ACL for \"" + thing + "\" can never match: " + cause, hint(acl));
+            throw CommandFailure.usage("the ACL for \"" + resourceText + "\" can never match: " + cause, hint(acl));
         });
-        String name = AclSyntax.who(acl.getPrincipal());
+        String name = AclSyntax.principalName(acl.getPrincipal());
         if (!allows
                 && (name.equals("OWNER")
                         || user(name).filter(UserListing::getSuperUser).isPresent())) {
@@ -92,8 +98,8 @@ final class AclInput {
     }
 
     /** Returns the request that {@code varve acl test} asks about, or throws a usage error if no client can send it. */
-    AccessRule request(String who, String operation, String thing, String host) {
-        AccessRule request = corrected(false, who, operation, thing, host, false);
+    AccessRule request(String principalName, String operation, String resourceText, String host) {
+        AccessRule request = corrected(false, principalName, operation, resourceText, host, false);
         problem(request).ifPresent(cause -> {
             throw CommandFailure.usage(
                     "no client can send this request: " + cause,
@@ -110,14 +116,14 @@ final class AclInput {
         if (stored.contains(exact)) {
             return Optional.of(exact);
         }
-        String thing = AclWords.resource(exact.getResource(), exact.getName(), exact.getIsPrefix());
-        boolean isLiteral = !exact.getIsPrefix() && thing.endsWith(AclWords.ANY);
+        String resourceText = AclWords.resource(exact.getResource(), exact.getName(), exact.getIsPrefix());
+        boolean isLiteral = !exact.getIsPrefix() && resourceText.endsWith(AclWords.ANY);
         try {
             return Optional.of(corrected(
                             exact.getAllows(),
                             exact.getPrincipal(),
                             AclWords.of(exact.getOperation()),
-                            thing,
+                            resourceText,
                             exact.getHost(),
                             isLiteral))
                     .filter(stored::contains);
@@ -128,9 +134,16 @@ final class AclInput {
 
     /** Corrects spaces, letter case, and the forms of subjects and addresses. */
     private AccessRule corrected(
-            boolean allows, String who, String operation, String thing, String host, boolean isLiteral) {
-        String resource = isLiteral ? thing : thing.strip().replaceFirst(":\\s*", ":");
-        String principal = AclSyntax.ROLE.matcher(who).lookingAt() ? AclWords.ROLE + role(who) : principal(who);
+            boolean allows,
+            String principalName,
+            String operation,
+            String resourceText,
+            String host,
+            boolean isLiteral) {
+        String resource = isLiteral ? resourceText : resourceText.strip().replaceFirst(":\\s*", ":");
+        String principal = AclSyntax.ROLE.matcher(principalName).lookingAt()
+                ? AclWords.ROLE + role(principalName)
+                : principal(principalName);
         AccessRule acl = AclSyntax.of(allows, principal, operation, resource, address(host), isLiteral);
         return acl.getResource() == Resource.RESOURCE_CLUSTER
                 ? acl.toBuilder().setName(AclWords.CLUSTER).setIsPrefix(false).build()
@@ -168,12 +181,12 @@ final class AclInput {
     }
 
     /** Returns a principal that a client can have, or throws a usage error. */
-    String principal(String who) {
-        String typed = who.strip().replaceFirst("(?i)^(user\\s*:\\s*)+", "");
+    String principal(String principalName) {
+        String typed = principalName.strip().replaceFirst("(?i)^(user\\s*:\\s*)+", "");
         String name = hasPassword(typed) ? typed : normalized(typed);
         AclProblems.ofPrincipal(AclWords.USER + name, this::hasPassword).ifPresent(cause -> {
             throw CommandFailure.usage(
-                    "\"" + who + "\" is not a valid principal: " + cause,
+                    "\"" + principalName + "\" is not a valid principal: " + cause,
                     "name one user or certificate at a time; `varve user whoami` prints a client's principal");
         });
         if (!name.equals(typed)) {

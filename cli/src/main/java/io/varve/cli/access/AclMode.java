@@ -54,9 +54,9 @@ final class AclMode extends ClientCommand {
     /** An ACL has no effect until the cluster enforces ACLs. */
     static void noteUnlessEnforced(Console console, AdminCalls calls) {
         // The command has succeeded, and the note is not worth a failure.
-        boolean isIdle = calls.fetch(admin -> admin.call(getWhoAmIMethod())
+        boolean isUnenforced = calls.fetch(admin -> admin.call(getWhoAmIMethod())
                 .handle((me, failure) -> failure == null && me.getMode() != AccessMode.ACCESS_MODE_ENFORCE));
-        if (isIdle) {
+        if (isUnenforced) {
             console.note("ACLs are not enforced, so every request passes; see `varve acl mode`");
         }
     }

@@ -33,13 +33,13 @@ final class AclRemove extends ClientCommand {
             index = "1",
             paramLabel = "PRINCIPAL",
             description = "The principal of the ACL: a user name, a certificate subject, Role:NAME, or '*'.")
-    private String who = "";
+    private String principal = "";
 
     @Parameters(index = "2", paramLabel = "OPERATION", description = "The operation: " + AclCommand.OPERATIONS + ".")
     private String operation = "";
 
     @Parameters(index = "3", paramLabel = "RESOURCE", description = AclCommand.RESOURCE_HELP)
-    private String thing = "";
+    private String resource = "";
 
     @Option(
             names = "--from",
@@ -57,7 +57,7 @@ final class AclRemove extends ClientCommand {
             throw CommandFailure.usage(
                     "\"" + kind + "\" is neither allow nor deny", "write the ACL as varve acl list prints it");
         }
-        AccessRule exact = AclSyntax.of(word.equals("allow"), who, operation, thing, host, isLiteral);
+        AccessRule exact = AclSyntax.of(word.equals("allow"), principal, operation, resource, host, isLiteral);
         AdminCalls calls = connect();
         List<AccessRule> stored =
                 calls.call(getListRulesMethod(), Requests.listRules()).getRulesList();

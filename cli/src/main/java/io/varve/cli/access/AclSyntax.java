@@ -27,19 +27,25 @@ public final class AclSyntax {
      *
      * @param isLiteral whether a final {@code *} is part of the name
      */
-    static AccessRule of(boolean allows, String who, String operation, String thing, String host, boolean isLiteral) {
-        int colon = thing.indexOf(':');
-        Resource resource = resource(colon < 0 ? thing : thing.substring(0, colon));
-        String name = colon < 0 ? "" : thing.substring(colon + 1);
+    static AccessRule of(
+            boolean allows,
+            String principalName,
+            String operation,
+            String resourceText,
+            String host,
+            boolean isLiteral) {
+        int colon = resourceText.indexOf(':');
+        Resource resource = resource(colon < 0 ? resourceText : resourceText.substring(0, colon));
+        String name = colon < 0 ? "" : resourceText.substring(colon + 1);
         if (name.isEmpty() && resource != Resource.RESOURCE_CLUSTER) {
             throw CommandFailure.usage(
-                    "\"" + thing + "\" does not name " + AclWords.withArticle(resource),
+                    "\"" + resourceText + "\" does not name " + AclWords.withArticle(resource),
                     "write " + AclWords.of(resource) + ":NAME, or " + AclWords.of(resource) + ":* for all");
         }
         boolean isPrefix = !isLiteral && name.length() > 1 && name.endsWith(ANY);
         return AccessRule.newBuilder()
                 .setAllows(allows)
-                .setPrincipal(principal(who))
+                .setPrincipal(principal(principalName))
                 .setHost(host.isEmpty() ? ANY : host)
                 .setOperation(operation(operation))
                 .setResource(resource)
@@ -49,15 +55,15 @@ public final class AclSyntax {
     }
 
     /** Adds {@code User:} to a name that has neither that prefix nor {@code Role:}. */
-    static String principal(String who) {
-        if (who.startsWith(USER) || who.startsWith(AclWords.ROLE)) {
-            return who;
+    static String principal(String principalName) {
+        if (principalName.startsWith(USER) || principalName.startsWith(AclWords.ROLE)) {
+            return principalName;
         }
-        Matcher role = ROLE.matcher(who);
-        return role.lookingAt() ? AclWords.ROLE + who.substring(role.end()) : USER + who;
+        Matcher role = ROLE.matcher(principalName);
+        return role.lookingAt() ? AclWords.ROLE + principalName.substring(role.end()) : USER + principalName;
     }
 
-    static String who(String principal) {
+    static String principalName(String principal) {
         return principal.startsWith(USER) ? principal.substring(USER.length()) : principal;
     }
 

@@ -36,7 +36,7 @@ final class AclTest extends ReportCommand {
             description =
                     "A user name, a certificate subject such as CN=billing, a token's principal such as oidc:jane,"
                             + " or Role:NAME for a client that has only this role.")
-    private String who = "";
+    private String principal = "";
 
     @Parameters(index = "1", paramLabel = "OPERATION", description = "The operation: " + AclCommand.OPERATIONS + ".")
     private String operation = "";
@@ -46,7 +46,7 @@ final class AclTest extends ReportCommand {
             paramLabel = "RESOURCE",
             description =
                     "The resource: topic:NAME, group:NAME, transactional-id:NAME, subject:NAME, mqtt:FILTER or cluster.")
-    private String thing = "";
+    private String resource = "";
 
     @Option(
             names = "--from",
@@ -71,16 +71,16 @@ final class AclTest extends ReportCommand {
     @Override
     protected int run() {
         new AclInput(List.of())
-                .request(AclWords.ANY, operation, thing, host); // Validate all but the principal before connecting.
+                .request(AclWords.ANY, operation, resource, host); // Validate all but the principal before connecting.
         AdminCalls calls = connect();
         AclInput input = AclInput.of(calls);
-        AccessRule question = input.request(who, operation, thing, host);
+        AccessRule access = input.request(principal, operation, resource, host);
         var request = TestAccessRequest.newBuilder()
-                .setPrincipal(question.getPrincipal())
-                .setHost(host.isBlank() ? "" : question.getHost())
-                .setOperation(question.getOperation())
-                .setResource(question.getResource())
-                .setName(question.getName())
+                .setPrincipal(access.getPrincipal())
+                .setHost(host.isBlank() ? "" : access.getHost())
+                .setOperation(access.getOperation())
+                .setResource(access.getResource())
+                .setName(access.getName())
                 .setMqttClientId(mqttClientId)
                 .addAllGroups(groups.stream().map(AclInput::group).toList())
                 .build();

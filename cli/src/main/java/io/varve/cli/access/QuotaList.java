@@ -30,7 +30,7 @@ final class QuotaList extends ReportCommand {
         Table table = new Table("WHO", ">PRODUCE", ">CONSUME", ">REQUESTS", ">MUTATIONS", "CLIENT ID");
         all.getQuotasList()
                 .forEach(quota -> table.row(
-                        Table.orDash(Table.printable(AclSyntax.who(quota.getPrincipal()))),
+                        Table.orDash(Table.printable(AclSyntax.principalName(quota.getPrincipal()))),
                         rate(quota.getProduceBytesPerSecond()),
                         rate(quota.getConsumeBytesPerSecond()),
                         number(quota.getRequestPercentage(), "%"),

@@ -47,7 +47,7 @@ final class QuotaSet extends ClientCommand {
             paramLabel = "PRINCIPAL",
             description = "A user name, a certificate subject, or '*' for the default quota of each principal that"
                     + " has none of its own. Omit it to set the quota of a client id for all principals together.")
-    private @Nullable String who;
+    private @Nullable String principalName;
 
     @Option(
             names = "--client-id",
@@ -94,14 +94,14 @@ final class QuotaSet extends ClientCommand {
             requireLevel(calls);
         }
         AclInput input = AclInput.of(calls);
-        if (who != null) {
+        if (principalName != null) {
             boolean removes = quota.getProduceBytesPerSecond() == 0
                     && quota.getConsumeBytesPerSecond() == 0
                     && quota.getRequestPercentage() == 0
                     && quota.getControllerMutationRate() == 0;
             // A stored quota can be removed even if no client can have its principal.
-            String exact = AclSyntax.principal(who);
-            quota.setPrincipal(removes && isStored(calls, exact) ? exact : input.principal(who));
+            String exact = AclSyntax.principal(principalName);
+            quota.setPrincipal(removes && isStored(calls, exact) ? exact : input.principal(principalName));
         }
         calls.call(
                 getSetQuotaMethod(),
@@ -113,7 +113,7 @@ final class QuotaSet extends ClientCommand {
 
     /** Returns the quota without its principal. */
     Quota.Builder requested() {
-        if (who == null && clientId == null) {
+        if (principalName == null && clientId == null) {
             throw CommandFailure.usage(
                     "neither a principal nor a client id is given", "name a user, add --client-id ID, or both");
         }
@@ -123,7 +123,7 @@ final class QuotaSet extends ClientCommand {
         }
         if (produce == null && consume == null && requests == null && mutations == null) {
             throw CommandFailure.usage(
-                    "no rate is given for " + (who == null ? "client id " + clientId : who),
+                    "no rate is given for " + (principalName == null ? "client id " + clientId : principalName),
                     "add --produce RATE, --consume RATE, --request-percentage PERCENT or --mutation-rate PARTITIONS");
         }
         Quota.Builder quota = Quota.newBuilder();
@@ -152,7 +152,7 @@ final class QuotaSet extends ClientCommand {
     }
 
     static String summary(Quota quota) {
-        String user = AclSyntax.who(quota.getPrincipal());
+        String user = AclSyntax.principalName(quota.getPrincipal());
         String client = quota.getClientId().isEmpty() ? "" : "client id " + Table.printable(quota.getClientId());
         return "quota of " + user + (user.isEmpty() || client.isEmpty() ? "" : " with ") + client + " at each node:"
                 + (quota.hasProduceBytesPerSecond()

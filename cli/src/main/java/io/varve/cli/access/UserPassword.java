@@ -34,16 +34,16 @@ final class UserPassword extends ClientCommand {
     @Override
     protected int run() {
         AdminCalls calls = connect();
-        String who = name != null
+        String principalName = name != null
                 ? name
-                : AclSyntax.who(calls.call(getWhoAmIMethod()).getPrincipal());
+                : AclSyntax.principalName(calls.call(getWhoAmIMethod()).getPrincipal());
         SetUserRequest request = SetUserRequest.newBuilder()
-                .setName(who)
+                .setName(principalName)
                 .setMustExist(true)
-                .addAllVerifiers(password.verifiers(console(), who))
+                .addAllVerifiers(password.verifiers(console(), principalName))
                 .build();
         calls.call(getSetUserMethod(), request);
-        println("changed the password of " + who + "; the old password is no longer valid");
+        println("changed the password of " + principalName + "; the old password is no longer valid");
         return ExitStatus.OK.code();
     }
 }

@@ -16,7 +16,7 @@ final class UserWhoAmI extends ClientCommand {
     @Override
     protected int run() {
         WhoAmIResponse me = connect().call(getWhoAmIMethod());
-        println(AclSyntax.who(me.getPrincipal()) + (me.getSuperUser() ? ", a super user" : ""));
+        println(AclSyntax.principalName(me.getPrincipal()) + (me.getSuperUser() ? ", a super user" : ""));
         return ExitStatus.OK.code();
     }
 }

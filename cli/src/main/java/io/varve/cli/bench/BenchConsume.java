@@ -31,7 +31,7 @@ import picocli.CommandLine.Option;
         footer = {"  varve bench consume", "  varve bench consume --topic orders --records 100k -o json"})
 final class BenchConsume extends ReportCommand {
     private static final Duration POLL = Duration.ofMillis(500);
-    private static final Duration FAREWELL = Duration.ofSeconds(5);
+    private static final Duration SHUTDOWN_TIMEOUT = Duration.ofSeconds(5);
     private static final int RECORDS_PER_POLL = 5_000;
 
     private final Map<TopicPartition, Long> ends = new LinkedHashMap<>();
@@ -73,11 +73,11 @@ final class BenchConsume extends ReportCommand {
     protected int run() {
         AdminCalls calls = connect();
         TopicDescription described = calls.admin(admin -> admin.describeTopic(topic));
-        long there = described.partitions().stream()
+        long available = described.partitions().stream()
                 .mapToLong(partition -> partition.offsets().highWatermark()
                         - partition.offsets().logStartOffset())
                 .sum();
-        if (there == 0) {
+        if (available == 0) {
             throw new CommandFailure(
                     ExitStatus.CONFLICT,
                     "TOPIC_EMPTY",
@@ -91,8 +91,8 @@ final class BenchConsume extends ReportCommand {
                         partition.offsets().highWatermark()));
         List<TopicPartition> partitions = List.copyOf(ends.keySet());
         AtomicBoolean stopped = new AtomicBoolean();
-        try (Interruption interruption = Interruption.stopsBy(() -> stopped.set(true), FAREWELL)) {
-            BenchReport report = read(calls.client(), partitions, Math.min(records, there), stopped);
+        try (Interruption interruption = Interruption.stopsBy(() -> stopped.set(true), SHUTDOWN_TIMEOUT)) {
+            BenchReport report = read(calls.client(), partitions, Math.min(records, available), stopped);
             console().print(output.json() ? report.asJson() + "\n" : report.asText());
         }
         return ExitStatus.OK.code();

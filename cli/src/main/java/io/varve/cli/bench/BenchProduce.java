@@ -40,7 +40,7 @@ final class BenchProduce extends ReportCommand {
     private static final int MAX_KEYS = 1_000_000;
 
     /** After Ctrl-C, the records in flight can take the producer's whole delivery timeout. */
-    private static final Duration FAREWELL = Duration.ofSeconds(35);
+    private static final Duration SHUTDOWN_TIMEOUT = Duration.ofSeconds(35);
 
     @Mixin
     private CpuMeter.NodeOptions nodes = new CpuMeter.NodeOptions();
@@ -213,7 +213,7 @@ final class BenchProduce extends ReportCommand {
             List<Producer<byte[], byte[]>> all =
                     clients.stream().map(this::producer).toList();
             ProduceLoad run = new ProduceLoad(console(), all, topic, load);
-            try (Interruption interruption = Interruption.stopsBy(run::stop, FAREWELL)) {
+            try (Interruption interruption = Interruption.stopsBy(run::stop, SHUTDOWN_TIMEOUT)) {
                 BenchReport report = run.run(nodes.pids(connection.bootstrap(console())), setting(described));
                 console().print(output.json() ? report.asJson() + "\n" : report.asText());
             }

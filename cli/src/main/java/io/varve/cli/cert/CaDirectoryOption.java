@@ -17,18 +17,18 @@ final class CaDirectoryOption {
     private Path directory = Path.of(CertificateAuthority.DIRECTORY);
 
     CertificateAuthority open(Console console) {
-        CertificateAuthority authority = CertificateAuthority.open(directory);
-        if (!authority.hasKeyIdentifier()) {
+        CertificateAuthority ca = CertificateAuthority.open(directory);
+        if (!ca.hasKeyIdentifier()) {
             console.err()
                     .println(
                             "warning: " + directory.resolve(CertificateAuthority.CERTIFICATE)
                                     + " has no key identifier, so strict"
                                     + " clients such as Python 3.13 refuse what it signs; see \"Replace the CA\" in docs/security.md");
         }
-        return authority;
+        return ca;
     }
 
-    Path place(Subject subject) {
-        return subject.place(directory);
+    Path outputDirectory(Subject subject) {
+        return subject.outputDirectory(directory);
     }
 }

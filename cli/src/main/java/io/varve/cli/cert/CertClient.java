@@ -14,7 +14,7 @@ import picocli.CommandLine.Parameters;
         footer = {"  varve cert client billing"})
 final class CertClient extends Subcommand {
     @Mixin
-    private CaDirectoryOption authority = new CaDirectoryOption();
+    private CaDirectoryOption caDirectory = new CaDirectoryOption();
 
     @Parameters(
             paramLabel = "NAME",
@@ -24,9 +24,9 @@ final class CertClient extends Subcommand {
     @Override
     public Integer call() {
         Subject subject = Subject.client(name);
-        Path made = authority.place(subject);
-        String serial = authority.open(console()).issue(subject, made);
-        println(made + " has tls.crt, tls.key and ca.crt, for --cert, --cert-key and --ca; its serial number is "
+        Path directory = caDirectory.outputDirectory(subject);
+        String serial = caDirectory.open(console()).issue(subject, directory);
+        println(directory + " has tls.crt, tls.key and ca.crt, for --cert, --cert-key and --ca; its serial number is "
                 + serial);
         println("next: varve acl allow CN=" + name + " --produce TOPIC");
         return ExitStatus.OK.code();

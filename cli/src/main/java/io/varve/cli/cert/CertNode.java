@@ -29,14 +29,14 @@ final class CertNode extends Subcommand {
     private List<String> names = List.of();
 
     @Mixin
-    private CaDirectoryOption authority = new CaDirectoryOption();
+    private CaDirectoryOption caDirectory = new CaDirectoryOption();
 
     @Override
     public Integer call() {
         Subject subject = Subject.node(id, names);
-        Path made = authority.place(subject);
-        authority.open(console()).issue(subject, made);
-        println(made + " has tls.crt, tls.key and ca.crt: copy them into the node's tls.directory");
+        Path directory = caDirectory.outputDirectory(subject);
+        caDirectory.open(console()).issue(subject, directory);
+        println(directory + " has tls.crt, tls.key and ca.crt: copy them into the node's tls.directory");
         return ExitStatus.OK.code();
     }
 }

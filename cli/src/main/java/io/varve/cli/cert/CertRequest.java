@@ -21,7 +21,7 @@ import picocli.CommandLine.Parameters;
         footer = {"  varve cert request 3 --names log-3.example,10.0.0.3", "  varve cert request billing"})
 final class CertRequest extends Subcommand {
     @Parameters(paramLabel = "ID|NAME", description = "A node id, or the name of a client.")
-    private String who = "";
+    private String nodeOrClient = "";
 
     @Option(
             names = "--names",
@@ -40,16 +40,16 @@ final class CertRequest extends Subcommand {
 
     @Override
     public Integer call() {
-        boolean isNode = who.matches("\\d{1,9}");
+        boolean isNode = nodeOrClient.matches("\\d{1,9}");
         if (isNode == names.isEmpty()) {
             throw CommandFailure.usage(
                     isNode
-                            ? "a request for node " + who + " needs --names"
-                            : "--names is only for nodes, and " + who + " is not a node id",
+                            ? "a request for node " + nodeOrClient + " needs --names"
+                            : "--names is only for nodes, and " + nodeOrClient + " is not a node id",
                     "for example: varve cert request 3 --names db3,10.0.0.3, or varve cert request billing");
         }
         Path request = CertificateAuthority.request(
-                isNode ? Subject.node(Integer.parseInt(who), names) : Subject.client(who), directory);
+                isNode ? Subject.node(Integer.parseInt(nodeOrClient), names) : Subject.client(nodeOrClient), directory);
         println("copy " + request
                 + " to the machine that has ca.key, and sign it with varve cert sign; keep tls.key here");
         return ExitStatus.OK.code();

@@ -39,12 +39,12 @@ final class CertRevoke extends ClientCommand {
         String serial = serial(given);
         AdminCalls calls = connect();
 
-        String whose = calls.call(getDescribeCertificatesMethod()).getNodesList().stream()
+        String usedBy = calls.call(getDescribeCertificatesMethod()).getNodesList().stream()
                 .filter(node -> node.getSerial().equals(serial))
                 .map(node -> " Node " + node.getNodeId()
                         + " uses this certificate, and will be rejected until it has a new one.")
                 .collect(Collectors.joining());
-        if (!confirmation.given(console(), "This permanently revokes the certificate " + serial + "." + whose)) {
+        if (!confirmation.given(console(), "This permanently revokes the certificate " + serial + "." + usedBy)) {
             return declined();
         }
         var request = RevokeCertificateRequest.newBuilder().setSerial(serial);

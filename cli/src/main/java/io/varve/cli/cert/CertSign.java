@@ -28,7 +28,7 @@ import picocli.CommandLine.Parameters;
         footer = {"  varve cert sign tls.csr"})
 final class CertSign extends Subcommand {
     @Mixin
-    private CaDirectoryOption authority = new CaDirectoryOption();
+    private CaDirectoryOption caDirectory = new CaDirectoryOption();
 
     @Mixin
     private Confirmation confirmation = new Confirmation();
@@ -60,12 +60,12 @@ final class CertSign extends Subcommand {
         } catch (IOException | OperatorCreationException | PKCSException | IllegalStateException e) {
             throw unusable(file + " is not a certificate signing request, or is damaged");
         }
-        CertificateAuthority signer = authority.open(console());
+        CertificateAuthority signer = caDirectory.open(console());
         if (confirmation.given(
                 console(), "The holder of the key for " + file + " will be authenticated as " + subject + ".")) {
-            String serial = signer.sign(subject, key, authority.place(subject));
-            println(authority.place(subject) + " has tls.crt and ca.crt for " + subject + ", serial number " + serial
-                    + ": copy them to the directory that has its tls.key");
+            String serial = signer.sign(subject, key, caDirectory.outputDirectory(subject));
+            println(caDirectory.outputDirectory(subject) + " has tls.crt and ca.crt for " + subject + ", serial number "
+                    + serial + ": copy them to the directory that has its tls.key");
         } else {
             println("nothing was done");
         }

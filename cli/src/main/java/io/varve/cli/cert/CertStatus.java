@@ -72,9 +72,9 @@ final class CertStatus extends ReportCommand {
         Set<String> known = new TreeSet<>(issuers);
         nodes.forEach(node -> known.addAll(node.getTrustedList()));
         for (NodeCertificate node : nodes) {
-            for (String authority : known) {
-                if (!node.getTrustedList().contains(authority)) {
-                    return "not safe to continue: other nodes use or trust \"" + authority
+            for (String ca : known) {
+                if (!node.getTrustedList().contains(ca)) {
+                    return "not safe to continue: other nodes use or trust \"" + ca
                             + "\", but it is not in the ca.crt of node " + node.getNodeId();
                 }
             }

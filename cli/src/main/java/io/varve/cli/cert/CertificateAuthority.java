@@ -48,11 +48,11 @@ public final class CertificateAuthority {
     public static final String CERTIFICATE = "ca.crt";
     static final String KEY = "ca.key";
 
-    private static final Duration OWN_LIFE = Duration.ofDays(3650);
-    private static final Duration ISSUED_LIFE = Duration.ofDays(365);
+    private static final Duration CA_VALIDITY = Duration.ofDays(3650);
+    private static final Duration ISSUED_VALIDITY = Duration.ofDays(365);
 
     /** Certificates are backdated by this much to allow for clock skew. */
-    private static final Duration LEEWAY = Duration.ofHours(1);
+    private static final Duration CLOCK_SKEW = Duration.ofHours(1);
 
     private final X509CertificateHolder certificate;
     private final PrivateKey key;
@@ -70,7 +70,7 @@ public final class CertificateAuthority {
             new SecureRandom().nextBytes(mark);
             // The random suffix distinguishes the CAs of different clusters in error messages.
             X500Name name = name("Varve CA " + HexFormat.of().formatHex(mark));
-            X509v3CertificateBuilder builder = builder(name, OWN_LIFE, name, pair.getPublic());
+            X509v3CertificateBuilder builder = builder(name, CA_VALIDITY, name, pair.getPublic());
             builder.addExtension(Extension.basicConstraints, true, new BasicConstraints(0));
             builder.addExtension(Extension.keyUsage, true, new KeyUsage(KeyUsage.keyCertSign | KeyUsage.cRLSign));
             SubjectKeyIdentifier own = keyIdentifier(pair.getPublic());
@@ -121,33 +121,33 @@ public final class CertificateAuthority {
     }
 
     /** Writes tls.key, tls.crt and ca.crt; returns the serial number. */
-    public String issue(Subject subject, Path place) {
+    public String issue(Subject subject, Path outputDirectory) {
         try {
             KeyPair pair = pair();
-            PemOutput.secret(place.resolve("tls.key"), pair.getPrivate());
-            return sign(subject, pair.getPublic(), place);
+            PemOutput.secret(outputDirectory.resolve("tls.key"), pair.getPrivate());
+            return sign(subject, pair.getPublic(), outputDirectory);
         } catch (IOException e) {
-            throw PemOutput.failure(place, e);
+            throw PemOutput.failure(outputDirectory, e);
         }
     }
 
     /** Signs an existing public key, writes tls.crt and ca.crt, and returns the serial number. */
-    String sign(Subject subject, PublicKey itsKey, Path place) {
+    String sign(Subject subject, PublicKey publicKey, Path outputDirectory) {
         try {
             X509v3CertificateBuilder builder =
-                    builder(certificate.getSubject(), ISSUED_LIFE, name(subject.name()), itsKey);
+                    builder(certificate.getSubject(), ISSUED_VALIDITY, name(subject.name()), publicKey);
             Extensions extensions = subject.extensions();
             for (var id : extensions.getExtensionOIDs()) {
                 builder.addExtension(extensions.getExtension(id));
             }
             builder.addExtension(Extension.basicConstraints, true, new BasicConstraints(false));
-            addKeyIdentifiers(builder, keyIdentifier(itsKey), ownKeyIdentifier());
-            X509CertificateHolder made = builder.build(signer(key));
-            PemOutput.open(place.resolve("tls.crt"), made);
-            PemOutput.open(place.resolve(CERTIFICATE), certificate);
-            return made.getSerialNumber().toString(16);
+            addKeyIdentifiers(builder, keyIdentifier(publicKey), ownKeyIdentifier());
+            X509CertificateHolder issued = builder.build(signer(key));
+            PemOutput.open(outputDirectory.resolve("tls.crt"), issued);
+            PemOutput.open(outputDirectory.resolve(CERTIFICATE), certificate);
+            return issued.getSerialNumber().toString(16);
         } catch (IOException e) {
-            throw PemOutput.failure(place, e);
+            throw PemOutput.failure(outputDirectory, e);
         }
     }
 
@@ -178,11 +178,11 @@ public final class CertificateAuthority {
     }
 
     /** Writes tls.key and a certificate signing request, and returns the request's path. */
-    static Path request(Subject subject, Path place) {
+    static Path request(Subject subject, Path outputDirectory) {
         try {
             KeyPair pair = pair();
-            Path file = place.resolve("tls.csr");
-            PemOutput.secret(place.resolve("tls.key"), pair.getPrivate());
+            Path file = outputDirectory.resolve("tls.csr");
+            PemOutput.secret(outputDirectory.resolve("tls.key"), pair.getPrivate());
             PemOutput.open(
                     file,
                     new JcaPKCS10CertificationRequestBuilder(name(subject.name()), pair.getPublic())
@@ -190,7 +190,7 @@ public final class CertificateAuthority {
                             .build(signer(pair.getPrivate())));
             return file;
         } catch (IOException e) {
-            throw PemOutput.failure(place, e);
+            throw PemOutput.failure(outputDirectory, e);
         }
     }
 
@@ -208,13 +208,14 @@ public final class CertificateAuthority {
         return new X500NameBuilder(BCStyle.INSTANCE).addRDN(BCStyle.CN, text).build();
     }
 
-    private static X509v3CertificateBuilder builder(X500Name issuer, Duration life, X500Name subject, PublicKey key) {
+    private static X509v3CertificateBuilder builder(
+            X500Name issuer, Duration validity, X500Name subject, PublicKey key) {
         Instant now = Instant.now();
         return new JcaX509v3CertificateBuilder(
                 issuer,
                 new BigInteger(127, new SecureRandom()).setBit(126),
-                Date.from(now.minus(LEEWAY)),
-                Date.from(now.plus(life)),
+                Date.from(now.minus(CLOCK_SKEW)),
+                Date.from(now.plus(validity)),
                 subject,
                 key);
     }

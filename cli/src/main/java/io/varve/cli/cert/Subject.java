@@ -111,7 +111,7 @@ public record Subject(String name, int node, List<String> hosts) {
     }
 
     /** Returns the subdirectory for this subject's files. */
-    Path place(Path directory) {
+    Path outputDirectory(Path directory) {
         return directory.resolve(node == 0 ? "client-" + name : "node-" + node);
     }
 

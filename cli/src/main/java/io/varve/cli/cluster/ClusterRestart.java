@@ -41,8 +41,8 @@ import picocli.CommandLine.Option;
         })
 final class ClusterRestart extends ClientCommand {
     private static final Duration LIMIT = Duration.ofMinutes(10);
-    private static final Duration TELL_AFTER = Duration.ofSeconds(20);
-    private static final long LOOK_NANOS = 500_000_000;
+    private static final Duration REPORT_AFTER = Duration.ofSeconds(20);
+    private static final long POLL_NANOS = 500_000_000;
 
     @Option(
             names = "--with",
@@ -141,14 +141,14 @@ final class ClusterRestart extends ClientCommand {
         String what = restarted
                 .map(node -> "node " + node.getId() + " to rejoin and the cluster to be healthy")
                 .orElse("the cluster to be healthy");
-        String wrong = "";
-        String told = "";
+        String problem = "";
+        String reported = "";
         try (WaitIndicator wait = WaitIndicator.of(console(), what, LIMIT)) {
             while (true) {
                 try {
                     DescribeClusterResponse health = nodes.health();
-                    wrong = new RestartHealth(health).obstacle().orElse("");
-                    if (wrong.isEmpty()
+                    problem = new RestartHealth(health).obstacle().orElse("");
+                    if (problem.isEmpty()
                             && restarted.filter(node -> !isBack(nodes, node)).isEmpty()) {
                         return health;
                     }
@@ -156,25 +156,27 @@ final class ClusterRestart extends ClientCommand {
                     if (!(e.getCause() instanceof VarveException)) {
                         throw e;
                     }
-                    wrong = String.valueOf(e.getCause().getMessage()); // The queried node may be restarting.
+                    problem = String.valueOf(e.getCause().getMessage()); // The queried node may be restarting.
                 }
                 // Do not report problems that resolve themselves within seconds.
-                if (!wrong.isEmpty() && !wrong.equals(told) && wait.elapsed().compareTo(TELL_AFTER) > 0) {
+                if (!problem.isEmpty()
+                        && !problem.equals(reported)
+                        && wait.elapsed().compareTo(REPORT_AFTER) > 0) {
                     wait.clear();
-                    printlnToErr(wrong);
-                    told = wrong;
+                    printlnToErr(problem);
+                    reported = problem;
                 }
                 if (wait.elapsed().compareTo(wait.limit()) > 0) {
                     throw new CommandFailure(
                             ExitStatus.UNAVAILABLE,
                             "REQUEST_TIMED_OUT",
                             "waited " + Units.span(wait.limit().toMillis()) + " for " + what
-                                    + (wrong.isEmpty() ? "" : "; " + wrong),
+                                    + (problem.isEmpty() ? "" : "; " + problem),
                             "find the cause with varve why, then run the rolling restart again, which begins at the"
                                     + " first node; no further node was restarted");
                 }
                 wait.tick();
-                LockSupport.parkNanos(LOOK_NANOS);
+                LockSupport.parkNanos(POLL_NANOS);
             }
         }
     }

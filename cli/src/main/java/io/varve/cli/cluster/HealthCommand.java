@@ -36,14 +36,14 @@ final class HealthCommand extends ReportCommand {
 
     @Override
     protected int run() {
-        return watch.run(console(), new Look(connect()));
+        return watch.run(console(), new View(connect()));
     }
 
-    private final class Look implements WatchOptions.Look {
+    private final class View implements WatchOptions.View {
         private final AdminCalls calls;
         private boolean healthy;
 
-        Look(AdminCalls calls) {
+        View(AdminCalls calls) {
             this.calls = calls;
         }
 

@@ -24,10 +24,10 @@ import java.util.function.Predicate;
 
 /** Queries nodes, changes their duties, and waits for the changes to take effect. Confined to one thread. */
 final class NodeWatch {
-    private static final long LOOK_NANOS = 300_000_000;
+    private static final long POLL_NANOS = 300_000_000;
 
     /** The controller moves leaders once a second. */
-    private static final int LOOKS_WITHOUT_CHANGE = 20;
+    private static final int POLLS_WITHOUT_CHANGE = 20;
 
     private final AdminCalls calls;
 
@@ -60,12 +60,12 @@ final class NodeWatch {
     int awaitFewestLeaders(int id) {
         int fewest = Integer.MAX_VALUE;
         try (WaitIndicator wait = calls.waitFor("other nodes to take over the partitions that node " + id + " leads")) {
-            for (int same = 0; same < LOOKS_WITHOUT_CHANGE && fewest > 0; same++) {
+            for (int same = 0; same < POLLS_WITHOUT_CHANGE && fewest > 0; same++) {
                 int now = node(id).map(NodeListing::getLeaders).orElse(0);
                 same = now < fewest ? 0 : same;
                 fewest = Math.min(fewest, now);
                 wait.tick();
-                LockSupport.parkNanos(LOOK_NANOS);
+                LockSupport.parkNanos(POLL_NANOS);
             }
         }
         return fewest;
@@ -83,7 +83,7 @@ final class NodeWatch {
                             hint);
                 }
                 wait.tick();
-                LockSupport.parkNanos(LOOK_NANOS);
+                LockSupport.parkNanos(POLL_NANOS);
             }
         }
     }

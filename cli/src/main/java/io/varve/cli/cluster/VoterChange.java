@@ -28,7 +28,7 @@ import java.util.stream.Collectors;
 
 /** Implements the commands that add, remove and replace voters. Stateless. */
 final class VoterChange {
-    private static final String WAY_OUT =
+    private static final String RECOVERY_HINT =
             "start the voters that still have their disks; if a majority of the disks is lost,"
                     + " stop all nodes and run varve node recover-quorum on one surviving voter (docs/operations/recovery.md)";
     private static final String NOT_STARTED =
@@ -76,7 +76,7 @@ final class VoterChange {
                     default -> false;
                 };
                 if (!mayBeStarting || !pause.getAsBoolean()) {
-                    throw withWayOut(failure);
+                    throw withRecoveryHint(failure);
                 }
             }
         }
@@ -95,21 +95,21 @@ final class VoterChange {
                 throw noQuorum(quorum);
             }
             wait.clear();
-            String told = "";
+            String reported = "";
             while (true) {
-                ChangeVotersRequest question = request.build();
+                ChangeVotersRequest current = request.build();
                 request.setAgain(true); // The request may be applied even if its response is lost.
                 ChangeVotersResponse answer = connection.ask(
                         console,
-                        () -> messages.call(getChangeVotersMethod(), question).join());
+                        () -> messages.call(getChangeVotersMethod(), current).join());
                 if (answer.getDone()) {
                     console.println(output.json() ? ProtoJson.of(answer) : answer.getMessage());
                     return;
                 }
-                if (!answer.getMessage().equals(told) && !output.json()) {
+                if (!answer.getMessage().equals(reported) && !output.json()) {
                     console.err().println(answer.getMessage() + " ...");
                 }
-                told = answer.getMessage();
+                reported = answer.getMessage();
             }
         }
     }
@@ -128,12 +128,12 @@ final class VoterChange {
                                 voters.stream()
                                         .map(voter -> Integer.toString(voter.getNodeId()))
                                         .collect(Collectors.joining(", "))),
-                WAY_OUT);
+                RECOVERY_HINT);
     }
 
-    static CommandFailure withWayOut(CommandFailure failure) {
+    static CommandFailure withRecoveryHint(CommandFailure failure) {
         return switch (failure.reason()) {
-            case "QUORUM_UNAVAILABLE" -> failure.withHint(WAY_OUT);
+            case "QUORUM_UNAVAILABLE" -> failure.withHint(RECOVERY_HINT);
             case "NETWORK_EXCEPTION" -> failure.withHint(NOT_STARTED);
             default -> failure;
         };

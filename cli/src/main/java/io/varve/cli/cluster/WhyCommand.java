@@ -48,7 +48,7 @@ public final class WhyCommand extends ReportCommand {
                         + " TOPIC/PARTITION, a consumer group, a queue, mqtt (the MQTT service), or mqtt-client/CLIENT_ID.",
                 "If a name is ambiguous, write node/ID, topic/NAME, group/NAME, queue/NAME or service/mqtt.",
             })
-    private String thing = "cluster";
+    private String resource = "cluster";
 
     @Override
     protected int run() {
@@ -57,17 +57,17 @@ public final class WhyCommand extends ReportCommand {
         for (ExplainResponse answer : answers) {
             print(answer, () -> render(answer));
         }
-        boolean well = answers.stream().allMatch(answer -> answer.getProblemsCount() == 0);
-        return (well ? ExitStatus.OK : ExitStatus.UNHEALTHY).code();
+        boolean healthy = answers.stream().allMatch(answer -> answer.getProblemsCount() == 0);
+        return (healthy ? ExitStatus.OK : ExitStatus.UNHEALTHY).code();
     }
 
     private List<ExplainResponse> explain(AdminCalls calls) {
-        if (thing.equalsIgnoreCase("service/mqtt")) {
+        if (resource.equalsIgnoreCase("service/mqtt")) {
             return List.of(requireMqtt(calls, ""));
         }
-        int slash = thing.indexOf('/');
-        String kind = slash < 0 ? "" : thing.substring(0, slash).toLowerCase(Locale.ROOT);
-        String name = thing.substring(slash + 1);
+        int slash = resource.indexOf('/');
+        String kind = slash < 0 ? "" : resource.substring(0, slash).toLowerCase(Locale.ROOT);
+        String name = resource.substring(slash + 1);
         return switch (kind) {
             case "node", "broker" -> List.of(ask(calls, node(name)));
             case "topic" -> List.of(ask(calls, topic(name)));
@@ -80,39 +80,39 @@ public final class WhyCommand extends ReportCommand {
                 }
                 // With a number, this can also be a partition of a topic named mqtt-client.
                 Optional<ExplainResponse> partition =
-                        name.matches("\\d{1,9}") ? find(calls, topic(thing), true) : Optional.empty();
+                        name.matches("\\d{1,9}") ? find(calls, topic(resource), true) : Optional.empty();
                 yield List.of(partition.orElseGet(() -> requireMqtt(calls, name)));
             }
             case "" -> unnamed(calls);
             default -> {
                 if (!name.matches("\\d{1,9}")) {
                     throw CommandFailure.usage(
-                            "'" + thing
+                            "'" + resource
                                     + "' is neither node/N, topic/NAME, group/NAME, queue/NAME nor mqtt-client/CLIENT_ID",
                             "see varve why --help");
                 }
-                yield List.of(ask(calls, topic(thing)));
+                yield List.of(ask(calls, topic(resource)));
             }
         };
     }
 
     private List<ExplainResponse> unnamed(AdminCalls calls) {
-        if (thing.equals("cluster")) {
+        if (resource.equals("cluster")) {
             return List.of(ask(calls, ExplainRequest.newBuilder()));
         }
-        if (thing.matches("\\d{1,9}")) {
-            return List.of(ask(calls, node(thing)));
+        if (resource.matches("\\d{1,9}")) {
+            return List.of(ask(calls, node(resource)));
         }
-        if (thing.indexOf(':') >= 0) {
-            return List.of(ask(calls, topic(thing)));
+        if (resource.indexOf(':') >= 0) {
+            return List.of(ask(calls, topic(resource)));
         }
-        Optional<ExplainResponse> mqtt = thing.equalsIgnoreCase("mqtt") ? findMqtt(calls, "") : Optional.empty();
+        Optional<ExplainResponse> mqtt = resource.equalsIgnoreCase("mqtt") ? findMqtt(calls, "") : Optional.empty();
         // A group may have the same name as a topic.
         List<ExplainResponse> found = new ArrayList<>();
         mqtt.filter(WhyCommand::isInUse).ifPresent(found::add);
         boolean isOptional = !found.isEmpty();
-        find(calls, topic(thing), isOptional).ifPresent(found::add);
-        find(calls, ExplainRequest.newBuilder().setGroup(thing), isOptional)
+        find(calls, topic(resource), isOptional).ifPresent(found::add);
+        find(calls, ExplainRequest.newBuilder().setGroup(resource), isOptional)
                 .filter(group -> found.isEmpty() || !lacksCoordinator(group))
                 .ifPresent(found::add);
         mqtt.filter(service -> found.isEmpty()).ifPresent(found::add);
@@ -120,7 +120,7 @@ public final class WhyCommand extends ReportCommand {
             throw new CommandFailure(
                     ExitStatus.NOT_FOUND,
                     "UNKNOWN_TOPIC_OR_PARTITION",
-                    "there is no topic, consumer group or queue named " + thing,
+                    "there is no topic, consumer group or queue named " + resource,
                     "list them with varve topic list, varve group list and varve queue list");
         }
         return found;

@@ -14,9 +14,9 @@ import java.util.stream.Collectors;
  * @param duplicated repeated observations of a record
  * @param different records with the wrong value, partition or offset
  * @param outOfOrder records observed after a later record of the same partition
- * @param strangers records that were never sent
+ * @param neverSent records that were never sent
  */
-record Comparison(long records, long lost, long duplicated, long different, long outOfOrder, long strangers) {
+record Comparison(long records, long lost, long duplicated, long different, long outOfOrder, long neverSent) {
 
     boolean isClean() {
         return isComplete() && duplicated == 0;
@@ -24,22 +24,22 @@ record Comparison(long records, long lost, long duplicated, long different, long
 
     /** Returns whether there are no discrepancies other than duplicates. */
     boolean isComplete() {
-        return lost == 0 && different == 0 && outOfOrder == 0 && strangers == 0;
+        return lost == 0 && different == 0 && outOfOrder == 0 && neverSent == 0;
     }
 
     /** Describes the discrepancies, or returns "nothing lost, nothing duplicated". */
-    String wrongs() {
-        Map<String, Long> wrongs = new LinkedHashMap<>();
-        wrongs.put("lost", lost);
-        wrongs.put("duplicated", duplicated);
-        wrongs.put("different", different);
-        wrongs.put("out of order", outOfOrder);
-        wrongs.put("never sent", strangers);
+    String discrepancies() {
+        Map<String, Long> discrepancies = new LinkedHashMap<>();
+        discrepancies.put("lost", lost);
+        discrepancies.put("duplicated", duplicated);
+        discrepancies.put("different", different);
+        discrepancies.put("out of order", outOfOrder);
+        discrepancies.put("never sent", neverSent);
         return isClean()
                 ? "nothing lost, nothing duplicated"
-                : wrongs.entrySet().stream()
-                        .filter(wrong -> wrong.getValue() > 0)
-                        .map(wrong -> Units.grouped(wrong.getValue()) + " " + wrong.getKey())
+                : discrepancies.entrySet().stream()
+                        .filter(entry -> entry.getValue() > 0)
+                        .map(entry -> Units.grouped(entry.getValue()) + " " + entry.getKey())
                         .collect(Collectors.joining(", "));
     }
 }

@@ -36,7 +36,7 @@ final class DemoRun {
     private static final long DEAD_MILLIS = 2_000;
     private static final Duration START_LIMIT = Duration.ofMinutes(5);
     private static final Duration STEP_LIMIT = Duration.ofMinutes(3);
-    private static final Duration ANSWER_LIMIT = Duration.ofMinutes(1);
+    private static final Duration REQUEST_TIMEOUT = Duration.ofMinutes(1);
     private static final Duration LOAD_LIMIT = Duration.ofHours(1);
     private static final long TICK_NANOS = 20_000_000;
 
@@ -71,7 +71,7 @@ final class DemoRun {
                         "node " + node,
                         ReplicaLogs.read(cluster, node, topicId, ledger).compare(ledger));
             }
-            return new Verdict(ledger, pauses, startSeconds, read.compare(ledger), found).tell(console);
+            return new Verdict(ledger, pauses, startSeconds, read.compare(ledger), found).print(console);
         } finally {
             display.clear();
         }
@@ -96,7 +96,7 @@ final class DemoRun {
         try (VarveClient client = VarveClient.builder()
                 .bootstrap(cluster.bootstrap())
                 .clientId("varve-demo")
-                .requestTimeout(ANSWER_LIMIT)
+                .requestTimeout(REQUEST_TIMEOUT)
                 .build()) {
             String topicId = client.admin()
                     .createTopic(NewTopic.of(TOPIC, PARTITIONS, REPLICAS).config("min.insync.replicas", 2))
@@ -115,7 +115,7 @@ final class DemoRun {
             Thread thread = new Thread(load, "demo-load");
             thread.setDaemon(true);
             thread.start();
-            loseAndBringBack(load);
+            killAndRestart(load);
             return topicId;
         }
     }
@@ -124,7 +124,7 @@ final class DemoRun {
         return Math.min(ledger.records() / LOAD_SECONDS, MAX_RECORDS_PER_SECOND);
     }
 
-    private void loseAndBringBack(Load load) {
+    private void killAndRestart(Load load) {
         await(
                 "records are acknowledged",
                 LOAD_LIMIT,
@@ -135,21 +135,21 @@ final class DemoRun {
         int victim;
         Takeover takeover;
         try (DemoTopic before = new DemoTopic(cluster.bootstrap(), TOPIC)) {
-            await("all partitions have leaders", STEP_LIMIT, () -> before.isWhole(PARTITIONS));
+            await("all partitions have leaders", STEP_LIMIT, () -> before.isFullyReplicated(PARTITIONS));
             await("two consumers share the partitions", STEP_LIMIT, () -> read.isShared(before));
             List<PartitionListing> partitions = before.lastSeen();
             victim = partitions.get(busiest).leader();
             takeover = new Takeover(cluster, display, pauses, partitions, victim);
             boolean controller = before.controller() == victim;
-            load.goOn();
-            await("both consumers receive records", STEP_LIMIT, () -> read.isAtWork() || load.hasEnded());
+            load.releaseSecondHalf();
+            await("both consumers receive records", STEP_LIMIT, () -> read.isConsuming() || load.hasEnded());
             read.killOne();
             takeover.kill(busiest, controller);
         }
         try (DemoTopic survivors = new DemoTopic(cluster.bootstrapWithout(victim), TOPIC)) {
             await("other replicas become leaders", STEP_LIMIT, () -> {
-                takeover.look(survivors.partitions());
-                read.look(survivors);
+                takeover.poll(survivors.partitions());
+                read.poll(survivors);
                 return takeover.isComplete() || (takeover.hasLeaders() && load.hasEnded());
             });
             await("the node has been down long enough", STEP_LIMIT, () -> takeover.millisSinceKill() > DEAD_MILLIS);
@@ -157,17 +157,17 @@ final class DemoRun {
             long began = System.nanoTime();
             cluster.restart(victim);
             await("node " + victim + " is ready", START_LIMIT, () -> {
-                read.look(survivors);
+                read.poll(survivors);
                 return cluster.isReady(victim);
             });
             display.event("node " + victim + " is ready again after " + since(began));
             await("all replicas are in sync", STEP_LIMIT, () -> {
-                read.look(survivors);
-                return survivors.isWhole(PARTITIONS);
+                read.poll(survivors);
+                return survivors.isFullyReplicated(PARTITIONS);
             });
             display.event("all " + REPLICAS + " replicas of all partitions are in sync again after " + since(began));
             await("the other consumer takes over", STEP_LIMIT, () -> {
-                read.look(survivors);
+                read.poll(survivors);
                 return read.hasTakenOver();
             });
             await("every send has completed", LOAD_LIMIT, load::hasEnded);

@@ -52,7 +52,7 @@ final class DemoTopic implements AutoCloseable {
     }
 
     /** Returns whether every replica of every partition is in sync. */
-    boolean isWhole(int partitionCount) {
+    boolean isFullyReplicated(int partitionCount) {
         List<PartitionListing> partitions = partitions();
         return partitions.size() == partitionCount
                 && partitions.stream()

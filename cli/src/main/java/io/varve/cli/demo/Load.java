@@ -16,8 +16,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends the records at a fixed rate on its own thread, and records each outcome. The second half waits for {@link #goOn}, so that a slow machine
- * still has load during the failover. Thread-safe.
+ * Sends the records at a fixed rate on its own thread, and records each outcome. The second half waits for {@link #releaseSecondHalf}, so that a
+ * slow machine still has load during the failover. Thread-safe.
  */
 final class Load implements Runnable {
     /** The delivery timeout is long because a failover takes longer on a busy machine. */
@@ -56,7 +56,7 @@ final class Load implements Runnable {
                 .build();
     }
 
-    void goOn() {
+    void releaseSecondHalf() {
         secondHalf.countDown();
     }
 
@@ -111,7 +111,7 @@ final class Load implements Runnable {
         }
         long now = System.nanoTime();
         ledger.acknowledged(
-                number, stored.partition(), stored.hasOffset() ? stored.offset() : SentRecords.NOWHERE, now);
+                number, stored.partition(), stored.hasOffset() ? stored.offset() : SentRecords.UNKNOWN, now);
         pauses.acknowledged(stored.partition(), ledger.sentNanos(number), now);
     }
 }

@@ -18,7 +18,7 @@ final class ObservedRecords {
     private final int[] partitions;
     private final long[] offsets;
     private final AtomicLong records = new AtomicLong();
-    private long strangers;
+    private long neverSent;
     private long outOfOrder;
 
     ObservedRecords(int records, int partitionCount) {
@@ -39,7 +39,7 @@ final class ObservedRecords {
     void saw(int partition, long offset, byte @Nullable [] key, byte @Nullable [] value) {
         int number = number(key);
         if (number < 0 || value == null || partition >= lastNumbers.length) {
-            strangers++;
+            neverSent++;
         } else {
             // A duplicate does not also count as out of order.
             outOfOrder += times[number] == 0 && number < lastNumbers[partition] ? 1 : 0;
@@ -100,7 +100,7 @@ final class ObservedRecords {
                 duplicated,
                 different,
                 observers.stream().mapToLong(observer -> observer.outOfOrder).sum(),
-                observers.stream().mapToLong(observer -> observer.strangers).sum());
+                observers.stream().mapToLong(observer -> observer.neverSent).sum());
     }
 
     private boolean agrees(int number, SentRecords ledger) {

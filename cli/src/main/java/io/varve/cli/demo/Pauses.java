@@ -11,7 +11,7 @@ final class Pauses {
     private static final long NONE = 0;
 
     private final long[] lastNanos;
-    private final boolean[] heardFrom;
+    private final boolean[] hasAcknowledged;
     private final long[] firstAfterNanos;
     private long killNanos = Long.MAX_VALUE;
     private long longestNanos;
@@ -19,17 +19,18 @@ final class Pauses {
 
     Pauses(int partitionCount) {
         lastNanos = new long[partitionCount];
-        heardFrom = new boolean[partitionCount];
+        hasAcknowledged = new boolean[partitionCount];
         firstAfterNanos = new long[partitionCount];
     }
 
     synchronized void acknowledged(int partition, long sentNanos, long nowNanos) {
-        long began = heardFrom[partition] && lastNanos[partition] - sentNanos > 0 ? lastNanos[partition] : sentNanos;
+        long began =
+                hasAcknowledged[partition] && lastNanos[partition] - sentNanos > 0 ? lastNanos[partition] : sentNanos;
         if (nowNanos - began > longestNanos) {
             longestNanos = nowNanos - began;
             longestPartition = partition;
         }
-        heardFrom[partition] = true;
+        hasAcknowledged[partition] = true;
         lastNanos[partition] = nowNanos;
         if (killNanos != Long.MAX_VALUE && sentNanos - killNanos >= 0 && firstAfterNanos[partition] == NONE) {
             firstAfterNanos[partition] = Math.max(1, nowNanos - killNanos);

@@ -14,14 +14,14 @@ final class Reader implements Runnable {
     private static final ObjectReader JSON = new JsonMapper().readerFor(JsonNode.class);
 
     private final Process member;
-    private final ObservedRecords sightings;
+    private final ObservedRecords observed;
     private volatile boolean killed;
     private volatile boolean ended;
     private volatile @Nullable IOException failure;
 
-    Reader(Process member, ObservedRecords sightings) {
+    Reader(Process member, ObservedRecords observed) {
         this.member = member;
-        this.sightings = sightings;
+        this.observed = observed;
     }
 
     /** Sends SIGKILL to the consumer. The output that it has already written is still read. */
@@ -37,7 +37,7 @@ final class Reader implements Runnable {
     }
 
     /** Returns why the output could not be read, or an empty string. */
-    String trouble() {
+    String readError() {
         IOException broken = failure;
         return broken == null ? "" : String.valueOf(broken.getMessage());
     }
@@ -73,7 +73,7 @@ final class Reader implements Runnable {
             }
             throw e;
         }
-        sightings.saw(
+        observed.saw(
                 record.path("partition").asInt(),
                 record.path("offset").asLong(),
                 ReplicaLogs.bytes(record, "key"),

@@ -22,7 +22,7 @@ final class ReadingGroup {
     private final TemporaryCluster cluster;
     private final Display display;
     private final int partitionCount;
-    private final List<ObservedRecords> sightings = new ArrayList<>();
+    private final List<ObservedRecords> observed = new ArrayList<>();
     private final List<Reader> readers = new ArrayList<>();
     // Partitions by member, before the kill.
     private Map<String, List<Integer>> shares = Map.of();
@@ -35,13 +35,13 @@ final class ReadingGroup {
         this.display = display;
         this.partitionCount = partitionCount;
         for (int member = 0; member < MEMBERS; member++) {
-            sightings.add(new ObservedRecords(records, partitionCount));
+            observed.add(new ObservedRecords(records, partitionCount));
         }
     }
 
     /** Starts the consumers without waiting for them to join. */
     void start(String topic) throws IOException {
-        for (ObservedRecords seen : sightings) {
+        for (ObservedRecords seen : observed) {
             Reader reader = new Reader(cluster.consume(topic, NAME), seen);
             readers.add(reader);
             Thread thread = new Thread(reader, "demo-reader-" + readers.size());
@@ -53,7 +53,7 @@ final class ReadingGroup {
     /** Returns whether all partitions are assigned and each member has at least one. */
     boolean isShared(DemoTopic view) {
         requireAlive();
-        readWhenShared = sightings.get(0).records();
+        readWhenShared = observed.get(0).records();
         shares = view.assignments(NAME);
         return shares.size() == MEMBERS
                 && shares.values().stream().noneMatch(List::isEmpty)
@@ -61,9 +61,9 @@ final class ReadingGroup {
     }
 
     /** Returns whether the member that will be killed has read a record since both members were assigned partitions. */
-    boolean isAtWork() {
+    boolean isConsuming() {
         requireAlive();
-        return sightings.get(0).records() > readWhenShared;
+        return observed.get(0).records() > readWhenShared;
     }
 
     void killOne() {
@@ -72,7 +72,7 @@ final class ReadingGroup {
     }
 
     /** Checks whether the surviving member has all partitions, and reports that once. */
-    void look(DemoTopic view) {
+    void poll(DemoTopic view) {
         requireAlive();
         if (takenOver) {
             return;
@@ -104,15 +104,15 @@ final class ReadingGroup {
 
     /** Returns the number of records read, including duplicates. */
     long records() {
-        return sightings.stream().mapToLong(ObservedRecords::records).sum();
+        return observed.stream().mapToLong(ObservedRecords::records).sum();
     }
 
     int times(int number) {
-        return sightings.stream().mapToInt(seen -> seen.times(number)).sum();
+        return observed.stream().mapToInt(seen -> seen.times(number)).sum();
     }
 
     Comparison compare(SentRecords ledger) {
-        return ObservedRecords.compare(sightings, ledger);
+        return ObservedRecords.compare(observed, ledger);
     }
 
     private static int assigned(Map<String, List<Integer>> shares) {
@@ -126,13 +126,13 @@ final class ReadingGroup {
                         ExitStatus.FAILURE,
                         "READER_STOPPED",
                         "a member of group " + NAME + " stopped before everything was read: "
-                                + (reader.trouble().isEmpty() ? lastWords() : reader.trouble()),
+                                + (reader.readError().isEmpty() ? lastLogLine() : reader.readError()),
                         "see the consumers' log, " + cluster.consumerLog());
             }
         }
     }
 
-    private String lastWords() {
+    private String lastLogLine() {
         try {
             List<String> lines = Files.readAllLines(cluster.consumerLog());
             return lines.isEmpty() ? "its log is empty" : lines.get(lines.size() - 1);

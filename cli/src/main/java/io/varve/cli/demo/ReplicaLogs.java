@@ -21,13 +21,13 @@ final class ReplicaLogs {
     /** Reads the topic's records from a node's log files with {@code varve debug dump-records}. */
     static ObservedRecords read(TemporaryCluster cluster, int node, String topicId, SentRecords ledger)
             throws IOException {
-        ObservedRecords sightings = new ObservedRecords(ledger.records(), ledger.partitionCount());
+        ObservedRecords observed = new ObservedRecords(ledger.records(), ledger.partitionCount());
         Process dump = cluster.dumpRecords(node, topicId);
         try (BufferedReader lines = dump.inputReader(StandardCharsets.UTF_8)) {
             for (String line = lines.readLine(); line != null; line = lines.readLine()) {
                 JsonNode record = JSON.readTree(line);
                 String log = record.path("log").asText();
-                sightings.saw(
+                observed.saw(
                         Integer.parseInt(log.substring(log.lastIndexOf('-') + 1)),
                         record.path("offset").asLong(),
                         bytes(record, "key"),
@@ -45,7 +45,7 @@ final class ReplicaLogs {
             Thread.currentThread().interrupt();
             throw new IOException("interrupted", e);
         }
-        return sightings;
+        return observed;
     }
 
     /** Decodes a key or value, which {@code varve} prints as text or, if it is binary, as base64. */

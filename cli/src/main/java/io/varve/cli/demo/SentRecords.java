@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * counts may be read at any time, and individual records once all sends have completed.
  */
 final class SentRecords {
-    static final int NOWHERE = -1;
+    static final int UNKNOWN = -1;
 
     private final int[] checksums;
     private final int[] partitions;
@@ -33,7 +33,7 @@ final class SentRecords {
     SentRecords(int records, int partitionCount) {
         checksums = new int[records];
         partitions = new int[records];
-        Arrays.fill(partitions, NOWHERE);
+        Arrays.fill(partitions, UNKNOWN);
         offsets = new long[records];
         sentNanos = new long[records];
         acknowledgedNanos = new long[records];
@@ -60,7 +60,7 @@ final class SentRecords {
         sent.incrementAndGet();
     }
 
-    /** @param offset {@link #NOWHERE} if the acknowledgement has no offset */
+    /** @param offset {@link #UNKNOWN} if the acknowledgement has no offset */
     void acknowledged(int number, int partition, long offset, long nowNanos) {
         partitions[number] = partition;
         offsets[number] = offset;
@@ -105,7 +105,7 @@ final class SentRecords {
     }
 
     boolean isAcknowledged(int number) {
-        return partitions[number] != NOWHERE;
+        return partitions[number] != UNKNOWN;
     }
 
     /** Returns whether an observed record has the value that was sent, and the partition and offset that were acknowledged. */
@@ -113,7 +113,7 @@ final class SentRecords {
         return checksums[number] == checksum
                 && (!isAcknowledged(number)
                         || (partitions[number] == partition
-                                && (offsets[number] == NOWHERE || offsets[number] == offset)));
+                                && (offsets[number] == UNKNOWN || offsets[number] == offset)));
     }
 
     long sentNanos(int number) {

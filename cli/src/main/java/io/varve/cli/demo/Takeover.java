@@ -45,7 +45,7 @@ final class Takeover {
     }
 
     /** Reports new leaders, and each partition's first acknowledgement after the kill. */
-    void look(List<PartitionListing> now) {
+    void poll(List<PartitionListing> now) {
         for (PartitionListing partition : now) {
             int leader = partition.leader();
             if (leader != 0

@@ -16,7 +16,7 @@ record Verdict(
         SentRecords ledger, Pauses pauses, double startSeconds, Comparison read, Map<String, Comparison> replicas) {
 
     /** Prints the summary; true if everything was acknowledged and read, and is in each log once. */
-    boolean tell(Console console) {
+    boolean print(Console console) {
         long lost = read.lost();
         long duplicated = 0;
         for (Comparison replica : replicas.values()) {
@@ -45,15 +45,15 @@ record Verdict(
                 && ledger.failedCount() == 0
                 && read.isComplete()
                 && replicas.values().stream().allMatch(Comparison::isClean);
-        replicas.forEach((name, replica) ->
-                line(console, "log of " + name, Units.grouped(replica.records()) + " records, " + replica.wrongs()));
+        replicas.forEach((name, replica) -> line(
+                console, "log of " + name, Units.grouped(replica.records()) + " records, " + replica.discrepancies()));
         if (!clean) {
-            complain(console);
+            printErrors(console);
         }
         return clean;
     }
 
-    private void complain(Console console) {
+    private void printErrors(Console console) {
         Throwable failure = ledger.firstFailure();
         if (failure != null) {
             console.err().println("error: SEND_FAILED: " + Failures.of(failure).message());
@@ -65,11 +65,11 @@ record Verdict(
                             + " records were not acknowledged");
         }
         if (!read.isComplete()) {
-            console.err().println("error: LOG_DIFFERS: the records that the group read: " + read.wrongs());
+            console.err().println("error: LOG_DIFFERS: the records that the group read: " + read.discrepancies());
         }
         replicas.forEach((name, replica) -> {
             if (!replica.isClean()) {
-                console.err().println("error: LOG_DIFFERS: the log of " + name + ": " + replica.wrongs());
+                console.err().println("error: LOG_DIFFERS: the log of " + name + ": " + replica.discrepancies());
             }
         });
     }

@@ -48,7 +48,7 @@ final class OffsetsFile {
     private @Nullable OffsetColumns header;
     private String headerSeparator = "";
     /** The parse error of a line above the table. It is discarded if a header follows, because the line was then a title. */
-    private @Nullable CommandFailure doubt;
+    private @Nullable CommandFailure deferredFailure;
 
     private int lineNumber;
 
@@ -105,7 +105,7 @@ final class OffsetsFile {
         boolean above = rows.isEmpty() && otherGroups.isEmpty();
         try {
             if (!numbers && (above || !comment) && takeHeader(line, comment)) {
-                doubt = above ? null : doubt;
+                deferredFailure = above ? null : deferredFailure;
                 if (above) {
                     titles.clear();
                 }
@@ -126,7 +126,7 @@ final class OffsetsFile {
             if (!above || header != null) {
                 throw failure;
             }
-            doubt = doubt == null ? failure : doubt;
+            deferredFailure = deferredFailure == null ? failure : deferredFailure;
         }
     }
 
@@ -252,8 +252,8 @@ final class OffsetsFile {
     }
 
     private List<OffsetReset> finish() {
-        if (doubt != null) {
-            throw doubt;
+        if (deferredFailure != null) {
+            throw deferredFailure;
         }
         if (rows.isEmpty()) {
             throw otherGroups.isEmpty()

@@ -161,7 +161,7 @@ final class ClusterStart {
                         ExitStatus.UNAVAILABLE,
                         "REQUEST_TIMED_OUT",
                         "node " + late.id() + " (process " + late.pid() + ") is running, but was not ready within "
-                                + Units.span(timeout.toMillis()) + NodeState.complaints(late, security),
+                                + Units.span(timeout.toMillis()) + NodeState.problems(late, security),
                         "the node is still starting, so run varve local up again to keep waiting, and raise VARVE_TIMEOUT to wait longer; its"
                                 + " log is " + local.log(late.id()));
             }

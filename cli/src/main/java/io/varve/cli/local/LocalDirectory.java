@@ -83,7 +83,7 @@ final class LocalDirectory {
         }
         try {
             LocalState written = JSON.readValue(Files.readAllBytes(file), LocalState.class);
-            return Optional.of(written.withoutStrangers(node -> node.worksIn(nodeDirectory(node.id()))));
+            return Optional.of(written.withoutForeignProcesses(node -> node.worksIn(nodeDirectory(node.id()))));
         } catch (IOException e) {
             throw failure(
                     "cannot read " + file + ": " + reasonOf(e),

@@ -53,7 +53,7 @@ public final class LocalSecurity {
         return local.root().resolve("login");
     }
 
-    public Path authorities() {
+    public Path caFile() {
         return login().resolve(CertificateAuthority.CERTIFICATE);
     }
 
@@ -63,16 +63,16 @@ public final class LocalSecurity {
 
     /** Returns whether the cluster was created with {@code --secure}. */
     public boolean isOn() {
-        return Files.exists(authorities());
+        return Files.exists(caFile());
     }
 
     /** Creates the credentials and the CA. Call it before the first node is configured. */
     void begin() throws IOException {
         Files.createDirectories(login());
-        String password = drawn();
+        String password = randomSecret();
         write(password(), password);
         write(login().resolve("admin"), USER + ":" + password);
-        write(login().resolve("http-token"), drawn());
+        write(login().resolve("http-token"), randomSecret());
         CertificateAuthority.create(login());
     }
 
@@ -82,7 +82,7 @@ public final class LocalSecurity {
     }
 
     public Profile profile(String bootstrap) {
-        return new Profile(bootstrap, authorities().toString(), USER, password().toString(), "", "");
+        return new Profile(bootstrap, caFile().toString(), USER, password().toString(), "", "");
     }
 
     /** Saves the administrator's profile and returns its name: "local", with a numeric suffix if another cluster uses that name. */
@@ -122,9 +122,9 @@ public final class LocalSecurity {
     private SSLSocketFactory sockets() throws IOException {
         if (sockets == null) {
             try {
-                sockets = TrustedCas.context(authorities()).getSocketFactory();
+                sockets = TrustedCas.context(caFile()).getSocketFactory();
             } catch (GeneralSecurityException e) {
-                throw new IOException(authorities() + " contains no certificate", e);
+                throw new IOException(caFile() + " contains no certificate", e);
             }
         }
         return sockets;
@@ -132,15 +132,15 @@ public final class LocalSecurity {
 
     /** Issues a certificate for a formatted node, unless it already has one. */
     void certify(int node) throws IOException {
-        Path place = local.data(node).resolve("tls");
-        if (!Files.exists(place)) {
-            Path made = login().resolve("node-" + node);
-            CertificateAuthority.open(login()).issue(Subject.node(node, List.of("localhost", "127.0.0.1")), made);
-            Files.move(made, place);
+        Path path = local.data(node).resolve("tls");
+        if (!Files.exists(path)) {
+            Path issued = login().resolve("node-" + node);
+            CertificateAuthority.open(login()).issue(Subject.node(node, List.of("localhost", "127.0.0.1")), issued);
+            Files.move(issued, path);
         }
     }
 
-    private static String drawn() {
+    private static String randomSecret() {
         byte[] random = new byte[PASSWORD_BYTES];
         new SecureRandom().nextBytes(random);
         return HexFormat.of().formatHex(random);

@@ -79,12 +79,12 @@ record LocalState(
                 firstNodes);
     }
 
-    LocalState in(Path place) {
-        return new LocalState(clusterId, nodes, place.toString(), firstNodes);
+    LocalState in(Path path) {
+        return new LocalState(clusterId, nodes, path.toString(), firstNodes);
     }
 
     /** Returns a copy in which nodes count as stopped if their process belongs to another directory. */
-    LocalState withoutStrangers(Predicate<LocalNode> own) {
+    LocalState withoutForeignProcesses(Predicate<LocalNode> own) {
         return new LocalState(
                 clusterId,
                 nodes.stream()

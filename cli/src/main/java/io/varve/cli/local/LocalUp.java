@@ -79,32 +79,32 @@ final class LocalUp extends Subcommand {
     public Integer call() throws IOException {
         NodeLauncher launcher = NodeLauncher.ofThisCommand();
         LocalDirectory local = directory.open();
-        LocalState wanted = agreed(local);
+        LocalState wanted = desiredState(local);
         PortCheck.of(wanted, local); // Fail before any file is created.
         local.create(1);
         LocalState up;
         try (FileChannel lock = local.lock();
-                ServerSocket start = PortCheck.startAlone(wanted)) {
+                ServerSocket start = PortCheck.lockStart(wanted)) {
             // Read the state again, because another command may have started the cluster before the lock was taken.
-            LocalState there = local.state()
+            LocalState current = local.state()
                     .filter(state -> state.nodes().size() >= wanted.nodes().size())
                     .orElse(wanted);
-            PortCheck.of(there, local);
-            Optional<Path> former = Relocation.formerPlace(local, there);
+            PortCheck.of(current, local);
+            Optional<Path> former = Relocation.formerPath(local, current);
             if (former.isPresent()) {
-                Relocation.adopt(local, there, former.get());
+                Relocation.adopt(local, current, former.get());
                 note("this cluster was moved or copied from " + former.get()
                         + "; it now uses the files in this directory");
             }
             secure(local);
-            up = new ClusterStart(there, local, launcher, console())
+            up = new ClusterStart(current, local, launcher, console())
                     .run(TimeoutVariable.orAtLeast(LIMIT, timeout, console()));
         }
-        tellTheWayIn(up, new LocalSecurity(local));
+        printConnectionDetails(up, new LocalSecurity(local));
         return ExitStatus.OK.code();
     }
 
-    private void tellTheWayIn(LocalState up, LocalSecurity security) throws IOException {
+    private void printConnectionDetails(LocalState up, LocalSecurity security) throws IOException {
         Profiles profiles = new Profiles(console());
         println("console: " + (security.isOn() ? "https" : "http") + "://localhost:"
                 + up.nodes().get(0).addresses().httpPort());
@@ -156,11 +156,11 @@ final class LocalUp extends Subcommand {
     }
 
     /** Returns the state of a new cluster, or of the existing one with any added nodes. Fails if the options conflict with the latter. */
-    private LocalState agreed(LocalDirectory local) {
+    private LocalState desiredState(LocalDirectory local) {
         Optional<LocalState> known =
                 local.state().filter(state -> !state.nodes().isEmpty());
         if (known.isEmpty()) {
-            return made();
+            return newState();
         }
         int count = known.get().nodes().size();
         if (nodes != null && nodes > count && nodes <= MAX_NODES && known.get().clusterId() != null) {
@@ -188,7 +188,7 @@ final class LocalUp extends Subcommand {
         return known.get();
     }
 
-    private LocalState made() {
+    private LocalState newState() {
         int count = nodes == null ? DEFAULT_NODES : nodes;
         if (count < 1 || count > MAX_NODES) {
             throw CommandFailure.usage(

@@ -159,8 +159,8 @@ final class NodeLauncher {
 
     /** Returns the errors that the node logged or, if there are none, a failure that points to its log. */
     private static CommandFailure failure(String what, Path log, long loggedBefore, int exitCode) {
-        String said = tail(log, loggedBefore);
-        Matcher error = ERROR.matcher(said);
+        String output = tail(log, loggedBefore);
+        Matcher error = ERROR.matcher(output);
         ExitStatus status = statusOf(exitCode);
         if (!error.find()) {
             return new CommandFailure(
@@ -171,7 +171,7 @@ final class NodeLauncher {
         while (error.find()) {
             sentences.append("; ").append(error.group(2));
         }
-        Matcher hint = HINT.matcher(said);
+        Matcher hint = HINT.matcher(output);
         return new CommandFailure(
                 status, reason, sentences.toString(), hint.find() ? hint.group(1) : "see the node's log, " + log);
     }

@@ -41,7 +41,7 @@ enum NodeState {
     }
 
     /** Returns the problems that the readiness endpoint reports, each preceded by a semicolon, or an empty string. */
-    static String complaints(LocalNode node, LocalSecurity security) {
+    static String problems(LocalNode node, LocalSecurity security) {
         try (InputStream answer = ask(node.addresses(), security).getErrorStream()) {
             return answer == null
                     ? ""

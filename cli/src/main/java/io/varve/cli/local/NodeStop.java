@@ -13,7 +13,7 @@ import java.util.concurrent.locks.LockSupport;
 
 /** Shuts down nodes of a local cluster gracefully. Confined to one thread. */
 final class NodeStop {
-    /** The default timeout. A node forces its own exit if its shutdown takes too long. */
+    /** The default timeout. A node forces its own exit if its shutdown takes more than 30 s. */
     static final Duration LIMIT = Duration.ofSeconds(60);
 
     private static final long TICK_NANOS = 20_000_000;
@@ -29,16 +29,16 @@ final class NodeStop {
     /**
      * Signals the nodes together and waits for them to exit. When the whole cluster stops, no node remains to take over leadership.
      *
-     * @param tellStopped whether to report the nodes that were not running
+     * @param reportStopped whether to report the nodes that were not running
      */
-    void stop(List<LocalNode> nodes, WaitIndicator wait, boolean tellStopped) {
+    void stop(List<LocalNode> nodes, WaitIndicator wait, boolean reportStopped) {
         List<LocalNode> stopping = new ArrayList<>();
         for (LocalNode node : nodes) {
             if (node.isAlive()) {
                 stopping.add(node);
                 // Send SIGTERM, unless the process has exited since the check.
                 ProcessHandle.of(node.pid()).ifPresent(ProcessHandle::destroy);
-            } else if (tellStopped) {
+            } else if (reportStopped) {
                 console.println("node " + node.id() + " was not running");
             }
         }

@@ -25,7 +25,7 @@ final class PortCheck {
     }
 
     /** Prevents other commands from starting a cluster with the same ports until the socket is closed. */
-    static ServerSocket startAlone(LocalState state) {
+    static ServerSocket lockStart(LocalState state) {
         int port = state.nodes().get(0).addresses().startPort();
         try {
             return new ServerSocket(port, 1, InetAddress.getLoopbackAddress());
@@ -45,7 +45,7 @@ final class PortCheck {
     private static CommandFailure taken(
             String what, Optional<PortOwner> owner, LocalState state, LocalDirectory local) {
         Optional<Path> twin = owner.flatMap(PortOwner::localCluster)
-                .filter(place -> new LocalDirectory(place)
+                .filter(path -> new LocalDirectory(path)
                         .state()
                         .filter(other ->
                                 other.clusterId() != null && other.clusterId().equals(state.clusterId()))

@@ -71,7 +71,7 @@ record PortOwner(long pid, String command) {
     Optional<Path> localCluster() {
         try {
             Path node = PROC.resolve(String.valueOf(pid)).resolve("cwd").toRealPath();
-            return Optional.ofNullable(node.getParent()).filter(place -> Files.exists(place.resolve("local.json")));
+            return Optional.ofNullable(node.getParent()).filter(path -> Files.exists(path.resolve("local.json")));
         } catch (IOException e) {
             return Optional.empty();
         }

@@ -18,31 +18,31 @@ final class Relocation {
     private Relocation() {}
 
     /** Returns the directory's previous path, or empty if it has not changed. */
-    static Optional<Path> formerPlace(LocalDirectory local, LocalState state) throws IOException {
+    static Optional<Path> formerPath(LocalDirectory local, LocalState state) throws IOException {
         Optional<Path> former =
-                state.directory() == null ? placeInConfiguration(local) : Optional.of(Path.of(state.directory()));
-        return former.filter(place -> !isSame(place, local.root()));
+                state.directory() == null ? pathInConfiguration(local) : Optional.of(Path.of(state.directory()));
+        return former.filter(path -> !isSame(path, local.root()));
     }
 
     /**
      * Reads the previous path from node.yaml, the only file in which earlier versions recorded it. A path that has data but no local.json is ignored,
      * because the user has deliberately put the data there.
      */
-    private static Optional<Path> placeInConfiguration(LocalDirectory local) throws IOException {
+    private static Optional<Path> pathInConfiguration(LocalDirectory local) throws IOException {
         if (!local.isFormatted(1) || !Files.exists(local.config(1))) {
             return Optional.empty();
         }
         Matcher written = DATA.matcher(Files.readString(local.config(1)));
         return written.find()
                 ? Optional.of(Path.of(NodeFile.unquoted(written.group(1))))
-                        .filter(place -> Files.notExists(place.resolve("node-1/data"))
-                                || Files.exists(place.resolve("local.json")))
+                        .filter(path -> Files.notExists(path.resolve("node-1/data"))
+                                || Files.exists(path.resolve("local.json")))
                 : Optional.empty();
     }
 
-    private static boolean isSame(Path place, Path root) {
+    private static boolean isSame(Path path, Path root) {
         try {
-            return place.equals(root) || Files.isSameFile(place, root);
+            return path.equals(root) || Files.isSameFile(path, root);
         } catch (IOException e) {
             return false; // The previous directory no longer exists.
         }
@@ -58,14 +58,14 @@ final class Relocation {
                             + " while nodes were running, and they still use the old path",
                     "stop them first: varve local down --dir " + local.root());
         }
-        Pattern place = Pattern.compile("(?<=^|[\\s\"'\\[,])" + Pattern.quote(NodeFile.escaped(former + "/")));
+        Pattern path = Pattern.compile("(?<=^|[\\s\"'\\[,])" + Pattern.quote(NodeFile.escaped(former + "/")));
         for (LocalNode node : state.nodes()) {
             Path config = local.config(node.id());
             if (Files.exists(config)) {
                 String text = Files.readString(config);
                 Files.writeString(
                         config,
-                        place.matcher(text).replaceAll(Matcher.quoteReplacement(NodeFile.escaped(local.root() + "/"))));
+                        path.matcher(text).replaceAll(Matcher.quoteReplacement(NodeFile.escaped(local.root() + "/"))));
             }
         }
     }

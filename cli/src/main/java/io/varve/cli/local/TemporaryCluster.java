@@ -24,7 +24,7 @@ import java.util.stream.Stream;
  */
 public final class TemporaryCluster implements AutoCloseable {
     private static final long TICK_NANOS = 10_000_000;
-    private static final Duration DEATH = Duration.ofSeconds(60);
+    private static final Duration KILL_TIMEOUT = Duration.ofSeconds(60);
     // All derived ports, of which Kafka's is the highest, stay below the ephemeral port range.
     private static final int FIRST_PORT = 25_000;
     private static final int LAST_PORT = 30_000;
@@ -122,7 +122,7 @@ public final class TemporaryCluster implements AutoCloseable {
     public void kill(int id) {
         LocalNode node = node(id);
         ProcessHandle.of(node.pid()).ifPresent(ProcessHandle::destroyForcibly);
-        await(() -> !node.isAlive(), DEATH, "node " + id + " is still running after kill -9");
+        await(() -> !node.isAlive(), KILL_TIMEOUT, "node " + id + " is still running after kill -9");
     }
 
     /** Starts a killed node without waiting for it. */
@@ -197,7 +197,7 @@ public final class TemporaryCluster implements AutoCloseable {
     /** Kills every process of the cluster and deletes the directory, unless it is kept. May be called again. */
     @Override
     public void close() {
-        launcher.killAll(DEATH);
+        launcher.killAll(KILL_TIMEOUT);
         if (!keep) {
             local.discard();
         }

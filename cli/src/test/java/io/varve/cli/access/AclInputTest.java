@@ -59,8 +59,9 @@ class AclInputTest {
             Group:a | read  | topic:orders           | *       | only as a member of a role
             Role:*  | read  | topic:orders           | *       | a role's name has
             """)
-    void shouldRefuseADenyThatCanNeverMatch(String who, String operation, String thing, String host, String cause) {
-        assertThatThrownBy(() -> input.acl(false, who, operation, thing, host, false))
+    void shouldRefuseADenyThatCanNeverMatch(
+            String principal, String operation, String resource, String host, String cause) {
+        assertThatThrownBy(() -> input.acl(false, principal, operation, resource, host, false))
                 .isInstanceOfSatisfying(
                         CommandFailure.class,
                         failure -> assertThat(failure.message()).contains(cause));
@@ -75,8 +76,8 @@ class AclInputTest {
             User:oidc:jane             | topic:a             | *   | deny oidc:jane read topic:a
             cn=ldap                    | group:a b           | *   | deny cn=ldap read group:a b
             """)
-    void shouldCorrectWhatHasOneMeaning(String who, String thing, String host, String expected) {
-        assertThat(AclSyntax.of(input.acl(false, who, "read", thing, host, false)))
+    void shouldCorrectWhatHasOneMeaning(String principal, String resource, String host, String expected) {
+        assertThat(AclSyntax.of(input.acl(false, principal, "read", resource, host, false)))
                 .isEqualTo(expected);
     }
 

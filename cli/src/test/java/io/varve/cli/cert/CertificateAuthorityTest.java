@@ -86,8 +86,8 @@ class CertificateAuthorityTest {
     }
 
     private Path issue(Subject subject) {
-        CertificateAuthority.open(directory).issue(subject, subject.place(directory));
-        return subject.place(directory).resolve("tls.crt");
+        CertificateAuthority.open(directory).issue(subject, subject.outputDirectory(directory));
+        return subject.outputDirectory(directory).resolve("tls.crt");
     }
 
     /** @param keyIdentifier empty for none, as in the CAs of earlier releases */

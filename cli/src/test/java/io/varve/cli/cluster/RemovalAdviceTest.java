@@ -41,7 +41,7 @@ class RemovalAdviceTest {
     }
 
     @Test
-    void shouldNameTheWayOutWhenVotersCannotChangeWithoutAQuorum() {
+    void shouldGiveARecoveryHintWhenVotersCannotChangeWithoutAQuorum() {
         DescribeQuorumResponse.Builder quorum = DescribeQuorumResponse.newBuilder();
         IntStream.rangeClosed(1, 3).forEach(id -> quorum.addMembersBuilder().setNodeId(id));
         quorum.addMembersBuilder().setNodeId(4).setRole(QuorumRole.QUORUM_ROLE_OBSERVER);
@@ -51,7 +51,7 @@ class RemovalAdviceTest {
                 .contains("2 of the 3 current voters (nodes 1, 2, 3)");
         assertThat(VoterChange.noQuorum(quorum.build()).hint())
                 .contains("start the voters", "varve node recover-quorum");
-        assertThat(VoterChange.withWayOut(reset).hint())
+        assertThat(VoterChange.withRecoveryHint(reset).hint())
                 .contains("still starting", "#restore-the-metadata-quorum")
                 .doesNotContain("recover-quorum");
     }

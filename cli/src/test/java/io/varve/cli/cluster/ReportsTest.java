@@ -20,7 +20,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class ReportsTest {
-    private static final DescribeClusterResponse WHOLE = DescribeClusterResponse.newBuilder()
+    private static final DescribeClusterResponse HEALTHY = DescribeClusterResponse.newBuilder()
             .setClusterId("6fJ2k")
             .setHealthy(true)
             .setControllerId(1)
@@ -34,8 +34,8 @@ class ReportsTest {
             .build();
 
     @Test
-    void shouldSayThatAllIsWellInFourLines() {
-        assertThat(HealthReport.render(WHOLE)).isEqualTo("""
+    void shouldReportAHealthyClusterInFourLines() {
+        assertThat(HealthReport.render(HEALTHY)).isEqualTo("""
                 CLUSTER     6fJ2k   HEALTHY yes
                 brokers     3/3 alive   controller 1
                 quorum      leader 1, term 12   voters 3/3   lag max 0
@@ -51,13 +51,13 @@ class ReportsTest {
                 .setInternalTopics(1)
                 .setInternalPartitions(16);
 
-        assertThat(HealthReport.render(WHOLE.toBuilder().setPartitions(counts).build()))
+        assertThat(HealthReport.render(HEALTHY.toBuilder().setPartitions(counts).build()))
                 .contains("partitions  6 in 1 topic (+ 16 internal)   offline 0");
     }
 
     @Test
     void shouldListNoticesOfAHealthyCluster() {
-        DescribeClusterResponse noted = WHOLE.toBuilder()
+        DescribeClusterResponse noted = HEALTHY.toBuilder()
                 .addNotices(ClusterProblem.newBuilder()
                         .setReason("LISTENER_MISSING")
                         .setSubject("broker=3")
@@ -76,7 +76,7 @@ class ReportsTest {
 
     @Test
     void shouldSayHowOldStaleMetadataIs() {
-        var stale = WHOLE.toBuilder()
+        var stale = HEALTHY.toBuilder()
                 .setNodeId(1)
                 .setStaleMetadata(ClusterProblem.newBuilder().setSinceMs(41_000));
 
@@ -95,7 +95,7 @@ class ReportsTest {
 
     @Test
     void shouldListProblemsWithWhatComesNext() {
-        DescribeClusterResponse sick = WHOLE.toBuilder()
+        DescribeClusterResponse unhealthy = HEALTHY.toBuilder()
                 .setHealthy(false)
                 .clearAliveNodes()
                 .addAllAliveNodes(List.of(1, 2))
@@ -109,7 +109,7 @@ class ReportsTest {
                         .setNextStep("start it again"))
                 .build();
 
-        assertThat(HealthReport.render(sick).lines())
+        assertThat(HealthReport.render(unhealthy).lines())
                 .startsWith(
                         "CLUSTER     6fJ2k   HEALTHY no (1 problem)", "brokers     2/3 alive   controller 1   down: 3")
                 .endsWith(
@@ -118,7 +118,7 @@ class ReportsTest {
     }
 
     @Test
-    void shouldShowHowFarEachVoterIs() {
+    void shouldShowTheLagOfEachVoter() {
         DescribeQuorumResponse quorum = DescribeQuorumResponse.newBuilder()
                 .setLeader(1)
                 .setTerm(12)

@@ -41,14 +41,14 @@ class ComparisonTest {
     }
 
     @Test
-    void shouldCountAnAcknowledgedRecordAsLostThatNobodySaw() {
+    void shouldCountAnUnobservedAcknowledgedRecordAsLost() {
         sendAndAcknowledgeAll();
         see(0);
         see(1);
         see(3);
 
         assertThat(read.compare(ledger)).isEqualTo(new Comparison(3, 1, 0, 0, 0, 0));
-        assertThat(read.compare(ledger).wrongs()).isEqualTo("1 lost");
+        assertThat(read.compare(ledger).discrepancies()).isEqualTo("1 lost");
     }
 
     @Test
@@ -71,7 +71,7 @@ class ComparisonTest {
     }
 
     @Test
-    void shouldNoticeOtherBytesAndOtherPlaces() {
+    void shouldDetectWrongValuesAndOffsets() {
         sendAndAcknowledgeAll();
         read.saw(0, 0, ObservedRecords.key(0), value(7));
         read.saw(0, 9, ObservedRecords.key(2), value(2));
@@ -92,7 +92,7 @@ class ComparisonTest {
     }
 
     @Test
-    void shouldAddUpWhatTwoHaveSharedAndBothHaveSeen() {
+    void shouldCombineObserversAndCountTheirOverlapAsDuplicates() {
         sendAndAcknowledgeAll();
         ObservedRecords other = new ObservedRecords(RECORDS, 2);
         see(0);
@@ -109,7 +109,7 @@ class ComparisonTest {
     }
 
     @Test
-    void shouldNoticeWhatNobodySent() {
+    void shouldDetectRecordsThatWereNeverSent() {
         sendAndAcknowledgeAll();
         for (int number = 0; number < RECORDS; number++) {
             see(number);

@@ -19,7 +19,7 @@ class LoadTest {
 
     @Test
     @Timeout(60)
-    void shouldKeepTheSecondHalfUntilItIsToldToGoOn() throws InterruptedException {
+    void shouldHoldTheSecondHalfUntilItIsReleased() throws InterruptedException {
         Load load = new Load(
                 producers(),
                 "t",
@@ -36,7 +36,7 @@ class LoadTest {
             LockSupport.parkNanos(1_000_000);
         }
         assertThat(sent).hasValue(RECORDS / 2);
-        load.goOn();
+        load.releaseSecondHalf();
         thread.join();
 
         assertThat(sent).hasValue(RECORDS);

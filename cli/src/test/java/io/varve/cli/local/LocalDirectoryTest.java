@@ -25,14 +25,14 @@ class LocalDirectoryTest {
     private @Nullable Process process;
 
     @AfterEach
-    void endWhatRuns() {
+    void killProcess() {
         if (process != null) {
             process.destroyForcibly();
         }
     }
 
     @Test
-    void shouldRememberNodesButNotTakeThoseOfTheOriginalForACopysOwn(@TempDir Path elsewhere) throws IOException {
+    void shouldTreatTheOriginalsRunningNodesAsStoppedInACopy(@TempDir Path elsewhere) throws IOException {
         LocalDirectory original = new LocalDirectory(root);
         LocalNode node = running(original, 1);
         original.save(new LocalState("id", List.of(node), root.toString(), null));
@@ -133,7 +133,7 @@ class LocalDirectoryTest {
     }
 
     @Test
-    void shouldTellEachNodeOfAllVotersUnlessItIsAlone() {
+    void shouldConfigureAllVotersExceptOnASingleNode() {
         LocalState three = LocalState.of("id", 3, 7171);
 
         assertThat(NodeFile.text(three.nodes().get(1), Path.of("/d"), three.voters(), true, Set.of()))

@@ -17,14 +17,14 @@ class RelocationTest {
     private Path temporary = Path.of("");
 
     @Test
-    void shouldUseWhatIsHereWhenTheDirectoryWasMoved() throws IOException {
-        LocalDirectory before = made("a b");
+    void shouldUpdatePathsWhenTheDirectoryWasMoved() throws IOException {
+        LocalDirectory before = createCluster("a b");
         Files.writeString(
                 before.config(2), "raft.directory: " + before.root() + "/raft-2\n# not/" + before.root() + "/x\n");
         LocalState state = before.state().orElseThrow();
         LocalDirectory after = new LocalDirectory(Files.move(before.root(), temporary.resolve("c")));
 
-        Optional<Path> former = Relocation.formerPlace(after, state);
+        Optional<Path> former = Relocation.formerPath(after, state);
         Relocation.adopt(after, state, former.orElseThrow());
 
         assertThat(former).contains(before.root());
@@ -33,27 +33,27 @@ class RelocationTest {
                 .doesNotContain(before.root().toString());
         assertThat(Files.readString(after.config(2)))
                 .isEqualTo("raft.directory: " + after.root() + "/raft-2\n# not/" + before.root() + "/x\n");
-        assertThat(Relocation.formerPlace(after, state.in(after.root()))).isEmpty();
+        assertThat(Relocation.formerPath(after, state.in(after.root()))).isEmpty();
     }
 
     @Test
     void shouldSeeInADirectoryOfAnEarlierVersionThatItWasMovedOrCopied() throws IOException {
-        LocalDirectory original = made("a");
+        LocalDirectory original = createCluster("a");
         LocalState unplaced = LocalState.of("id", 2, 9000);
-        assertThat(Relocation.formerPlace(original, unplaced)).isEmpty();
-        LocalDirectory copy = made("b");
+        assertThat(Relocation.formerPath(original, unplaced)).isEmpty();
+        LocalDirectory copy = createCluster("b");
         Files.copy(original.config(1), copy.config(1), StandardCopyOption.REPLACE_EXISTING);
 
-        assertThat(Relocation.formerPlace(copy, unplaced)).contains(original.root());
+        assertThat(Relocation.formerPath(copy, unplaced)).contains(original.root());
         // Without local.json, the path counts as a data directory that the user chose.
         Files.delete(original.root().resolve("local.json"));
-        assertThat(Relocation.formerPlace(copy, unplaced)).isEmpty();
+        assertThat(Relocation.formerPath(copy, unplaced)).isEmpty();
         Files.move(original.root(), temporary.resolve("gone"));
-        assertThat(Relocation.formerPlace(copy, unplaced)).contains(original.root());
+        assertThat(Relocation.formerPath(copy, unplaced)).contains(original.root());
     }
 
     /** Creates a directory with two formatted nodes. */
-    private LocalDirectory made(String name) throws IOException {
+    private LocalDirectory createCluster(String name) throws IOException {
         LocalDirectory local = new LocalDirectory(temporary.resolve(name));
         LocalState state = LocalState.of("id", 2, 9000);
         for (LocalNode node : state.nodes()) {
