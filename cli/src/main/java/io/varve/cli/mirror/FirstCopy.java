@@ -12,7 +12,7 @@ import java.util.Optional;
 final class FirstCopy {
     private FirstCopy() {}
 
-    /** Whether waiting longer would copy no further topic. */
+    /** Returns whether waiting longer would copy no further topic. */
     static boolean isOver(MirrorDescription link) {
         return !link.getPauseReason().isEmpty()
                 || (link.getSynced() && link.getTopicsList().stream().noneMatch(FirstCopy::isCopying));

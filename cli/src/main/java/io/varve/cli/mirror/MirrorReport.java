@@ -153,7 +153,7 @@ final class MirrorReport {
         return line(label + ": " + reason + ": " + message) + (nextStep.isEmpty() ? "" : line("  next: " + nextStep));
     }
 
-    /** Writes {@code 2 topics (orders, payments)}. */
+    /** Returns a text such as {@code 2 topics (orders, payments)}. */
     static String named(List<String> names, String noun) {
         String first = names.stream().limit(NAMED).map(Table::printable).collect(Collectors.joining(", "));
         return Units.counted(names.size(), noun)

@@ -30,7 +30,7 @@ final class MqttReport {
         return Table.printable(AclWords.shell(name));
     }
 
-    /** Writes {@code the session a} or {@code 7 sessions (a, b, c, d, e, ...)}. */
+    /** Returns a text such as {@code the session a} or {@code 7 sessions (a, b, c, d, e, ...)}. */
     static String some(String noun, List<String> names) {
         String first = names.stream().limit(NAMED_MAX).map(MqttReport::word).collect(Collectors.joining(", "));
         return names.size() == 1
@@ -216,7 +216,7 @@ final class MqttReport {
                 : "-";
     }
 
-    /** This machine's clock may differ from the node's. */
+    /** Formats an interval, or zero if it is negative, because this machine's clock may differ from the node's. */
     private static String span(long fromMillis, long toMillis) {
         return Units.span(Math.max(0, toMillis - fromMillis));
     }

@@ -11,12 +11,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
 
-/** What all subcommands of {@code varve mqtt} have in common. Confined to one thread. */
+/** The base class of the subcommands of {@code varve mqtt}. Confined to one thread. */
 abstract class MqttSubcommand extends ReportCommand {
     /** This many names of the greatest length still fit into one request. */
     private static final int DELETIONS_PER_CALL = 200;
 
-    /** Says what a printed list lacks, and returns the exit code. */
+    /** Reports why a printed list may be incomplete, and returns the exit code. */
     int finishList(boolean reachedLimit, List<Error> unavailableShards) {
         if (reachedLimit && !output.json()) {
             printlnToErr("The list ends at --limit, and may be incomplete.");

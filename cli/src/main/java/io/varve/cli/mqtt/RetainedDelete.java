@@ -60,7 +60,7 @@ final class RetainedDelete extends MqttSubcommand {
         return finishDeletions(DeleteMqttRetainedResponse.newBuilder().addAllResults(results), results);
     }
 
-    /** Expands a filter before the question, so that only the confirmed names are deleted. */
+    /** Expands a filter before the confirmation, so that only the confirmed names are deleted. */
     private Stream<String> namesOf(AdminCalls calls, String filter) {
         if (!MqttFilters.hasWildcard(filter)) {
             return Stream.of(filter);

@@ -8,13 +8,13 @@ import io.varve.cli.Table;
 import io.varve.proto.v1.ElectLeadersResponse;
 import io.varve.proto.v1.ElectionResult;
 
-/** What became of elections. Stateless. */
+/** Prints the results of leader elections. Stateless. */
 final class ElectionReport {
     private static final String NOT_NEEDED = "ERROR_REASON_ELECTION_NOT_NEEDED";
 
     private ElectionReport() {}
 
-    /** Ends the command. A partition that is led as wanted already is no failure. */
+    /** Prints the results, and returns the exit code. A partition that already has the requested leader counts as a success. */
     static int print(ElectLeadersResponse answer, OutputOptions output, Console console) {
         ItemFailures failures = new ItemFailures();
         Table table = new Table("TOPIC", ">PARTITION", ">LEADER", ">EPOCH", "STATUS");

@@ -130,7 +130,7 @@ final class PartitionRecover extends ReportCommand {
                 .setIncludeInternal(true)
                 .build();
         ListPartitionsResponse offline = calls.fetch(admin -> Pages.partitions(admin, request));
-        if (offline.hasStaleMetadata()) { // It may show leaders that are down, and no election is possible anyway.
+        if (offline.hasStaleMetadata()) { // Its leaders may be down, and no election is possible anyway.
             var stale = offline.getStaleMetadata();
             throw new CommandFailure(
                     ExitStatus.UNAVAILABLE, stale.getReason(), stale.getMessage(), stale.getNextStep());
@@ -206,7 +206,7 @@ final class PartitionRecover extends ReportCommand {
         }
     }
 
-    /** Only the log that was shown is elected. If none was shown, the end offset matches none, and the node says why. */
+    /** Builds a request that elects only the log that was shown. If none was, no log matches the end offset, and the node reports why. */
     private PartitionRecovery request(RecoveryPlan plan) {
         return PartitionRecovery.newBuilder()
                 .setTopic(plan.getTopic())

@@ -17,7 +17,7 @@ import java.util.stream.Collectors;
 final class RecoveryReport {
     private RecoveryReport() {}
 
-    /** Every replica of one partition, and what is unknown about the loss. */
+    /** Describes every replica of one partition, and what is unknown about the loss. */
     static String replicas(RecoveryPlan plan) {
         Table table = new Table(">NODE", "STATE", ">LAST-EPOCH", ">LOG-END", ">COMMITTED", "IF-IT-LEADS");
         for (RecoveryReplica replica : plan.getReplicasList()) {
@@ -59,7 +59,7 @@ final class RecoveryReport {
                         + " is not fenced but does not respond. Run this command again.\n";
     }
 
-    /** One row for each partition, with the replica that would be elected. */
+    /** Returns one row for each partition, with the replica that would be elected. */
     static String overview(List<RecoveryPlan> plans, ToIntFunction<RecoveryPlan> chosen) {
         Table table = new Table("PARTITION", ">NODE", ">LOG-END", "UNREAD", "IF-IT-LEADS");
         for (RecoveryPlan plan : plans) {

@@ -11,7 +11,7 @@ import io.varve.proto.v1.ReplicaState;
 import java.util.Locale;
 import java.util.stream.Collectors;
 
-/** One partition with its replicas as text. Stateless. */
+/** Formats the replication state of one partition. Stateless. */
 final class StateReport {
     private StateReport() {}
 
@@ -43,7 +43,7 @@ final class StateReport {
                         status(partition));
     }
 
-    /** What the metadata says, unless the leader itself is in trouble. */
+    /** Returns the leader's status if it reports a problem, and otherwise the status from the metadata. */
     private static String status(DescribePartitionResponse partition) {
         String told = partition.getLeaderView().getStatus();
         return told.isEmpty() || told.equals("ok") ? partition.getMetadata().getStatus() : told;

@@ -7,9 +7,9 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How to connect to one cluster. It has the names of files, never a password, and empty strings for what is not set. <i>Immutable.</i>
+ * The connection settings of one cluster. A profile holds file paths, never a password. Unset fields are empty. <i>Immutable.</i>
  *
- * @param oidc null without a token login; it is then not written, so that earlier releases can read the profile
+ * @param oidc null without token authentication; it is then not written, so that earlier releases can read the profile
  */
 public record Profile(
         String bootstrap,
@@ -22,7 +22,7 @@ public record Profile(
 
     public static final Profile NONE = new Profile("", "", "", "", "", "");
 
-    /** A file that was written by hand may leave some out. */
+    /** Replaces nulls with empty strings, because a hand-written file may omit fields. */
     public Profile {
         bootstrap = Objects.requireNonNullElse(bootstrap, "");
         ca = Objects.requireNonNullElse(ca, "");

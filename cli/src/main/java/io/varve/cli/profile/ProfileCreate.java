@@ -102,7 +102,7 @@ final class ProfileCreate extends Subcommand {
         if (password != null && user.isEmpty()) {
             throw CommandFailure.usage("--password-file needs a user name", "add --user NAME");
         }
-        // What every later command would find wrong.
+        // Validate the settings now, or every command that uses the profile would fail.
         var unused = ConnectionOptions.tls(
                 Optional.ofNullable(authorities), Optional.ofNullable(certificate), Optional.ofNullable(key));
         try {

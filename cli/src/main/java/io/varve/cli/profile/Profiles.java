@@ -15,7 +15,7 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.stream.Stream;
 
-/** The profiles of this user: a file each, so that two commands never write the same one. Stateless. */
+/** Stores the user's profiles. Each has its own file, so that concurrent changes to different profiles do not conflict. Stateless. */
 public final class Profiles {
 
     private static final String ENDING = ".json";
@@ -108,7 +108,7 @@ public final class Profiles {
         }
     }
 
-    /** The one for commands that name no cluster. */
+    /** Returns the name of the default profile, which applies to commands that select no cluster. */
     public Optional<String> inUse() {
         try {
             return Files.exists(mark()) ? Profile.given(Files.readString(mark()).strip()) : Optional.empty();

@@ -108,7 +108,7 @@ final class QueueDead extends ReportCommand {
         return queue.getDeadLetterTopic();
     }
 
-    /** Returns how far redrives have got (Q13). */
+    /** Returns the offsets in the dead-letter topic that earlier redrives have reached (Q13). */
     private Map<TopicPartition, Long> redriven(AdminCalls calls) {
         Map<TopicPartition, Long> offsets = new HashMap<>();
         try {

@@ -48,7 +48,7 @@ final class QueueDescribe extends ReportCommand {
         return watch.run(console(), () -> show(describe(calls, names)));
     }
 
-    /** @throws CommandFailure if the queue does not exist, or cannot be described */
+    /** Describes one queue, and fails the command if the queue does not exist or cannot be described. */
     static QueueDescription describe(AdminCalls calls, String name) {
         QueueDescription queue = describe(calls, List.of(name)).getQueues(0);
         if (queue.hasError()) {

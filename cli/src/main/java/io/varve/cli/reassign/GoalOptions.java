@@ -5,7 +5,7 @@ import io.varve.proto.v1.PlanReassignmentsRequest;
 import java.util.List;
 import picocli.CommandLine.Option;
 
-/** What a plan is to reach. Confined to the thread of the command. */
+/** The options that set the goal of a reassignment plan. Confined to the thread of the command. */
 final class GoalOptions {
     @Option(
             names = "--topic",

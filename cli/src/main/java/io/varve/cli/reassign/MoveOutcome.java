@@ -10,7 +10,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
- * Words what became of requested reassignments, from what the cluster has answered. <i>Immutable.</i>
+ * Summarizes the results of requested reassignments. <i>Immutable.</i>
  *
  * @param results one for each of {@code requested}
  */

@@ -30,9 +30,9 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
-/** Begins moves and waits for their end. Confined to one thread. */
+/** Starts partition reassignments, and waits for them to end. Confined to one thread. */
 public final class Moves {
-    /** As many as a node takes in one call. */
+    /** The most reassignments that a node accepts in one request. */
     private static final int MOST_AT_ONCE = 10_000;
 
     private static final Duration LOOK_EVERY = Duration.ofSeconds(1);
@@ -42,7 +42,7 @@ public final class Moves {
     private final AdminCalls calls;
     private final boolean keepsPins;
 
-    /** The reassignments pin their partitions. */
+    /** Creates an instance whose reassignments pin their partitions. */
     public Moves(AdminCalls calls) {
         this(calls, false);
     }
@@ -53,7 +53,7 @@ public final class Moves {
         this.keepsPins = keepsPins;
     }
 
-    /** For reassignments whose replicas the operator has not chosen. */
+    /** Returns an instance that leaves pins unchanged, for reassignments whose replicas the operator has not chosen. */
     public static Moves keepingPins(AdminCalls calls) {
         return new Moves(calls, true);
     }
@@ -86,7 +86,7 @@ public final class Moves {
         return results;
     }
 
-    /** Starts the reassignments, waits for them if asked to, and reports what became of them. Returns the exit code. */
+    /** Starts the reassignments, waits for them if asked to, and reports the results. Returns the exit code. */
     public int run(List<PartitionReassignment> moves, long bytesPerSecond, boolean wait) {
         ItemFailures failures = new ItemFailures();
         MoveOutcome outcome = new MoveOutcome(moves, begin(moves, bytesPerSecond, failures));
@@ -134,7 +134,7 @@ public final class Moves {
         return calls.call(getListReassignmentsMethod(), request.build()).getReassignmentsList();
     }
 
-    /** Returns when none of these partitions is on its way any more; on a screen with how far they are. */
+    /** Waits until none of these partitions is being reassigned, and shows the progress. */
     private void awaitEnd(List<PartitionReassignment> moves) {
         Set<String> wanted = moves.stream()
                 .map(move -> move.getTopic() + ":" + move.getPartition())
@@ -142,7 +142,7 @@ public final class Moves {
         awaitEnd(move -> wanted.contains(move.getTopic() + ":" + move.getPartition()));
     }
 
-    /** Returns when no move has anything to do with this node any more. */
+    /** Waits until no reassignment involves this node. */
     public void awaitEndFor(int node) {
         awaitEnd(move -> move.getFromList().contains(node) || move.getToList().contains(node));
     }
@@ -170,7 +170,7 @@ public final class Moves {
         }
     }
 
-    /** Of partitions, those under way by their bytes. */
+    /** Returns the percentage of partitions that are done. A reassignment in progress counts by the fraction of its bytes that is copied. */
     private static long percent(List<ReassignmentListing> left, int all) {
         double done = all - left.size();
         for (ReassignmentListing move : left) {
@@ -191,7 +191,7 @@ public final class Moves {
                 .sum();
     }
 
-    /** How long until the slowest new replica has everything; {@code -} when nobody knows. */
+    /** Estimates the time until the slowest new replica has caught up. Returns {@code -} if a lagging replica has no copy rate. */
     static String timeLeft(ReassignmentListing move) {
         double seconds = 0;
         for (ReassignmentTarget target : move.getTargetsList()) {

@@ -11,7 +11,7 @@ import io.varve.proto.v1.PinnedPartitions;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/** What the commands for pins share. */
+/** Sets and lists partition pins. Stateless. */
 final class Pins {
     private Pins() {}
 

@@ -24,7 +24,7 @@ import java.util.OptionalInt;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Plans in the format of Kafka's {@code kafka-reassign-partitions}. Stateless. */
+/** Reads and writes plans in the format of Kafka's {@code kafka-reassign-partitions}. Stateless. */
 final class PlanFile {
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final String FORM =

@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** A plan as text. Stateless. */
+/** Formats a reassignment plan. Stateless. */
 final class PlanReport {
     private static final int MOST_MOVES = 50;
     private static final int MOST_WARNINGS = 3;
@@ -55,7 +55,7 @@ final class PlanReport {
         return text.append(summary(plan)).append('\n').toString();
     }
 
-    /** Returns a line for each of the first warnings, and one that counts the rest. Empty texts are no warnings. */
+    /** Returns a line for each of the first warnings, and one that counts the rest. Empty texts are ignored. */
     static String warnings(Stream<String> texts) {
         List<String> all = texts.filter(text -> !text.isEmpty()).toList();
         return all.stream()

@@ -70,7 +70,7 @@ final class ReassignApply extends ClientCommand {
         return new Moves(calls).run(moves, throttle.bytesPerSecond(), wait);
     }
 
-    /** Empty if there is nothing to do, or the user does not want it. */
+    /** Requests and prints a plan, and returns its reassignments. The list is empty if there are none, or if the user declines. */
     private List<PartitionReassignment> planned(AdminCalls calls) throws IOException {
         PlanReassignmentsResponse plan = calls.call(getPlanReassignmentsMethod(), goal.request());
         console().print(PlanReport.render(plan));

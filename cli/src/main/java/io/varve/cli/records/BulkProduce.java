@@ -23,11 +23,11 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends many records without waiting for each, stops at the first that fails, and tells how many were acknowledged.
- * Sends on one thread; acknowledgements are counted on the producer's.
+ * Sends records asynchronously, stops at the first failure, and reports how many were acknowledged. One thread sends the records, and the
+ * producer's thread counts the acknowledgements.
  */
 final class BulkProduce {
-    /** Smaller input is through before a bar could be read. */
+    /** Smaller input is sent too quickly to need a progress bar. */
     private static final long BAR_FROM_BYTES = 16 << 20;
 
     private static final Duration FAREWELL = Duration.ofSeconds(3);
@@ -43,7 +43,7 @@ final class BulkProduce {
     private final AtomicReference<@Nullable CommandFailure> failure = new AtomicReference<>();
     private final AtomicBoolean told = new AtomicBoolean();
     private final long startNanos = System.nanoTime();
-    // Written by the thread of a signal, read by the one that sends.
+    // volatile: written by the signal handler, and read by the sending thread
     private volatile boolean stopped;
 
     BulkProduce(
@@ -59,14 +59,14 @@ final class BulkProduce {
         this.acks = acks;
     }
 
-    /** Returns when every record is acknowledged; any other end is a failure. */
+    /** Returns when every record is acknowledged, or after a signal. Throws the first failure otherwise. */
     void run(RecordSource source, RecordInput input) throws IOException {
         long bar = input.sizeBytes() >= BAR_FROM_BYTES ? input.sizeBytes() : 0;
         try (Interruption interruption = Interruption.stopsBy(this::interrupt, Duration.ZERO);
                 Progress progress = bar > 0 ? Progress.of(console, template.topic(), bar) : Progress.none()) {
             CommandFailure unreadable = sendRest(sendAll(source, input, progress));
             if (stopped) {
-                // The thread of the signal tells the rest.
+                // The signal handler prints the summary.
                 return;
             }
             producer.flush();
@@ -94,7 +94,7 @@ final class BulkProduce {
                 progress.stepTo(sentBytes);
             }
         } catch (RecordSource.InvalidInputException e) {
-            // What was read before it is sent all the same, and counted.
+            // The records before the invalid one are still sent and counted.
             return new CommandFailure(
                     ExitStatus.USAGE, "INVALID_INPUT", input.name() + ": " + e.getMessage(), e.hint());
         } catch (CommandFailure | CompletionException e) {
@@ -145,8 +145,7 @@ final class BulkProduce {
     private void completed(
             @Nullable RecordMetadata stored, @Nullable VarveException error, long number, long size, String source) {
         if (error != null) {
-            // Of a batch that was refused for one record's sake, that one is named: the others have its failure as
-            // their cause.
+            // If one record made its batch fail, report that record. The errors of the others have its error as their cause.
             if (!(error.getCause() instanceof VarveException)) {
                 failure.compareAndSet(null, ProduceCommand.failureOf(number, error, source));
             }
@@ -156,7 +155,7 @@ final class BulkProduce {
         }
     }
 
-    /** On Ctrl-C. The sending thread may be stuck in a read, so the summary is told from here. */
+    /** Handles Ctrl-C. It prints the summary itself, because the sending thread may be blocked in a read. */
     private void interrupt() {
         stopped = true;
         producer.close(FAREWELL);

@@ -8,10 +8,10 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 
 /**
- * Cuts a stream of bytes at delimiters or by length. Bytes are never decoded. Confined to one thread.
+ * Splits a stream of bytes at delimiters or by length. Bytes are never decoded. Confined to one thread.
  */
 final class ByteScanner {
-    /** More than any topic takes in one record: a file without line feeds must not fill the memory. */
+    /** Exceeds the record size limit of any topic, and keeps a file without line feeds from filling the heap. */
     static final int MAX_FIELD_BYTES = 64 << 20;
 
     private final InputStream in;
@@ -19,7 +19,7 @@ final class ByteScanner {
     private byte[] buffer = new byte[128 << 10];
     private int start;
     private int end;
-    // Where the delimiter was that reaches() looked for; -1 if it never comes.
+    // The index at which reaches() found the delimiter, or -1 if the stream ended first.
     private int found;
     private boolean sawDelimiter;
 
@@ -27,18 +27,18 @@ final class ByteScanner {
         this.in = in;
     }
 
-    /** Whether there is nothing more; waits for a byte or for the end. */
+    /** Returns whether the input is exhausted. Blocks until a byte arrives or the stream ends. */
     boolean atEnd() throws IOException {
         return start == end && !fill();
     }
 
-    /** The bytes before the delimiter, which is consumed; before the end of the stream, when the delimiter never comes. */
+    /** Returns the bytes before the delimiter, and consumes the delimiter too. Returns all remaining bytes if there is no delimiter. */
     byte[] until(byte[] delimiter) throws IOException {
         sawDelimiter = reaches(delimiter);
         return sawDelimiter ? take(found - start, delimiter.length) : take(end - start, 0);
     }
 
-    /** Whether the delimiter is still to come. Reads up to it, or up to the end of the stream, and consumes nothing. */
+    /** Returns whether the remaining input contains the delimiter. Buffers the input until that is known, and consumes nothing. */
     boolean reaches(byte[] delimiter) throws IOException {
         int searched = 0;
         do {
@@ -49,17 +49,17 @@ final class ByteScanner {
         return found >= 0;
     }
 
-    /** What was read from the stream and not consumed yet. Only to look at, before anything else is called. */
+    /** Returns a view of the buffered, unconsumed bytes. The caller must not modify it, and it is valid only until the next call. */
     ByteBuffer ahead() {
         return ByteBuffer.wrap(buffer, start, end - start).slice();
     }
 
-    /** Whether {@link #until} found the delimiter, the last time it was called. */
+    /** Returns whether the last call of {@link #until} found the delimiter. */
     boolean sawDelimiter() {
         return sawDelimiter;
     }
 
-    /** Everything up to the end of the stream. */
+    /** Reads everything up to the end of the stream. */
     byte[] rest() throws IOException {
         boolean more = true;
         while (more) {
@@ -69,9 +69,9 @@ final class ByteScanner {
     }
 
     /**
-     * Exactly this many bytes.
+     * Reads exactly this many bytes.
      *
-     * @throws EOFException if the stream ends before
+     * @throws EOFException if the stream ends first
      */
     byte[] exactly(int length) throws IOException {
         while (end - start < length) {
@@ -100,7 +100,7 @@ final class ByteScanner {
         return -1;
     }
 
-    /** Reads at least one more byte; false at the end of the stream. */
+    /** Reads at least one more byte. Returns false at the end of the stream. */
     private boolean fill() throws IOException {
         if (start > 0) {
             System.arraycopy(buffer, start, buffer, 0, end - start);

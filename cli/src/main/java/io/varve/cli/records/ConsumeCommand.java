@@ -182,7 +182,7 @@ public final class ConsumeCommand extends ClientCommand {
                             + " has an id but cannot be decoded fails its delivery.")
     private boolean decode;
 
-    /** Their offsets are held in memory. */
+    /** The limit of {@code --tail}, which holds the offsets of that many records in memory. */
     private static final long MAX_TAIL = 1_000_000;
 
     enum Style {
@@ -260,7 +260,7 @@ public final class ConsumeCommand extends ClientCommand {
         return ExitStatus.OK.code();
     }
 
-    /** In kcat, a negative offset counts from the end. */
+    /** Suggests {@code --tail} for a negative offset, which in kcat counts from the end. */
     private String formatHint() {
         return from != null && from.matches("-\\d+")
                 ? "use --tail " + from.substring(1) + " to start that many records before the end"
@@ -305,7 +305,7 @@ public final class ConsumeCommand extends ClientCommand {
         }
     }
 
-    /** A misspelled rack would silently cost the traffic that the option is meant to save. */
+    /** Warns if no node is in the rack, because a misspelled name would silently cause cross-rack traffic. */
     private void noteUnknownRack(VarveClient client) {
         if (rack.isBlank()) {
             return;
@@ -350,7 +350,7 @@ public final class ConsumeCommand extends ClientCommand {
         return (record, out) -> JsonPrinter.lines(out).print(record);
     }
 
-    /** A person sees what is meant; a program that reads it is not told otherwise. */
+    /** Adds a check for ambiguous output, unless standard output is a terminal: a program could misread such output without noticing. */
     private RecordPrinter checked(RecordPrinter printer, String written) {
         return console().terminals().contains("1") ? printer : OutputCheck.of(printer, written);
     }

@@ -23,7 +23,7 @@ public final class DeadLetterListing {
     private static final int REASON_CHARACTERS = 80;
 
     /**
-     * What the command line asks for.
+     * The options from the command line.
      *
      * @param skipped the offsets below which nothing is listed
      */
@@ -112,7 +112,7 @@ public final class DeadLetterListing {
                 cell(record.value(), CELL_CHARACTERS));
     }
 
-    /** The last header of a name counts, because a record that died before carries its earlier ones. */
+    /** Returns the last header with this name, because a record that was dead-lettered before still carries its earlier headers. */
     private static byte @Nullable [] header(ConsumerRecord<byte[], byte[]> record, String name) {
         byte[] found = null;
         for (Header header : record.headers()) {

@@ -13,7 +13,7 @@ import java.util.List;
 sealed interface FormatToken {
     record Literal(byte[] bytes) implements FormatToken {}
 
-    /** @param modifier what stood in braces behind the letter; empty without braces */
+    /** @param modifier the text in braces after the letter, or empty without braces */
     record Field(char letter, String modifier) implements FormatToken {
         String text() {
             return "%" + letter + (modifier.isEmpty() ? "" : "{" + modifier + "}");
@@ -21,9 +21,9 @@ sealed interface FormatToken {
     }
 
     /**
-     * Reads a format string. Two literals never follow each other.
+     * Parses a format string. Adjacent literals are merged.
      *
-     * @throws InvalidFormatException naming the place
+     * @throws InvalidFormatException if an escape is invalid, or a field is incomplete
      */
     static List<FormatToken> parse(String format) {
         return new Parser(format).parse();
@@ -101,7 +101,7 @@ sealed interface FormatToken {
             tokens.add(new Field(letter, modifier(letter)));
         }
 
-        /** Braces may nest: {@code %h{%k=%v{hex},}}. */
+        /** Reads the text in braces after a field. Braces may nest: {@code %h{%k=%v{hex},}}. */
         private String modifier(char letter) {
             if (at == format.length() || format.charAt(at) != '{') {
                 return "";

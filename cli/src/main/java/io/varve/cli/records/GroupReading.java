@@ -28,8 +28,8 @@ import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * Prints records as a member of a group, and commits what was printed. Ends when the group has done what was there at the start, unless it follows. Confined to one
- * thread.
+ * Prints records as a member of a consumer group, and commits their offsets. Without {@code --follow}, it stops when the group has reached the
+ * end offsets that the partitions had at the start. Confined to one thread.
  */
 final class GroupReading {
     private static final Duration POLL = Duration.ofMillis(500);
@@ -37,9 +37,9 @@ final class GroupReading {
     private static final int RECORDS_PER_POLL = 5_000;
 
     /**
-     * What the command line asks for.
+     * The options from the command line.
      *
-     * @param from where the group begins that has no position
+     * @param from where to start in a partition without a committed offset
      */
     record Request(String group, List<String> topics, Start from, boolean follow, long limit, LogBounds.View view) {}
 
@@ -74,7 +74,7 @@ final class GroupReading {
             interrupted.set(true);
             consumer.wakeup();
         };
-        // Around the consumer: a signal ends the process only when the member has left its group.
+        // This block encloses the consumer's, so that the member can leave its group before a signal ends the process.
         try (Interruption interruption = Interruption.stopsBy(stop, FAREWELL)) {
             try (consumer) {
                 consumer.subscribe(request.topics());
@@ -92,7 +92,7 @@ final class GroupReading {
                         + request.group());
     }
 
-    /** Also finds mistyped topics, before anything moves. */
+    /** Looks up the end offsets. A mistyped topic fails here, before the consumer joins the group. */
     private void plan(VarveClient client) {
         List<TopicPartition> partitions = new ArrayList<>();
         for (String topic : request.topics()) {
@@ -139,7 +139,7 @@ final class GroupReading {
         }
     }
 
-    /** A group that took this member for dead gives others what was not committed; this one has a new share soon. */
+    /** Commits the offsets. If the group has evicted this member, the records may be delivered again, and the member rejoins. */
     private void commit(Consumer<byte[], byte[]> consumer, Map<TopicPartition, OffsetAndMetadata> done) {
         try {
             consumer.commit(done);
@@ -149,7 +149,7 @@ final class GroupReading {
         }
     }
 
-    /** Returns the partitions in which the group, by whichever member, has not reached the planned end. With --from end, one without an offset has. */
+    /** Returns the partitions whose committed offset is below the planned end. One without a committed offset is finished only with --from end. */
     private Set<TopicPartition> unfinished(VarveClient client) {
         Map<TopicPartition, OffsetAndMetadata> positions =
                 client.admin().groups().listOffsets(request.group()).join();
@@ -183,7 +183,7 @@ final class GroupReading {
         }
     }
 
-    /** Returns where the group is after what was printed. */
+    /** Prints the records, and returns the offsets to commit. */
     private Map<TopicPartition, OffsetAndMetadata> print(ConsumerRecords<byte[], byte[]> records) {
         printer.expect(records);
         Map<TopicPartition, OffsetAndMetadata> done = new HashMap<>();

@@ -9,7 +9,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How records to produce are read: a compiled format string.
+ * A compiled format string that splits the input of {@code produce} into records.
  *
  * <pre>
  * %k key  %v value  %p partition  %d timestamp in ms  %K %V length in bytes of the key or value that follows
@@ -32,7 +32,7 @@ final class InputFormat {
     private final boolean cutsText;
     private final @Nullable InputFormat header;
 
-    /** @param outerEnds null for that of a whole record, else the ends of what this one is within */
+    /** @param outerEnds null for the format of a record; for that of a header, the terminators of the enclosing format */
     private InputFormat(String text, @Nullable List<byte[]> outerEnds) {
         this.text = text;
         this.tokens = FormatToken.parse(text);
@@ -70,7 +70,7 @@ final class InputFormat {
         this.cutsText = unsized && !ends.isEmpty();
     }
 
-    /** @throws InvalidFormatException naming what is wrong with it */
+    /** @throws InvalidFormatException if the format is invalid */
     static InputFormat parse(String format) {
         return new InputFormat(format, null);
     }
@@ -102,7 +102,7 @@ final class InputFormat {
                 "the format '" + format + "' does not say where " + field.text() + " ends: put " + wayOut);
     }
 
-    /** Whether the length of this field, or the number of headers, stands before it. */
+    /** Returns whether the length of this field, or the number of headers, precedes it in the format. */
     static boolean isSized(List<FormatToken> tokens, int at) {
         char letter = ((FormatToken.Field) tokens.get(at)).letter();
         return Character.isLowerCase(letter)
@@ -115,13 +115,13 @@ final class InputFormat {
         return tokens;
     }
 
-    /** How each header is written; null where there are none. */
+    /** Returns the format of a header, or null if this format reads no headers. */
     @Nullable
     InputFormat header() {
         return header;
     }
 
-    /** What no field without a length can hold: the ends of the record, and of the header that it is in. */
+    /** Returns the terminators of the record and, in a header's format, of the header. A field without a length cannot contain them. */
     List<byte[]> ends() {
         return ends;
     }
@@ -131,7 +131,7 @@ final class InputFormat {
         return text;
     }
 
-    /** @param notices takes what the user may not expect of this input */
+    /** @param notices receives warnings about the input */
     RecordSource read(InputStream in, Consumer<String> notices) {
         ByteScanner scanner = new ByteScanner(in);
         return new RecordSource() {

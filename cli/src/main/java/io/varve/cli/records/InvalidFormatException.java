@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.records;
 
-/** A format string or a position that cannot be read. The message is for the user. */
+/** Thrown when a format string or a position cannot be parsed. The message is for the user. */
 final class InvalidFormatException extends IllegalArgumentException {
     private static final long serialVersionUID = 1L;
 

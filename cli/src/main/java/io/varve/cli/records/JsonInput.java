@@ -27,12 +27,11 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Records as {@link JsonPrinter} and {@code varve debug dump-records} write them: objects one after the other, or an array of them. Where a record was
- * ({@code topic}, {@code offset}, {@code leaderEpoch}) does not matter to where it goes; everything else does. Confined to
- * one thread.
+ * Reads the JSON records of {@link JsonPrinter} and {@code varve debug dump-records}, as a sequence or an array of objects. It ignores
+ * {@code topic}, {@code offset}, {@code leaderEpoch} and {@code deliveryCount}. Confined to one thread.
  */
 final class JsonInput implements RecordSource {
-    /** A record of the largest size in base64. */
+    /** The length of the largest field in base64. */
     private static final int MAX_TEXT_CHARS = ByteScanner.MAX_FIELD_BYTES / 3 * 4 + 4;
 
     private static final Set<String> FIELDS = Set.of(
@@ -49,7 +48,7 @@ final class JsonInput implements RecordSource {
             "headers",
             "value",
             "valueBase64");
-    /** The name of a log's folder: a topic id, the partition, and a suffix if the log was set aside. */
+    /** The name of a log's directory: a topic id, the partition, and a suffix if the log was set aside. */
     private static final Pattern LOG = Pattern.compile("[\\w-]{22}-(\\d{1,9})(\\..*)?");
 
     private static final Set<String> HEADER_FIELDS = Set.of("key", "value", "valueBase64");
@@ -122,7 +121,7 @@ final class JsonInput implements RecordSource {
         }
     }
 
-    /** The dumps of earlier releases have the partition only in the name of the log. */
+    /** Extracts the partition from the log's name, because the dumps of earlier releases have no partition field. */
     private static @Nullable Integer partitionOf(JsonNode log) {
         Matcher name = LOG.matcher(log.asText());
         return name.matches() ? Integer.valueOf(name.group(1)) : null;

@@ -16,9 +16,9 @@ import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Records as JSON: one object per line, or an array of them. A key or value that is valid UTF-8 is text under its own
- * name, anything else base64 under {@code keyBase64} or {@code valueBase64}; null is null. Offsets are numbers, so that
- * {@code jq} compares them as such, other than in the JSON of the API. {@link JsonInput} reads it. Confined to one thread.
+ * Prints records as JSON that {@link JsonInput} can read. A key or value is a string if it is valid UTF-8, and otherwise base64 in
+ * {@code keyBase64} or {@code valueBase64}. A null stays null. Unlike in the API's JSON, offsets are numbers, so that {@code jq} compares them
+ * numerically. Confined to one thread.
  */
 final class JsonPrinter implements RecordPrinter {
     private final JsonGenerator json;
@@ -39,12 +39,12 @@ final class JsonPrinter implements RecordPrinter {
         json.setPrettyPrinter(new MinimalPrettyPrinter(""));
     }
 
-    /** One object per line. */
+    /** Returns a printer that writes one object per line. */
     static JsonPrinter lines(OutputStream out) throws IOException {
         return new JsonPrinter(out, true);
     }
 
-    /** One array, complete after {@link #end}. */
+    /** Returns a printer that writes one array, which {@link #end} closes. */
     static JsonPrinter array(OutputStream out) throws IOException {
         return new JsonPrinter(out, false);
     }

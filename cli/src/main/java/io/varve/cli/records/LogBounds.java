@@ -16,8 +16,8 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where logs begin and end at one moment, and what positions mean in them. A partition of which nothing is known begins and
- * ends at 0. Immutable, but for the questions that {@link #offsets} asks.
+ * A snapshot of the start and end offsets of partitions, which also resolves positions to offsets. An unknown partition starts and ends at 0.
+ * Immutable, but {@link #offsets} may send requests.
  */
 public final class LogBounds {
     private static final long START_WAIT_SECONDS = 3;
@@ -54,8 +54,8 @@ public final class LogBounds {
     }
 
     /**
-     * O9: a new leader cannot name the earliest offset while the object store is down, and the client keeps asking. The log start in a
-     * partition's description is never above the true one, so a read from there skips nothing.
+     * Returns the start offsets. A new leader cannot report the earliest offset while the object store is down (O9). The fallback is the log
+     * start offset in a partition's description, which is never above the true one, so a read from there skips nothing.
      */
     private Map<TopicPartition, Long> startsForReading(Set<String> notices) {
         CompletableFuture<Map<TopicPartition, Long>> earliest = lookUp(Start.EARLIEST);
@@ -95,7 +95,7 @@ public final class LogBounds {
         return new LogBounds(admin, partitions, null, Set.of());
     }
 
-    /** Also works without a metadata quorum, see {@link ReadableEnds}. */
+    /** Fetches the bounds for a consumer. This also works without a metadata quorum; see {@link ReadableEnds}. */
     static LogBounds forReading(Admin admin, List<TopicPartition> partitions, View view, Set<String> notices) {
         return new LogBounds(admin, partitions, view, notices);
     }
@@ -123,7 +123,7 @@ public final class LogBounds {
                         + ":" + partition.partition());
     }
 
-    /** The offset of a position in each partition, inside its bounds or not; without another question where that is known. */
+    /** Returns the position's offset in each partition, which may be out of range. Only a time needs a request. */
     public Map<TopicPartition, Long> offsets(Position position) {
         if (position instanceof Position.Beginning) {
             return starts;

@@ -9,10 +9,7 @@ import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Notices what nobody who reads the output can tell: a null that looks like an empty text, and a delimiter within a value.
- * Confined to one thread.
- */
+/** Detects ambiguous output: a null that looks like an empty string, or a delimiter within a field. Confined to one thread. */
 final class OutputCheck implements RecordPrinter {
     private final RecordPrinter printer;
     private final List<Field> fields;
@@ -29,7 +26,7 @@ final class OutputCheck implements RecordPrinter {
         this.headerFields = format.header() == null ? List.of() : fields(format.header());
     }
 
-    /** Checks what produce could read with the same format; nobody takes anything else for records. */
+    /** Adds the check if {@code produce} accepts the same format. Output in other formats is not meant to be read back as records. */
     static RecordPrinter of(RecordPrinter printer, String format) {
         try {
             return new OutputCheck(printer, InputFormat.parse(format));

@@ -9,7 +9,7 @@ import java.util.Locale;
 import java.util.Optional;
 
 /**
- * A place in a partition as the user writes it: {@code beginning}, {@code end}, an offset, {@code @time} or
+ * A position in a partition as the user writes it: {@code beginning}, {@code end}, an offset, {@code @time} or
  * {@code @-1h}. A time means the first record at or after it; without a zone it is UTC.
  */
 public sealed interface Position {
@@ -22,7 +22,7 @@ public sealed interface Position {
 
     record Time(Instant instant) implements Position {}
 
-    /** The same for a consumer. */
+    /** Converts this position to a consumer's start position. */
     default Start start() {
         if (this instanceof Offset at) {
             return Start.offset(at.offset());
@@ -34,10 +34,10 @@ public sealed interface Position {
     }
 
     /**
-     * Reads a position.
+     * Parses a position.
      *
-     * @param now what {@code @-1h} counts back from
-     * @throws InvalidFormatException naming the forms that are known
+     * @param now the time from which {@code @-1h} counts back
+     * @throws InvalidFormatException if the text is not a position; the message lists the valid forms
      */
     static Position parse(String text, Instant now) {
         switch (text.toLowerCase(Locale.ROOT)) {
@@ -48,14 +48,14 @@ public sealed interface Position {
                 return new End();
             }
             default -> {
-                // A date and a time ago cannot be taken for an offset, whether the sign is there or not.
+                // A date or a relative time cannot be mistaken for an offset, so its @ is optional.
                 boolean isTime = text.startsWith("@") || text.matches("\\d{4}-.*|-\\d.*[a-zA-Z]");
                 return isTime ? new Time(time(text, now)) : new Offset(offset(text));
             }
         }
     }
 
-    /** Reads a time, with or without the {@code @}; empty if the text is none. */
+    /** Parses a time, with or without the {@code @}. Returns empty if the text is not a time. */
     static Optional<Instant> parseTime(String text, Instant now) {
         try {
             return Optional.of(time(text, now));
@@ -71,12 +71,12 @@ public sealed interface Position {
                 return offset;
             }
         } catch (NumberFormatException e) {
-            // falls through to the one message for everything that is no position
+            // The exception below covers this case too.
         }
         throw invalid(text);
     }
 
-    /** Without the sign, or the blank that people put for the T: {@code 2026-01-31 12:00}. */
+    /** Parses a time. The {@code @} is optional, and a space may replace the T: {@code 2026-01-31 12:00}. */
     private static Instant time(String text, Instant now) {
         String time = text.replaceFirst("^@", "").strip().toUpperCase(Locale.ROOT);
         try {
@@ -95,13 +95,13 @@ public sealed interface Position {
         }
     }
 
-    /** Records count in milliseconds: the first one at or after half a millisecond is that of the next. */
+    /** Rounds up to whole milliseconds, the resolution of record timestamps. */
     private static long atOrAfter(Instant instant) {
         long millis = instant.toEpochMilli();
         return Instant.ofEpochMilli(millis).equals(instant) ? millis : millis + 1;
     }
 
-    /** The number of digits tells the unit, for every time from 1973 to 2286. */
+    /** Parses a Unix time. The number of digits determines the unit, which works for every time from 1973 to 2286. */
     private static Instant sinceTheEpoch(String digits) {
         long number = Long.parseLong(digits);
         return switch (digits.length()) {

@@ -62,7 +62,7 @@ import picocli.CommandLine.Parameters;
             "  \\n \\t \\r \\0 \\\\ \\xHH %%%%  escapes; %%%% is a percent sign",
         })
 public final class ProduceCommand extends ClientCommand {
-    /** At least, for many records: a shorter --timeout is meant for answers, and they take their time. */
+    /** The minimum delivery timeout of bulk input. A shorter --timeout is meant for single requests, and buffered records take longer. */
     private static final Duration DELIVERY = Duration.ofSeconds(30);
 
     @Parameters(index = "0", paramLabel = "TOPIC", description = "The topic to write to. It must exist.")
@@ -169,7 +169,7 @@ public final class ProduceCommand extends ClientCommand {
         }
     }
 
-    /** A carriage return or a byte-order mark does not change a line that is read as JSON. */
+    /** Prints a notice about the input, unless its lines are read as JSON, where a carriage return or a byte-order mark is harmless. */
     private void noteInput(RecordInput input, String notice) {
         if (!schemas.encodesValues() || format != null) {
             note(input.name() + ": " + notice);
@@ -189,7 +189,7 @@ public final class ProduceCommand extends ClientCommand {
         return ExitStatus.OK.code();
     }
 
-    /** One record on the command line, or many from elsewhere. */
+    /** Checks that a single record on the command line is not combined with other input, and that a tombstone has a key. */
     private void checkSingle() {
         String what = tombstone ? "--tombstone" : "a VALUE";
         String other = tombstone && value != null
@@ -224,7 +224,7 @@ public final class ProduceCommand extends ClientCommand {
         return Header.of(text.substring(0, equals), text.substring(equals + 1));
     }
 
-    /** Before the first record is read, because a producer would go on asking for a topic until its delivery timeout. */
+    /** Checks that the topic and the partition exist, because a producer would retry an unknown topic until its delivery timeout. */
     private void checkTopic(VarveClient client) {
         TopicDescription described = TopicLookup.describe(client, topic);
         int count = described.partitions().size();
@@ -237,7 +237,7 @@ public final class ProduceCommand extends ClientCommand {
         return text == null ? null : text.getBytes(StandardCharsets.UTF_8);
     }
 
-    /** How a failure of one of many records is told. */
+    /** Converts the error of one record to a failure that names the record's number and source. */
     static CommandFailure failureOf(long number, VarveException error, String source) {
         CommandFailure failure = Failures.of(error);
         return failure.withMessage("record " + Long.toString(number) + " of " + source + ": " + failure.message());

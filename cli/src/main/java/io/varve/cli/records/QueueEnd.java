@@ -18,11 +18,11 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
- * Decides whether an idle worker has reached the end of its queue. Silence alone does not say so, because a leader may still be loading the queue's
- * state, so the queue is described. Confined to one thread.
+ * Decides from a queue's description whether an idle worker has reached its end. A lack of deliveries does not prove that, because a leader may
+ * still be loading the queue's state. Confined to one thread.
  */
 final class QueueEnd implements BooleanSupplier {
-    /** For this long after a delivery, a locked record may be on its way to this very worker. */
+    /** For this long after a delivery, a locked record may be in flight to this worker. */
     private static final Duration IN_FLIGHT = Duration.ofSeconds(2);
 
     private final Console console;

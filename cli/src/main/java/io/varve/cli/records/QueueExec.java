@@ -105,7 +105,7 @@ final class QueueExec {
         }
     }
 
-    /** Commands run to their end, unless a signal has come and the grace period is over. */
+    /** Waits for the running commands. After a signal, terminates those that outlast the grace period. */
     private void awaitCommands(Subscription subscription) {
         boolean isDrained = false;
         while (!isDrained && stop.getCount() > 0 && !subscription.ended().isDone()) {
@@ -162,13 +162,13 @@ final class QueueExec {
         }
     }
 
-    /** Ctrl-C and systemd signal the commands together with the worker, which may learn of it a moment after them. */
+    /** Returns whether a shutdown ended the command. Ctrl-C and systemd signal all processes, and the worker may notice it a moment later. */
     private boolean wasInterrupted(int exitCode) throws InterruptedException {
         return isTerminating
                 || (RecordProcess.isStopSignal(exitCode) && stop.await(POLL_MILLIS, TimeUnit.MILLISECONDS));
     }
 
-    /** A mistyped command or a closed output would otherwise use up the deliveries of every record in the queue. */
+    /** Stops the worker if the command cannot run or its output is closed, which would use up the deliveries of every record in the queue. */
     private void stopIfUnusable(Delivery<byte[], byte[]> delivery, int exitCode) {
         if (exitCode != RecordProcess.BROKEN_PIPE_EXIT_CODE) {
             brokenPipes.clear();

@@ -67,7 +67,7 @@ final class QueueOptions {
                             + " their records return to the queue without counting as failed (default: 10s).")
     private Duration grace = Duration.ofSeconds(10);
 
-    /** What the other options of the command ask for. */
+    /** The other options of the command that apply to a worker. */
     record Request(List<String> topics, long limit, boolean follow) {}
 
     boolean isGiven() {

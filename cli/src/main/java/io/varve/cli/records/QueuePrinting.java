@@ -44,7 +44,7 @@ final class QueuePrinting {
                 printer.end();
                 console.out().flush();
             } catch (IOException e) {
-                work.report(); // A reader that has left may have dropped accepted records.
+                work.report(); // A reader that has closed the pipe may have dropped accepted records.
                 throw new Console.OutputClosed(e);
             }
             printer.notice().ifPresent(console::note);

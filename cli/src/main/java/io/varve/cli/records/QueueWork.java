@@ -17,7 +17,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** What one run of {@code consume --queue} is asked for, and what became of its decisions. Thread-safe. */
+/** Holds the options of one run of {@code consume --queue}, and tracks its acknowledgements. Thread-safe. */
 final class QueueWork {
     enum Decision {
         ACCEPTED,
@@ -36,7 +36,7 @@ final class QueueWork {
     private long unconfirmed; // guarded by this
     private @Nullable CommandFailure firstFailure; // guarded by this
 
-    /** @param isFinished is asked whenever the worker is idle, and may throw to give up */
+    /** @param isFinished is called whenever the worker is idle, and may throw to give up */
     QueueWork(Console console, String queue, long limit, BooleanSupplier isFinished) {
         this.console = console;
         this.queue = queue;

@@ -13,10 +13,10 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * What to read, in offsets: positions are resolved once, before the first record. Immutable.
+ * The offset ranges to read. Positions are resolved once, before the first record. Immutable.
  *
- * @param ranges of the partitions that have something to read, in the order asked for
- * @param notices what the user may not expect
+ * @param ranges the ranges that are not empty, in the requested order of partitions
+ * @param notices warnings for the user
  */
 record ReadPlan(Map<TopicPartition, Range> ranges, List<String> notices, boolean follow, Isolation isolation) {
     /**
@@ -25,11 +25,11 @@ record ReadPlan(Map<TopicPartition, Range> ranges, List<String> notices, boolean
      * @param begin the first offset to print
      * @param end the first offset not to print; {@link Long#MAX_VALUE} when following
      * @param endSoFar the end when the plan was created, also when following
-     * @param log the partition when it was planned
+     * @param log the partition's offsets when the plan was created
      */
     record Range(long begin, long end, long endSoFar, ReadRecord.Log log) {}
 
-    /** What the command line asks for; no partitions means all. */
+    /** The options from the command line. An empty list of partitions selects all. */
     record Request(
             List<String> topics,
             List<Integer> partitions,

@@ -5,10 +5,10 @@ import io.varve.client.ConsumerRecord;
 import io.varve.client.Delivery;
 
 /**
- * A record as consumed, with what a format can show beside it. Immutable, as far as its key and value are.
+ * A consumed record, with the context that a format can print. Immutable, except for its byte arrays.
  *
- * @param log the partition when the command started
- * @param index counts the records printed, from 0
+ * @param log the partition's offsets when the command started
+ * @param index the number of records printed before this one
  * @param deliveryCount 0 unless a queue has delivered the record
  */
 record ReadRecord(ConsumerRecord<byte[], byte[]> record, Log log, long index, int deliveryCount) {

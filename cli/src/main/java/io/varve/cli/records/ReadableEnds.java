@@ -27,7 +27,7 @@ final class ReadableEnds {
     /** The status of a partition whose leader has no contact with the controller. */
     private static final String STALE = "METADATA_STALE";
 
-    /** An election ends within this time, and the certain answer is better. */
+    /** How long to wait for the authoritative offsets before the fallback. A controller election normally ends within this time. */
     private static final long WAIT_SECONDS = 3;
 
     private ReadableEnds() {}
@@ -79,7 +79,7 @@ final class ReadableEnds {
                 .collect(Collectors.joining(" and ", "read those with ", ""));
     }
 
-    /** The partitions whose leaders describe them. */
+    /** Returns the descriptions of the partitions whose leaders respond and can serve reads. */
     private static Map<TopicPartition, PartitionDescription> readable(Admin admin, List<TopicPartition> partitions) {
         Set<TopicPartition> wanted = Set.copyOf(partitions);
         List<String> topics =

@@ -30,7 +30,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Prints the records of a plan until it is fulfilled, or until Ctrl-C. Confined to one thread. */
+/** Prints the records of a plan up to its end offsets, or until Ctrl-C. Confined to one thread. */
 final class Reading {
     private static final Duration POLL = Duration.ofMillis(500);
     private static final Duration FAREWELL = Duration.ofSeconds(5);
@@ -43,7 +43,7 @@ final class Reading {
     private final Supplier<WaitIndicator> silences;
 
     private final @Nullable ResumeHint resume;
-    // Those that are not read to their end yet.
+    // The partitions that have not been read to their end yet.
     private final Map<TopicPartition, ReadPlan.Range> open;
     private final long startNanos = System.nanoTime();
     private long printed;
@@ -52,7 +52,7 @@ final class Reading {
     private boolean toldAborted;
 
     /**
-     * @param silences begins one whenever nothing comes
+     * @param silences creates an indicator for each wait for records
      * @param resume null to skip a malformed batch with a note, instead of failing
      */
     Reading(
@@ -163,7 +163,7 @@ final class Reading {
         }
     }
 
-    /** An export that is produced again would turn aborted records into committed ones. */
+    /** Warns once about aborted records, because producing the output again would turn them into committed ones. */
     private void tellAborted(Consumer<byte[], byte[]> consumer) {
         if (!toldAborted
                 && plan.isolation() == Isolation.READ_UNCOMMITTED
@@ -175,7 +175,7 @@ final class Reading {
         }
     }
 
-    /** The sum grows also while the consumer skips markers and aborted records. */
+    /** Returns the sum of the consumer's positions, which also grows while it skips markers and aborted records. */
     private long positions(Consumer<byte[], byte[]> consumer) {
         return open.keySet().stream().mapToLong(consumer::position).sum();
     }
@@ -203,7 +203,7 @@ final class Reading {
         }
     }
 
-    /** A partition may end without a record at its end: a control batch, or a compacted range. So positions decide. */
+    /** Pauses the finished partitions. The consumer's position decides, because a range may end in a control batch or a compaction gap. */
     private void closeFinished(Consumer<byte[], byte[]> consumer) {
         if (plan.follow()) {
             tellWaiting(consumer);
@@ -220,7 +220,7 @@ final class Reading {
         }
     }
 
-    /** Once, at the end of what was there: from then on silence means that nothing new came. */
+    /** Prints a note, once, when all records that existed at the start have been read. */
     private void tellWaiting(Consumer<byte[], byte[]> consumer) {
         if (!toldWaiting
                 && open.entrySet().stream()
@@ -231,7 +231,7 @@ final class Reading {
         }
     }
 
-    /** What is below the high watermark is there: if it does not come, the cluster is in trouble. */
+    /** Fails after a timeout without progress, unless following: a healthy cluster can deliver every record below the high watermark. */
     private void checkTimeout(Consumer<byte[], byte[]> consumer, WaitIndicator silence) {
         if (plan.follow()) {
             return;

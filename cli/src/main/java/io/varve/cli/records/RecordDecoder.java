@@ -76,7 +76,7 @@ final class RecordDecoder {
         return (from, out) -> input.write(new Batch(List.of(from.record()), true).decode(from), out);
     }
 
-    /** No schema has the id 0, with which every small number of eight bytes begins. */
+    /** Returns whether the content begins with a schema id. No schema has the id 0, so a small 8-byte number does not match. */
     private static boolean isWireFormat(byte[] content) {
         return content.length >= PREFIX_BYTES
                 && content[0] == 0

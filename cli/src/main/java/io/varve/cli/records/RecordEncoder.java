@@ -126,7 +126,7 @@ final class RecordEncoder {
         try {
             return input.available() == 0;
         } catch (IOException e) {
-            return true; // The stream of a named pipe cannot tell.
+            return true; // The stream of a named pipe does not support available().
         }
     }
 

@@ -15,7 +15,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How consumed records are written: a compiled format string, bytes in and bytes out.
+ * A compiled format string that prints consumed records. Keys and values are never decoded as text.
  *
  * <pre>
  * %t topic  %k key  %v value  %h headers  %p partition  %o offset  %e leader epoch  %d timestamp  %i count from 0
@@ -49,7 +49,7 @@ final class RecordFormat {
         byte @Nullable [] of(ReadRecord from);
     }
 
-    /** @throws InvalidFormatException naming what is wrong with it */
+    /** @throws InvalidFormatException if the format is invalid */
     static RecordFormat parse(String format) {
         return new RecordFormat(FormatToken.parse(format).stream()
                 .map(token -> {
@@ -141,7 +141,7 @@ final class RecordFormat {
         };
     }
 
-    /** With milliseconds always, so that lines keep their columns: {@code 2026-11-20T09:14:05.113Z}. */
+    /** Formats a time, always with milliseconds so that columns stay aligned: {@code 2026-11-20T09:14:05.113Z}. */
     static String rfc3339(long millis) {
         String text = Instant.ofEpochMilli(millis).toString();
         return millis % 1000 == 0 ? text.substring(0, text.length() - 1) + ".000Z" : text;

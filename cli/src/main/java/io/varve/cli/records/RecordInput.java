@@ -13,7 +13,7 @@ import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The bytes to produce and what to call them. Confined to one thread.
+ * The input stream of {@code produce}, with its name for messages. Confined to one thread.
  *
  * @param sizeBytes 0 when it is not known
  */
@@ -22,7 +22,7 @@ record RecordInput(InputStream stream, String name, long sizeBytes) implements A
         return new RecordInput(InputStream.nullInputStream(), "nothing", 0);
     }
 
-    /** A file; without one, or for {@code -}, standard input. */
+    /** Opens the file, or standard input if the file is null or {@code -}. */
     static RecordInput open(@Nullable Path file, Console console) throws IOException {
         if (file == null || file.toString().equals("-")) {
             if (console.inputIsTerminal()) {

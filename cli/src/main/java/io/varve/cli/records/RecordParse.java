@@ -12,7 +12,7 @@ import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The reading of one record, or of one header in it, as a format says. Confined to one call. */
+/** Parses one record, or one of its headers, according to an input format. Confined to one call. */
 final class RecordParse {
     private static final int NULL = -1;
     private static final int UNKNOWN = -2;
@@ -32,7 +32,7 @@ final class RecordParse {
     private int headerCount;
     private final List<Header> headers = new ArrayList<>();
 
-    /** @param number of the record, from 1 */
+    /** @param number the record's number in the input, starting at 1 */
     RecordParse(InputFormat format, long number, ByteScanner scanner) {
         this.format = format;
         this.number = number;
@@ -105,7 +105,7 @@ final class RecordParse {
         return content;
     }
 
-    /** A line without its tab must not swallow the next line. Who needs such keys gives their length (%K). */
+    /** Detects a terminator in a field, so that a line without its delimiter does not swallow the next. Such keys need a length (%K). */
     private boolean holdsAnEnd(byte[] content) {
         String bytes = new String(content, StandardCharsets.ISO_8859_1);
         return format.ends().stream().anyMatch(end -> bytes.contains(new String(end, StandardCharsets.ISO_8859_1)));
@@ -132,7 +132,7 @@ final class RecordParse {
                 return parsed;
             }
         } catch (NumberFormatException e) {
-            // falls through to the message
+            // The exception below covers this case too.
         }
         throw invalid("'" + digits + "' is not a number for " + field.text() + " (" + min + " to " + max + ")");
     }
@@ -145,7 +145,7 @@ final class RecordParse {
         }
     }
 
-    /** A literal behind a field of known length, or at the very front. Behind the last field the end may stand for it. */
+    /** Consumes a literal that begins the format or follows a sized field. With {@code orEnd}, the input may end instead. */
     private void skip(FormatToken.Literal literal, boolean orEnd) throws IOException {
         if (orEnd && scanner.atEnd()) {
             return;

@@ -6,7 +6,7 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.util.Optional;
 
-/** Writes consumed records, one after the other. Confined to one thread. */
+/** Prints consumed records. Confined to one thread. */
 interface RecordPrinter {
     void print(ReadRecord from) throws IOException;
 
@@ -18,15 +18,15 @@ interface RecordPrinter {
         return true;
     }
 
-    /** After the last record; also when there was none. */
+    /** Completes the output after the last record. It is also called if there were no records. */
     default void end() throws IOException {}
 
-    /** What the user may not expect of the output, after the last record. */
+    /** Returns a warning about the output, if there is one. It is called after the last record. */
     default Optional<String> notice() {
         return Optional.empty();
     }
 
-    /** The value's bytes and a line feed: what the line format of produce reads. */
+    /** Returns a printer that writes each value and a line feed, which is the default input format of {@code produce}. */
     static RecordPrinter raw(OutputStream out) {
         return from -> {
             byte[] value = from.record().value();

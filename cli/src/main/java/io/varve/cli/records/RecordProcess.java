@@ -138,7 +138,7 @@ final class RecordProcess {
         }
     }
 
-    /** A job that outlives its shell must not run beside the next delivery of its record. */
+    /** Waits for terminated processes, because a job that outlives its shell must not overlap with the next delivery of its record. */
     private void awaitEnded(Process shell) {
         List<ProcessHandle> all = ending.remove(shell);
         if (all != null) {
@@ -177,7 +177,7 @@ final class RecordProcess {
 
     private static void describe(String queue, Delivery<byte[], byte[]> delivery, Map<String, String> environment) {
         ConsumerRecord<byte[], byte[]> record = delivery.record();
-        // This process may itself run for a record, whose key must not show through.
+        // This process may itself have been started by --exec, and the command must not inherit that record's key.
         environment.keySet().removeIf(name -> name.startsWith(PREFIX));
         environment.put(PREFIX + "QUEUE", queue);
         environment.put(PREFIX + "TOPIC", record.topic());

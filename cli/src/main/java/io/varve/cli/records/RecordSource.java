@@ -6,9 +6,9 @@ import java.io.IOException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Where the records to produce come from. Confined to one thread. */
+/** Supplies the records to produce. Confined to one thread. */
 interface RecordSource {
-    /** The next record, or null when there are no more. */
+    /** Returns the next record, or null when there are no more. */
     @Nullable
     InputRecord next() throws IOException;
 
@@ -25,13 +25,13 @@ interface RecordSource {
             @Nullable Long timestampMillis,
             List<Header> headers) {}
 
-    /** A header as it was read. NullAway does not see in compiled classes that its value may be null. */
+    /** Creates a header. NullAway cannot see from the compiled class that the value may be null. */
     @SuppressWarnings("NullAway")
     static Header header(String name, byte @Nullable [] value) {
         return new Header(name, value);
     }
 
-    /** Input that cannot be read as the format says. The message is for the user and names the record. */
+    /** Thrown when the input does not match its format. The message is for the user and names the record. */
     final class InvalidInputException extends IOException {
         private static final long serialVersionUID = 1L;
 
@@ -41,7 +41,7 @@ interface RecordSource {
             this(message, "see the formats in varve produce --help");
         }
 
-        /** @param hint the way out */
+        /** @param hint the remedy to suggest to the user */
         InvalidInputException(String message, String hint) {
             super(message);
             this.hint = hint;

@@ -9,7 +9,7 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** What the command line says about every record; the input of a record wins where it says something. Immutable. */
+/** The record fields from the command line. A key or partition in the input takes precedence. Immutable. */
 record RecordTemplate(
         String topic,
         @Nullable Integer partition,
@@ -34,7 +34,7 @@ record RecordTemplate(
         return dueTimes == null ? record : record.deliverAt(dueTimes.get());
     }
 
-    /** Those of the input first: what the command line adds is the newer. */
+    /** Returns the input's headers, followed by those from the command line, which count as newer. */
     private List<Header> all(List<Header> ofInput) {
         if (ofInput.isEmpty() || headers.isEmpty()) {
             return ofInput.isEmpty() ? headers : ofInput;

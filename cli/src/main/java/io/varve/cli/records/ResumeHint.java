@@ -59,7 +59,7 @@ record ResumeHint(
                 + (limit == null ? "" : " --num " + (limit - printed));
     }
 
-    /** No option holds a secret, so all can be printed. */
+    /** Formats the selected options for a shell. No option holds a secret, so all can be printed. */
     private static String options(CommandSpec of, Predicate<String> keeps) {
         StringBuilder text = new StringBuilder();
         for (OptionSpec option : of.commandLine().getParseResult().matchedOptionsSet()) {

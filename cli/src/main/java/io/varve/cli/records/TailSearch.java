@@ -16,8 +16,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Finds where the last records of a partition begin. Offsets alone do not tell, because compaction and transactions leave gaps: it reads
- * from so many offsets before the end, and from further back where that was too little. Confined to one thread.
+ * Finds the offset at which the last N records of a partition begin. Compaction and transactions leave gaps in the offsets, so the search reads
+ * the last N offsets, and widens that range until it holds enough records. Confined to one thread.
  */
 final class TailSearch {
     private static final Duration POLL = Duration.ofMillis(500);
@@ -33,7 +33,7 @@ final class TailSearch {
         this.timeout = timeout;
     }
 
-    /** The same plan without what is before the last {@code wanted} records of each partition. */
+    /** Returns a copy of the plan that starts with the last {@code wanted} records of each partition. */
     static ReadPlan narrow(VarveClient client, ReadPlan plan, int wanted, Duration timeout) {
         Map<TopicPartition, ReadPlan.Range> ranges = new LinkedHashMap<>();
         try (Consumer<byte[], byte[]> consumer = client.consumer()
@@ -77,7 +77,7 @@ final class TailSearch {
             ConsumerRecords<byte[], byte[]> records;
             try {
                 records = consumer.poll(POLL);
-            } catch (CorruptRecordException e) { // It is reported later if it lies among the last records.
+            } catch (CorruptRecordException e) { // The batch is reported later if it lies among the last records.
                 consumer.seek(partition, MalformedBatch.of(e).endOffset());
                 continue;
             }

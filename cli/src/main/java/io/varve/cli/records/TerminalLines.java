@@ -6,8 +6,8 @@ import java.io.IOException;
 import java.io.InputStream;
 
 /**
- * What is typed or pasted into a terminal. The kernel keeps 4,095 bytes of a line there and drops the rest without a word,
- * so a line of just that length is refused. Confined to one thread.
+ * Reads input from a terminal. The kernel silently truncates a terminal line to 4,095 bytes, so a line of exactly that length is refused.
+ * Confined to one thread.
  */
 final class TerminalLines extends FilterInputStream {
     private static final int LONGEST = 4_095;

@@ -9,22 +9,22 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A look at the beginning of text before it is cut into records. Editors, spreadsheets and other systems save it in ways
- * that would silently become other records than people mean: what cannot be cut is refused, the rest is told. Stateless.
+ * Checks the encoding and line endings at the beginning of text input, which could otherwise silently yield the wrong records. Input that cannot
+ * be split is refused, and lesser problems cause a notice. Stateless.
  */
 final class TextCheck {
     private static final byte[] BYTE_ORDER_MARK = {(byte) 0xef, (byte) 0xbb, (byte) 0xbf};
-    /** Enough to tell an encoding, and less than a pipe hands on at a time. */
+    /** This many bytes suffice to detect an encoding, and fit into one read from a pipe. */
     private static final int LOOK_BYTES = 1024;
 
     private TextCheck() {}
 
-    /** @param end what ends a record */
+    /** @param end the record terminator */
     static void of(ByteScanner input, byte[] end, Consumer<String> notices) throws IOException {
         boolean ends = input.reaches(end);
         ByteBuffer ahead = input.ahead();
         String closing = new String(end, StandardCharsets.ISO_8859_1);
-        // Between zeros, words of one letter look like UTF-16.
+        // One-letter records with NUL terminators look like UTF-16.
         String wide = closing.contains("\0") ? null : wideEncoding(ahead);
         if (wide != null) {
             throw new RecordSource.InvalidInputException(
@@ -46,7 +46,7 @@ final class TextCheck {
         }
     }
 
-    /** A file that has other line ends than the format would be one single record. */
+    /** Refuses input whose line endings differ from the format's, because it would become a single record. */
     private static void checkLineEnds(ByteBuffer all, String closing) throws IOException {
         int last = all.remaining() - 1;
         for (int i = 0; i < last; i++) {
@@ -72,7 +72,7 @@ final class TextCheck {
         return false;
     }
 
-    /** By its mark, or because every other byte is 0; null if it is none. */
+    /** Detects UTF-16 or UTF-32 by a byte-order mark, or UTF-16 by alternating zero bytes. Returns null for other input. */
     private static @Nullable String wideEncoding(ByteBuffer bytes) {
         byte[] begin = new byte[Math.min(bytes.remaining(), LOOK_BYTES) & ~1];
         bytes.get(0, begin);

@@ -10,7 +10,7 @@ import io.varve.client.VarveException;
 import java.util.Map;
 import java.util.concurrent.CompletionException;
 
-/** Finds topics before records move, so that a mistyped name is told at once. Stateless. */
+/** Looks up topics before a command uses them, so that a mistyped name fails at once. Stateless. */
 public final class TopicLookup {
     private TopicLookup() {}
 

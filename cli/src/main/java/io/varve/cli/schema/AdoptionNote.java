@@ -16,7 +16,7 @@ public final class AdoptionNote {
 
     private AdoptionNote() {}
 
-    /** Says so if one of these topics holds a registry that the cluster does not own. */
+    /** Prints a note if one of these topics holds a registry that the cluster does not own. */
     public static void print(AdminCalls calls, List<String> topics) {
         var unknown = DescribeSchemaRegistryResponse.getDefaultInstance();
         SchemaRegistryDescription registry = calls.messages()

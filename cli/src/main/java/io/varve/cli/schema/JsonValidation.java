@@ -98,7 +98,7 @@ final class JsonValidation {
         }
     }
 
-    /** The registry accepts more spellings of {@code $schema} than the library does, so only its digits count. */
+    /** Selects the dialect by the digits of {@code $schema} alone, because the registry accepts more spellings than the library does. */
     private static Dialect dialect(String uri) {
         Dialect standard = switch (uri.replaceAll("\\D", "")) {
             case "4", "04" -> Dialects.getDraft4();

@@ -110,7 +110,7 @@ final class RegistryCopy {
         }
     }
 
-    /** Also refuses a conflict, before anything is changed. */
+    /** Returns the versions that this registry lacks. A conflict fails here, before anything is changed. */
     private List<SchemaVersion> missing(List<SchemaVersion> versions) {
         List<SchemaVersion> missing = new ArrayList<>();
         String hint = "import into an empty registry, or delete the conflicting versions here permanently";
@@ -145,7 +145,7 @@ final class RegistryCopy {
         return target.call(getRegisterSchemaMethod(), request.build());
     }
 
-    /** R8: records may carry an id that the source has deleted. Importing and deleting this version retires it here too. */
+    /** Returns a version whose import and deletion retire this id, because records may carry an id that the source has deleted (R8). */
     private static SchemaVersion placeholder(int id) {
         return SchemaVersion.newBuilder()
                 .setSubject("_varve-import")
@@ -174,7 +174,7 @@ final class RegistryCopy {
         }
     }
 
-    /** One version that is refused must not keep the others from being copied. */
+    /** Waits for a change. A refusal is only recorded, so that the other versions are still copied. */
     private void await(SchemaVersion version, CompletableFuture<?> change) {
         try {
             change.join();

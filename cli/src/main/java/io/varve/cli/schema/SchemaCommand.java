@@ -38,7 +38,7 @@ public final class SchemaCommand extends ParentCommand {
         return constant.name().replaceFirst("^(SCHEMA_TYPE|SCHEMA_MODE|COMPATIBILITY)_", "");
     }
 
-    /** The reverse of {@link #word}, in any letter case. */
+    /** Parses the result of {@link #word}, in any letter case. */
     static <E extends Enum<E>> E constant(Class<E> type, String what, String text) {
         List<E> known = Stream.of(type.getEnumConstants())
                 .filter(one -> !word(one).matches("UNSPECIFIED|UNRECOGNIZED"))

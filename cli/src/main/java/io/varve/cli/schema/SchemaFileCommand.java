@@ -146,7 +146,7 @@ abstract class SchemaFileCommand extends ReportCommand {
             return (isCompatible ? ExitStatus.OK : ExitStatus.CONFLICT).code();
         }
 
-        /** A misspelled subject would otherwise pass unnoticed. */
+        /** Returns whether the subject exists. A misspelled subject would otherwise pass the check unnoticed. */
         private boolean exists(String name) {
             var request = ListSubjectsRequest.newBuilder().setPrefix(name).setLimit(1);
             return connect().call(getListSubjectsMethod(), request.build()).getSubjectsList().stream()

@@ -29,7 +29,7 @@ import java.util.concurrent.TimeoutException;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
-/** Reads JSON from another registry. It follows no redirect, so the login reaches only the given address. Confined to one thread. */
+/** Reads JSON from another registry. It follows no redirect, so the credentials reach only the given address. Confined to one thread. */
 final class SourceHttp {
     private static final int MAX_RESPONSE_BYTES = 16 << 20;
     private static final int ATTEMPTS = 4;
@@ -64,7 +64,7 @@ final class SourceHttp {
         }
     }
 
-    /** The messages do not repeat the URL, which may contain a password. */
+    /** Parses the source's URL. Error messages do not repeat it, because it may contain a password. */
     static URI address(String url) {
         if (url.contains("@")) {
             throw CommandFailure.usage(

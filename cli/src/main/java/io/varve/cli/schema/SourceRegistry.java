@@ -122,7 +122,7 @@ final class SourceRegistry {
                 : http.get("/schemas/ids/" + used + "?fetchMaxId=true")
                         .path("maxId")
                         .asInt();
-        if (max == 0 && used > 0) { // R8: it may have deleted higher ids permanently.
+        if (max == 0 && used > 0) { // R8: the source may have deleted higher ids permanently.
             max = (int) Math.min(Integer.MAX_VALUE, used + SKIPPED_IDS);
             warnings.add("the source does not report its highest id, so the ids up to " + max + " are skipped");
         }

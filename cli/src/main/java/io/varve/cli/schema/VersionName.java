@@ -44,7 +44,7 @@ public record VersionName(String subject, int version) {
         return GetSchemaVersionRequest.newBuilder().setSubject(subject).setVersion(version);
     }
 
-    /** The result is safe to print. */
+    /** Returns the name, escaped for a terminal. */
     @Override
     public String toString() {
         return Table.printable(subject) + ":" + (version == 0 ? "latest" : version);

@@ -6,7 +6,7 @@ import java.util.List;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
-/** Reads {@code 1,2,3:2,3,1}: for each partition its nodes. Stateless. */
+/** Parses a replica assignment such as {@code 1,2,3:2,3,1} into the node ids of each partition. Stateless. */
 final class Assignment implements ITypeConverter<List<List<Integer>>> {
     @Override
     public List<List<Integer>> convert(String value) {

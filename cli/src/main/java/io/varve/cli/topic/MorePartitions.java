@@ -13,13 +13,13 @@ import io.varve.proto.v1.CreatePartitionsResult;
 import java.util.List;
 
 /**
- * Topics that get more partitions. Immutable.
+ * A request to add partitions to topics. Immutable.
  *
- * @param total how many each is to have
- * @param dryRun only looks whether it would work
+ * @param total the new number of partitions of each topic
+ * @param dryRun whether the request is only validated
  */
 record MorePartitions(List<String> topics, int total, boolean dryRun) {
-    /** Makes them, says what that means, and returns the exit code. */
+    /** Creates the partitions, warns about the effect on keyed records, and returns the exit code. */
     int make(AdminCalls calls, boolean json, Console console) {
         CreatePartitionsRequest.Builder request =
                 CreatePartitionsRequest.newBuilder().setValidateOnly(dryRun);

@@ -153,7 +153,7 @@ final class TopicDescribe extends ReportCommand {
         return knowsRemote(partition) ? "ok" : "unknown";
     }
 
-    /** What the leader says of itself, unless that is well and a follower is not. */
+    /** Returns the leader's status, or "under-replicated" if that is "ok" and a replica is outside the ISR. */
     private static String status(PartitionDescription partition) {
         List<Integer> missing = new ArrayList<>(partition.getReplicasList());
         missing.removeAll(partition.getIsrList());

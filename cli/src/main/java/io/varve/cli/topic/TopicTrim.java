@@ -77,7 +77,7 @@ final class TopicTrim extends ReportCommand {
         }
     }
 
-    /** Nothing is deleted: what would be, or that there is nothing. */
+    /** Prints the plan without deleting anything. */
     private int show(TrimPlan plan) {
         Table table = new Table("PARTITION", ">START", ">WOULD BE", ">RECORDS");
         plan.cuts()

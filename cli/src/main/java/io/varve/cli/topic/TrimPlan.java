@@ -14,18 +14,18 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * What a trim would delete, in offsets: positions are resolved once, so that what is shown is what is done. Immutable.
+ * The offset ranges that a trim would delete. Positions are resolved once, so the command deletes exactly what it has shown. Immutable.
  *
- * @param cuts of every partition that is meant, in the order asked for
+ * @param cuts the range of each selected partition, in the requested order
  */
 record TrimPlan(Map<TopicPartition, Cut> cuts) {
 
     /**
-     * @param start of the log now
+     * @param start the current log start offset
      * @param before the first offset that stays, from {@code start} to the high watermark
      */
     record Cut(long start, long before) {
-        /** Offsets, that is: of a compacted topic some may be gone already. */
+        /** Returns the number of offsets in the range. A compacted topic may have fewer records there. */
         long records() {
             return before - start;
         }
@@ -49,7 +49,7 @@ record TrimPlan(Map<TopicPartition, Cut> cuts) {
         return cuts.values().stream().mapToLong(Cut::records).sum();
     }
 
-    /** Where each log starts when nothing is done. */
+    /** Returns a response with the current log start offsets, for a run that deletes nothing. */
     DeleteRecordsResponse unchanged() {
         var answer = DeleteRecordsResponse.newBuilder();
         cuts.forEach((partition, cut) -> answer.addResultsBuilder()

@@ -62,7 +62,7 @@ record PartitionTransactions(
                                                 ", ", "use the first offset of an open transaction: ", ""))));
     }
 
-    /** Returns why the transaction may not be hanging, so that an abort in one partition could tear it. */
+    /** Returns why the transaction may not be hanging, so that an abort in one partition could break its atomicity. */
     Optional<String> warning(OpenTransaction transaction) {
         TransactionDescription known = idOf(transaction).orElse(null);
         if (known == null) {

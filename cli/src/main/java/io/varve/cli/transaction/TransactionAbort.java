@@ -94,7 +94,7 @@ final class TransactionAbort extends ClientCommand {
         return "aborted the transaction of " + shown;
     }
 
-    /** T14. */
+    /** Aborts a transaction in one partition, without its coordinator (T14). */
     private String abortHanging(TopicPartition in, long firstOffset) throws IOException {
         AdminCalls calls = connect();
         AdminMessages messages = calls.messages();

@@ -20,7 +20,7 @@ final class TransactionReport {
 
     private TransactionReport() {}
 
-    /** A producer chooses its id, so it is quoted: it cannot control a terminal, and it can be pasted into a command. */
+    /** Quotes the id, which a producer chooses, so that it cannot control a terminal and can be pasted into a command. */
     static String id(TransactionDescription one) {
         return AclWords.shell(one.getTransactionalId());
     }
@@ -100,7 +100,7 @@ final class TransactionReport {
         };
     }
 
-    /** The clocks of the coordinator and of this machine may differ. */
+    /** Formats an interval, or zero if it is negative, because the clocks of the coordinator and of this machine may differ. */
     private static String since(long earlierMillis, long laterMillis) {
         return Units.span(Math.max(0, laterMillis - earlierMillis));
     }

@@ -48,7 +48,7 @@ class MoveOutcomeTest {
         assertThat(outcome(STARTED, REFUSED).afterCancel()).isEqualTo("1 reassignment cancelled, 1 refused");
     }
 
-    /** Each partition is to move to node 2. */
+    /** Returns the outcome of a request to move each partition to node 2. */
     private static MoveOutcome outcome(ReassignmentResult... results) {
         return new MoveOutcome(
                 IntStream.range(0, results.length)

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Plans in files and on the screen, and moves under way. */
+/** Tests plan files, and the reports of plans and of reassignments in progress. */
 class PlanFileTest {
     private static final PlanReassignmentsResponse PLAN = PlanReassignmentsResponse.newBuilder()
             .addReassignments(PlannedReassignment.newBuilder()

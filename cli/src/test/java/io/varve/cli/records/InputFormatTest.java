@@ -167,7 +167,7 @@ class InputFormatTest {
         return text.replace("\\r", "\r").replace("\\n", "\n").replace("\\t", "\t");
     }
 
-    /** A pipe that gives few bytes at a time, so that delimiters are torn. */
+    /** A stream that returns a few bytes at a time, so that delimiters are split across reads. */
     private static final class Dribble extends InputStream {
         private final ByteArrayInputStream bytes;
         private int turn;

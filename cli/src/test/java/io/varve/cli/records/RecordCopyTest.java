@@ -21,12 +21,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What consume prints and produce reads again is the same record, by each of the ways that promise it. */
+/** Tests that a record survives the round trip from consume to produce in each lossless format. */
 class RecordCopyTest {
     private static final String WITH_LENGTHS = "%p %d %K %V %H %k%v%h{%K %V %k%v}\\n";
     private static final int RECORDS = 300;
 
-    /** Bytes that formats, JSON and text checks stumble over when they do not count. */
+    /** Strings that a parser could mistake for delimiters, lengths, escapes or encoding marks. */
     private static final String[] TRAPS = {
         "\n", "\r\n", " ", "-1 ", "\0", "\ufeff", "\"", "\\", "{", "\u20ac", "\ud83d\ude00"
     };

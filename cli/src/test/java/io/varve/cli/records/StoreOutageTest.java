@@ -30,7 +30,7 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** What varve consume does while the object store is down (O9). */
+/** Tests what varve consume does while the object store is down (O9). */
 @Timeout(value = 30, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class StoreOutageTest {
     private static final TopicPartition UNKNOWN = TopicPartition.of("orders", 0);

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Text as editors, spreadsheets, other systems and terminals hand it on. */
+/** Tests the encodings and line endings that editors, spreadsheets, other systems and terminals produce. */
 class TextCheckTest {
     private final List<String> notices = new ArrayList<>();
 
