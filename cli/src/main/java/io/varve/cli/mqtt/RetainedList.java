@@ -24,8 +24,8 @@ final class RetainedList extends MqttSubcommand {
 
     @Override
     protected int run() {
-        int most = limit.value();
-        ListMqttRetainedResponse answer = connect().fetch(admin -> Pages.mqttRetained(admin, filter, most));
+        int maxEntries = limit.value();
+        ListMqttRetainedResponse answer = connect().fetch(admin -> Pages.mqttRetained(admin, filter, maxEntries));
         print(answer, () -> MqttReport.retained(answer.getMessagesList(), System.currentTimeMillis()));
         return finishList(!answer.getNextPageToken().isEmpty(), answer.getErrorsList());
     }

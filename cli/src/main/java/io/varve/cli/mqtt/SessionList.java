@@ -32,8 +32,8 @@ final class SessionList extends MqttSubcommand {
 
     @Override
     protected int run() {
-        int most = limit.value();
-        ListMqttSessionsResponse answer = connect().fetch(admin -> Pages.mqttSessions(admin, prefix, most));
+        int maxEntries = limit.value();
+        ListMqttSessionsResponse answer = connect().fetch(admin -> Pages.mqttSessions(admin, prefix, maxEntries));
         print(answer, () -> MqttReport.sessions(answer.getSessionsList(), System.currentTimeMillis()));
         return finishList(!answer.getNextPageToken().isEmpty(), answer.getErrorsList());
     }

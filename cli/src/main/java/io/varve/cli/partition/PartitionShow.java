@@ -51,14 +51,14 @@ final class PartitionShow extends ReportCommand {
     }
 
     private int show(AdminCalls calls) {
-        List<CompletableFuture<DescribePartitionResponse>> asked = partitions(calls).stream()
+        List<CompletableFuture<DescribePartitionResponse>> responses = partitions(calls).stream()
                 .map(partition ->
                         calls.messages().call(getDescribePartitionMethod(), Requests.describePartition(partition)))
                 .toList();
         ItemFailures failures = new ItemFailures();
         ClusterProblem stale = ClusterProblem.getDefaultInstance();
         List<String> reports = new ArrayList<>();
-        for (CompletableFuture<DescribePartitionResponse> future : asked) {
+        for (CompletableFuture<DescribePartitionResponse> future : responses) {
             DescribePartitionResponse answer = calls.await(future::join);
             if (answer.hasStaleMetadata()) {
                 stale = answer.getStaleMetadata();

@@ -45,8 +45,10 @@ final class StateReport {
 
     /** Returns the leader's status if it reports a problem, and otherwise the status from the metadata. */
     private static String status(DescribePartitionResponse partition) {
-        String told = partition.getLeaderView().getStatus();
-        return told.isEmpty() || told.equals("ok") ? partition.getMetadata().getStatus() : told;
+        String leaderStatus = partition.getLeaderView().getStatus();
+        return leaderStatus.isEmpty() || leaderStatus.equals("ok")
+                ? partition.getMetadata().getStatus()
+                : leaderStatus;
     }
 
     private static String replicas(DescribePartitionResponse partition) {

@@ -47,7 +47,7 @@ final class ProfileCreate extends Subcommand {
             names = "--ca",
             paramLabel = "FILE",
             description = "Connect with TLS, and trust the CA certificate in this PEM file (default: no TLS).")
-    private @Nullable Path authorities;
+    private @Nullable Path caFile;
 
     @Option(
             names = "--password-file",
@@ -104,7 +104,7 @@ final class ProfileCreate extends Subcommand {
         }
         // Validate the settings now, or every command that uses the profile would fail.
         var unused = ConnectionOptions.tls(
-                Optional.ofNullable(authorities), Optional.ofNullable(certificate), Optional.ofNullable(key));
+                Optional.ofNullable(caFile), Optional.ofNullable(certificate), Optional.ofNullable(key));
         try {
             VarveClient.builder().bootstrap(bootstrap);
             Optional.ofNullable(password).ifPresent(SecretFile::firstLine);
@@ -113,9 +113,7 @@ final class ProfileCreate extends Subcommand {
             throw CommandFailure.usage(String.valueOf(e.getMessage()), "see varve profile create --help");
         }
         profiles.put(
-                name,
-                new Profile(
-                        bootstrap, whole(authorities), user, whole(password), whole(certificate), whole(key), oidc()));
+                name, new Profile(bootstrap, path(caFile), user, path(password), path(certificate), path(key), oidc()));
         println("created the profile " + name + "; select it for one command with --profile " + name
                 + ", or for all commands with varve profile use " + name);
         return ExitStatus.OK.code();
@@ -128,12 +126,12 @@ final class ProfileCreate extends Subcommand {
         if (!user.isEmpty()) {
             throw CommandFailure.usage("--user cannot be combined with the --oidc options", "use only one of them");
         }
-        var login = new Profile.Oidc(tokenUrl, clientId, whole(secret), scope);
+        var login = new Profile.Oidc(tokenUrl, clientId, path(secret), scope);
         OidcOptions.check(login);
         return login;
     }
 
-    private static String whole(@Nullable Path file) {
+    private static String path(@Nullable Path file) {
         return file == null ? "" : file.toAbsolutePath().normalize().toString();
     }
 }

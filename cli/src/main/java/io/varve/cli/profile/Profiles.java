@@ -18,7 +18,7 @@ import java.util.stream.Stream;
 /** Stores the user's profiles. Each has its own file, so that concurrent changes to different profiles do not conflict. Stateless. */
 public final class Profiles {
 
-    private static final String ENDING = ".json";
+    private static final String EXTENSION = ".json";
 
     private final Path directory;
 
@@ -35,7 +35,7 @@ public final class Profiles {
                     "\"" + name + "\" is not a valid profile name",
                     "use up to 64 letters, digits and . _ -, beginning with a letter or digit");
         }
-        return directory.resolve(name + ENDING);
+        return directory.resolve(name + EXTENSION);
     }
 
     public boolean has(String name) {
@@ -86,8 +86,8 @@ public final class Profiles {
         }
         try (Stream<Path> files = Files.list(directory)) {
             return files.map(file -> file.getFileName().toString())
-                    .filter(name -> name.endsWith(ENDING))
-                    .map(name -> name.substring(0, name.length() - ENDING.length()))
+                    .filter(name -> name.endsWith(EXTENSION))
+                    .map(name -> name.substring(0, name.length() - EXTENSION.length()))
                     .sorted()
                     .toList();
         }
@@ -111,21 +111,23 @@ public final class Profiles {
     /** Returns the name of the default profile, which applies to commands that select no cluster. */
     public Optional<String> inUse() {
         try {
-            return Files.exists(mark()) ? Profile.given(Files.readString(mark()).strip()) : Optional.empty();
+            return Files.exists(inUseFile())
+                    ? Profile.given(Files.readString(inUseFile()).strip())
+                    : Optional.empty();
         } catch (IOException e) {
-            throw CommandFailure.usage(mark() + " cannot be read", "remove it with varve profile use --none");
+            throw CommandFailure.usage(inUseFile() + " cannot be read", "remove it with varve profile use --none");
         }
     }
 
     void use(String name) throws IOException {
-        Files.writeString(mark(), name + "\n");
+        Files.writeString(inUseFile(), name + "\n");
     }
 
     void useNone() throws IOException {
-        Files.deleteIfExists(mark());
+        Files.deleteIfExists(inUseFile());
     }
 
-    private Path mark() {
+    private Path inUseFile() {
         return directory.resolve("in-use");
     }
 }

@@ -37,10 +37,10 @@ record MoveOutcome(List<PartitionReassignment> requested, List<ReassignmentResul
                 .filter(move -> !replicas.containsKey(name(move)))
                 .count();
         long elsewhere = elsewhere(now).size();
-        long arrived = started.size() - unknown - elsewhere;
-        boolean isAll = arrived == started.size() && results.stream().noneMatch(ReassignmentResult::hasError);
+        long completed = started.size() - unknown - elsewhere;
+        boolean isAll = completed == started.size() && results.stream().noneMatch(ReassignmentResult::hasError);
         return (isAll ? "done: " : "")
-                + count(arrived, "reassignment") + " completed"
+                + count(completed, "reassignment") + " completed"
                 + (elsewhere == 0 ? "" : ", " + elsewhere + " ended with other replicas")
                 + (unknown == 0
                         ? ""

@@ -33,10 +33,10 @@ import java.util.stream.Collectors;
 /** Starts partition reassignments, and waits for them to end. Confined to one thread. */
 public final class Moves {
     /** The most reassignments that a node accepts in one request. */
-    private static final int MOST_AT_ONCE = 10_000;
+    private static final int MAX_PER_REQUEST = 10_000;
 
-    private static final Duration LOOK_EVERY = Duration.ofSeconds(1);
-    private static final int LOOKS_AT_CANCELLED = 3;
+    private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
+    private static final int CANCELLATION_CHECKS = 3;
 
     private final Console console;
     private final AdminCalls calls;
@@ -72,9 +72,9 @@ public final class Moves {
     public List<ReassignmentResult> begin(
             List<PartitionReassignment> moves, long bytesPerSecond, ItemFailures failures) {
         List<ReassignmentResult> results = new ArrayList<>();
-        for (int from = 0; from < moves.size(); from += MOST_AT_ONCE) {
+        for (int from = 0; from < moves.size(); from += MAX_PER_REQUEST) {
             AlterReassignmentsRequest request = AlterReassignmentsRequest.newBuilder()
-                    .addAllPartitions(moves.subList(from, Math.min(moves.size(), from + MOST_AT_ONCE)))
+                    .addAllPartitions(moves.subList(from, Math.min(moves.size(), from + MAX_PER_REQUEST)))
                     .setBytesPerSecond(bytesPerSecond)
                     .setKeepPins(keepsPins)
                     .build();
@@ -95,7 +95,7 @@ public final class Moves {
             console.println(outcome.afterStart());
             return code;
         }
-        List<PartitionListing> now = awaitArrival(outcome);
+        List<PartitionListing> now = awaitFinalReplicas(outcome);
         console.println(outcome.afterEnd(now));
         List<String> elsewhere = outcome.elsewhere(now);
         if (!elsewhere.isEmpty()) {
@@ -109,7 +109,7 @@ public final class Moves {
     }
 
     /** Returns the partitions as they are when their reassignments have ended. */
-    private List<PartitionListing> awaitArrival(MoveOutcome outcome) {
+    private List<PartitionListing> awaitFinalReplicas(MoveOutcome outcome) {
         var request = ListPartitionsRequest.newBuilder()
                 .addAllTopics(outcome.started().stream()
                         .map(PartitionReassignment::getTopic)
@@ -117,15 +117,15 @@ public final class Moves {
                         .toList())
                 .setIncludeInternal(true)
                 .build();
-        for (int look = 1; ; look++) {
+        for (int attempt = 1; ; attempt++) {
             awaitEnd(outcome.started());
             List<PartitionListing> now =
                     calls.fetch(admin -> Pages.partitions(admin, request)).getPartitionsList();
             // The node that answers may not have seen the start yet, which looks like a cancellation.
-            if (outcome.elsewhere(now).isEmpty() || look == LOOKS_AT_CANCELLED) {
+            if (outcome.elsewhere(now).isEmpty() || attempt == CANCELLATION_CHECKS) {
                 return now;
             }
-            LockSupport.parkNanos(LOOK_EVERY.toNanos());
+            LockSupport.parkNanos(POLL_INTERVAL.toNanos());
         }
     }
 
@@ -148,24 +148,24 @@ public final class Moves {
     }
 
     private void awaitEnd(Predicate<ReassignmentListing> wanted) {
-        String told = "";
-        int most = 0;
+        String lastPrinted = "";
+        int maxPending = 0;
         try (Progress progress = Progress.of(console, "moved", 100)) {
             while (true) {
                 List<ReassignmentListing> left =
                         list(List.of()).stream().filter(wanted).toList();
-                most = Math.max(most, left.size());
+                maxPending = Math.max(maxPending, left.size());
                 if (left.isEmpty()) {
                     return;
                 }
-                progress.stepTo(percent(left, most));
+                progress.stepTo(percent(left, maxPending));
                 String waits = left.size() + (left.size() == 1 ? " partition is" : " partitions are")
                         + " being reassigned; waiting for " + left.get(0).getWaitsFor();
-                if (!console.showsProgress() && !waits.equals(told)) {
+                if (!console.showsProgress() && !waits.equals(lastPrinted)) {
                     console.err().println(waits);
-                    told = waits;
+                    lastPrinted = waits;
                 }
-                LockSupport.parkNanos(LOOK_EVERY.toNanos());
+                LockSupport.parkNanos(POLL_INTERVAL.toNanos());
             }
         }
     }

@@ -14,8 +14,8 @@ import java.util.stream.Stream;
 
 /** Formats a reassignment plan. Stateless. */
 final class PlanReport {
-    private static final int MOST_MOVES = 50;
-    private static final int MOST_WARNINGS = 3;
+    private static final int MAX_MOVES = 50;
+    private static final int MAX_WARNINGS = 3;
 
     private PlanReport() {}
 
@@ -24,7 +24,7 @@ final class PlanReport {
         if (plan.getReassignmentsCount() > 0) {
             Table moves = new Table("TOPIC", ">PARTITION", "FROM", "TO", ">COPY");
             plan.getReassignmentsList().stream()
-                    .limit(MOST_MOVES)
+                    .limit(MAX_MOVES)
                     .forEach(move -> moves.row(
                             move.getTopic(),
                             move.getPartition(),
@@ -32,7 +32,7 @@ final class PlanReport {
                             nodes(move.getToList()),
                             move.getBytes() == 0 ? "-" : Units.humanBytes(move.getBytes())));
             text.append(moves.render());
-            int more = plan.getReassignmentsCount() - MOST_MOVES;
+            int more = plan.getReassignmentsCount() - MAX_MOVES;
             text.append(more > 0 ? "... and " + more + " more; -o json lists all of them\n" : "")
                     .append('\n');
         }
@@ -59,11 +59,11 @@ final class PlanReport {
     static String warnings(Stream<String> texts) {
         List<String> all = texts.filter(text -> !text.isEmpty()).toList();
         return all.stream()
-                        .limit(MOST_WARNINGS)
+                        .limit(MAX_WARNINGS)
                         .map(text -> "warning: " + text + "\n")
                         .collect(Collectors.joining())
-                + (all.size() > MOST_WARNINGS
-                        ? "warning: the same applies to " + (all.size() - MOST_WARNINGS) + " more\n"
+                + (all.size() > MAX_WARNINGS
+                        ? "warning: the same applies to " + (all.size() - MAX_WARNINGS) + " more\n"
                         : "");
     }
 

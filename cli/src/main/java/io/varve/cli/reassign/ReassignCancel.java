@@ -40,7 +40,7 @@ final class ReassignCancel extends ClientCommand {
         Moves moves = new Moves(connect());
         List<PartitionReassignment> given = names.stream()
                 .filter(name -> name.partition().isPresent())
-                .map(name -> giveUp(name.topic(), name.partition().getAsInt()))
+                .map(name -> cancellation(name.topic(), name.partition().getAsInt()))
                 .toList();
         List<String> topics = names.stream()
                 .filter(name -> name.partition().isEmpty())
@@ -48,7 +48,7 @@ final class ReassignCancel extends ClientCommand {
                 .toList();
         List<PartitionReassignment> moving = all || !topics.isEmpty()
                 ? moves.list(topics).stream()
-                        .map(move -> giveUp(move.getTopic(), move.getPartition()))
+                        .map(move -> cancellation(move.getTopic(), move.getPartition()))
                         .toList()
                 : List.of();
         List<PartitionReassignment> wanted = java.util.stream.Stream.concat(given.stream(), moving.stream())
@@ -61,7 +61,7 @@ final class ReassignCancel extends ClientCommand {
         return code;
     }
 
-    private static PartitionReassignment giveUp(String topic, int partition) {
+    private static PartitionReassignment cancellation(String topic, int partition) {
         return PartitionReassignment.newBuilder()
                 .setTopic(topic)
                 .setPartition(partition)

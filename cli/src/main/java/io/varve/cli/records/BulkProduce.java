@@ -28,9 +28,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class BulkProduce {
     /** Smaller input is sent too quickly to need a progress bar. */
-    private static final long BAR_FROM_BYTES = 16 << 20;
+    private static final long PROGRESS_BAR_MIN_BYTES = 16 << 20;
 
-    private static final Duration FAREWELL = Duration.ofSeconds(3);
+    private static final Duration SHUTDOWN_TIMEOUT = Duration.ofSeconds(3);
 
     private final Console console;
     private final Producer<byte[], byte[]> producer;
@@ -41,7 +41,7 @@ final class BulkProduce {
     private final AtomicLong acknowledged = new AtomicLong();
     private final AtomicLong acknowledgedBytes = new AtomicLong();
     private final AtomicReference<@Nullable CommandFailure> failure = new AtomicReference<>();
-    private final AtomicBoolean told = new AtomicBoolean();
+    private final AtomicBoolean summaryPrinted = new AtomicBoolean();
     private final long startNanos = System.nanoTime();
     // volatile: written by the signal handler, and read by the sending thread
     private volatile boolean stopped;
@@ -61,7 +61,7 @@ final class BulkProduce {
 
     /** Returns when every record is acknowledged, or after a signal. Throws the first failure otherwise. */
     void run(RecordSource source, RecordInput input) throws IOException {
-        long bar = input.sizeBytes() >= BAR_FROM_BYTES ? input.sizeBytes() : 0;
+        long bar = input.sizeBytes() >= PROGRESS_BAR_MIN_BYTES ? input.sizeBytes() : 0;
         try (Interruption interruption = Interruption.stopsBy(this::interrupt, Duration.ZERO);
                 Progress progress = bar > 0 ? Progress.of(console, template.topic(), bar) : Progress.none()) {
             CommandFailure unreadable = sendRest(sendAll(source, input, progress));
@@ -71,7 +71,7 @@ final class BulkProduce {
             }
             producer.flush();
             progress.close();
-            tell();
+            printSummary();
             CommandFailure first = failure.get() != null ? failure.get() : unreadable;
             if (first != null) {
                 throw first;
@@ -145,7 +145,7 @@ final class BulkProduce {
     private void completed(
             @Nullable RecordMetadata stored, @Nullable VarveException error, long number, long size, String source) {
         if (error != null) {
-            // If one record made its batch fail, report that record. The errors of the others have its error as their cause.
+            // Report the record that made its batch fail. The others have its error as their cause.
             if (!(error.getCause() instanceof VarveException)) {
                 failure.compareAndSet(null, ProduceCommand.failureOf(number, error, source));
             }
@@ -158,12 +158,12 @@ final class BulkProduce {
     /** Handles Ctrl-C. It prints the summary itself, because the sending thread may be blocked in a read. */
     private void interrupt() {
         stopped = true;
-        producer.close(FAREWELL);
-        tell();
+        producer.close(SHUTDOWN_TIMEOUT);
+        printSummary();
     }
 
-    private void tell() {
-        if (told.compareAndSet(false, true)) {
+    private void printSummary() {
+        if (summaryPrinted.compareAndSet(false, true)) {
             Throughput throughput = Throughput.since(startNanos, acknowledged.get(), acknowledgedBytes.get());
             console.err()
                     .println(template.topic() + ": " + Units.grouped(acknowledged.get())

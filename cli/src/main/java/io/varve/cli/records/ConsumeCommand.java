@@ -243,7 +243,7 @@ public final class ConsumeCommand extends ClientCommand {
                         .run(client);
                 return ExitStatus.OK.code();
             }
-            ReadPlan whole = connection.ask(console(), () -> ReadPlan.make(client, request, resumed));
+            ReadPlan whole = connection.ask(console(), () -> ReadPlan.create(client, request, resumed));
             ReadPlan plan = tail == null
                     ? whole
                     : TailSearch.narrow(client, whole, Math.toIntExact(tail), connection.timeout(console()));

@@ -49,7 +49,7 @@ public final class DeadLetterListing {
                 new Position.End(),
                 false,
                 new LogBounds.View(Isolation.READ_UNCOMMITTED, false));
-        ReadPlan plan = withoutSkipped(connection.ask(console, () -> ReadPlan.make(client, all, Map.of())));
+        ReadPlan plan = withoutSkipped(connection.ask(console, () -> ReadPlan.create(client, all, Map.of())));
         new Reading(
                         console,
                         plan,

@@ -33,7 +33,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
  */
 final class GroupReading {
     private static final Duration POLL = Duration.ofMillis(500);
-    private static final Duration FAREWELL = Duration.ofSeconds(5);
+    private static final Duration SHUTDOWN_TIMEOUT = Duration.ofSeconds(5);
     private static final int RECORDS_PER_POLL = 5_000;
 
     /**
@@ -75,7 +75,7 @@ final class GroupReading {
             consumer.wakeup();
         };
         // This block encloses the consumer's, so that the member can leave its group before a signal ends the process.
-        try (Interruption interruption = Interruption.stopsBy(stop, FAREWELL)) {
+        try (Interruption interruption = Interruption.stopsBy(stop, SHUTDOWN_TIMEOUT)) {
             try (consumer) {
                 consumer.subscribe(request.topics());
                 read(client, consumer, interrupted);
@@ -119,7 +119,7 @@ final class GroupReading {
         try {
             while (!interrupted.get() && printed < request.limit()) {
                 ConsumerRecords<byte[], byte[]> records = consumer.poll(POLL);
-                Reading.tellStorageError(console, consumer);
+                Reading.noteStorageError(console, consumer);
                 if (!records.isEmpty()) {
                     commit(consumer, print(records));
                     continue;
@@ -151,12 +151,12 @@ final class GroupReading {
 
     /** Returns the partitions whose committed offset is below the planned end. One without a committed offset is finished only with --from end. */
     private Set<TopicPartition> unfinished(VarveClient client) {
-        Map<TopicPartition, OffsetAndMetadata> positions =
+        Map<TopicPartition, OffsetAndMetadata> offsets =
                 client.admin().groups().listOffsets(request.group()).join();
         boolean fromEnd = request.from().equals(Start.LATEST);
         Set<TopicPartition> unfinished = new HashSet<>();
         ends.forEach((partition, end) -> {
-            OffsetAndMetadata position = positions.get(partition);
+            OffsetAndMetadata position = offsets.get(partition);
             if (position == null ? !fromEnd : position.offset() < end) {
                 unfinished.add(partition);
             }

@@ -29,7 +29,7 @@ final class InputFormat {
     private final String text;
     private final List<FormatToken> tokens;
     private final List<byte[]> ends;
-    private final boolean cutsText;
+    private final boolean splitsText;
     private final @Nullable InputFormat header;
 
     /** @param outerEnds null for the format of a record; for that of a header, the terminators of the enclosing format */
@@ -54,7 +54,7 @@ final class InputFormat {
                 inner = new InputFormat(field.modifier(), ends);
             }
             if (!sized && (field.letter() == 'h' || (last ? outerEnds != null : isField(tokens.get(i + 1))))) {
-                throw endless(text, field);
+                throw unterminated(text, field);
             }
             unsized |= !sized && (field.letter() == 'k' || field.letter() == 'v');
             seen.append(field.letter());
@@ -67,7 +67,7 @@ final class InputFormat {
                     "the format '" + text + "' counts headers (%H) without reading them (%h{...})");
         }
         this.header = inner;
-        this.cutsText = unsized && !ends.isEmpty();
+        this.splitsText = unsized && !ends.isEmpty();
     }
 
     /** @throws InvalidFormatException if the format is invalid */
@@ -94,12 +94,12 @@ final class InputFormat {
         }
     }
 
-    private static InvalidFormatException endless(String format, FormatToken.Field field) {
-        String wayOut = field.letter() == 'h'
+    private static InvalidFormatException unterminated(String format, FormatToken.Field field) {
+        String remedy = field.letter() == 'h'
                 ? "the number of headers before it (%H)"
                 : "a delimiter after it, or its length before it (%K, %V)";
         return new InvalidFormatException(
-                "the format '" + format + "' does not say where " + field.text() + " ends: put " + wayOut);
+                "the format '" + format + "' does not say where " + field.text() + " ends: put " + remedy);
     }
 
     /** Returns whether the length of this field, or the number of headers, precedes it in the format. */
@@ -139,7 +139,7 @@ final class InputFormat {
 
             @Override
             public @Nullable InputRecord next() throws IOException {
-                if (count == 0 && cutsText) {
+                if (count == 0 && splitsText) {
                     TextCheck.of(scanner, ends.get(0), notices);
                 }
                 return scanner.atEnd() ? null : new RecordParse(InputFormat.this, ++count, scanner).record();

@@ -91,7 +91,7 @@ public final class LogBounds {
                         config.name().equals("remote.storage.enable") && Boolean.parseBoolean(config.value()));
     }
 
-    public static LogBounds ask(Admin admin, List<TopicPartition> partitions) {
+    public static LogBounds fetch(Admin admin, List<TopicPartition> partitions) {
         return new LogBounds(admin, partitions, null, Set.of());
     }
 
@@ -145,9 +145,9 @@ public final class LogBounds {
     }
 
     private CompletableFuture<Map<TopicPartition, Long>> lookUp(Start position) {
-        Map<TopicPartition, Start> asked = new LinkedHashMap<>();
-        partitions.forEach(partition -> asked.put(partition, position));
-        return admin.listOffsets(asked).thenApply(listed -> {
+        Map<TopicPartition, Start> request = new LinkedHashMap<>();
+        partitions.forEach(partition -> request.put(partition, position));
+        return admin.listOffsets(request).thenApply(listed -> {
             Map<TopicPartition, Long> offsets = new LinkedHashMap<>();
             listed.forEach((partition, found) -> offsets.put(partition, found.offset()));
             return offsets;

@@ -15,7 +15,7 @@ final class OutputCheck implements RecordPrinter {
     private final List<Field> fields;
     private final List<Field> headerFields;
     private long nulls;
-    private long torn;
+    private long split;
 
     /** A key or value that is printed without its length. */
     private record Field(char letter, List<byte[]> delimiters) {}
@@ -69,7 +69,7 @@ final class OutputCheck implements RecordPrinter {
             if (content == null) {
                 nulls++;
             } else if (field.delimiters().stream().anyMatch(delimiter -> contains(content, delimiter))) {
-                torn++;
+                split++;
             }
         }
     }
@@ -98,8 +98,8 @@ final class OutputCheck implements RecordPrinter {
         if (nulls > 0) {
             problems.add(Units.grouped(nulls) + (nulls == 1 ? " null was" : " nulls were") + " printed as empty text");
         }
-        if (torn > 0) {
-            problems.add(Units.grouped(torn) + (torn == 1 ? " field contains" : " fields contain") + " a delimiter");
+        if (split > 0) {
+            problems.add(Units.grouped(split) + (split == 1 ? " field contains" : " fields contain") + " a delimiter");
         }
         return problems.isEmpty()
                 ? Optional.empty()

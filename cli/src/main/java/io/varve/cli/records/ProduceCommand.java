@@ -63,7 +63,7 @@ import picocli.CommandLine.Parameters;
         })
 public final class ProduceCommand extends ClientCommand {
     /** The minimum delivery timeout of bulk input. A shorter --timeout is meant for single requests, and buffered records take longer. */
-    private static final Duration DELIVERY = Duration.ofSeconds(30);
+    private static final Duration MIN_BULK_DELIVERY_TIMEOUT = Duration.ofSeconds(30);
 
     @Parameters(index = "0", paramLabel = "TOPIC", description = "The topic to write to. It must exist.")
     private String topic = "";
@@ -159,7 +159,7 @@ public final class ProduceCommand extends ClientCommand {
             RecordTemplate template = new RecordTemplate(topic, partition, bytes(key), parsedHeaders, dueTimes);
             if (single) {
                 ProducerRecord<byte[], byte[]> record = template.of(bytes(value));
-                return one(producer, encoder == null ? record : encoder.encode(record));
+                return sendOne(producer, encoder == null ? record : encoder.encode(record));
             }
             InputStream stream = encoder == null ? input.stream() : encoder.flushingWhenIdle(input.stream());
             RecordSource source =
@@ -177,11 +177,11 @@ public final class ProduceCommand extends ClientCommand {
     }
 
     private Duration deliveryTimeout(boolean single) {
-        Duration asked = connection.timeout(console());
-        return single || asked.compareTo(DELIVERY) > 0 ? asked : DELIVERY;
+        Duration timeout = connection.timeout(console());
+        return single || timeout.compareTo(MIN_BULK_DELIVERY_TIMEOUT) > 0 ? timeout : MIN_BULK_DELIVERY_TIMEOUT;
     }
 
-    private int one(Producer<byte[], byte[]> producer, ProducerRecord<byte[], byte[]> single) {
+    private int sendOne(Producer<byte[], byte[]> producer, ProducerRecord<byte[], byte[]> single) {
         RecordMetadata stored = connection.ask(console(), () -> producer.sendSync(single));
         String offset = stored.hasOffset() ? "offset " + stored.offset() : "not acknowledged (acks=0)";
         println(stored.topic() + "  partition " + stored.partition() + "  " + offset + "  "

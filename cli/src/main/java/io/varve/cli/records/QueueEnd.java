@@ -49,7 +49,7 @@ final class QueueEnd implements BooleanSupplier {
     /** @throws CommandFailure if the queue has delivered nothing for the timeout, although it is not at its end */
     @Override
     public boolean getAsBoolean() {
-        long askedNanos = nanoClock.getAsLong();
+        long requestNanos = nanoClock.getAsLong();
         QueueDescription queue = descriptions.get();
         List<QueuePartitionDescription> partitions = queue.getPartitionsList().stream()
                 .filter(partition -> topics.contains(partition.getTopic()))
@@ -65,7 +65,7 @@ final class QueueEnd implements BooleanSupplier {
             lastDeliveries = deliveries;
             lastChangeNanos = nanoClock.getAsLong();
         }
-        long quietNanos = askedNanos - lastChangeNanos;
+        long quietNanos = requestNanos - lastChangeNanos;
         if (known == topics.size() && partitions.stream().allMatch(QueueEnd::hasNothingReady)) {
             boolean isEnd = quietNanos >= IN_FLIGHT.toNanos()
                     || partitions.stream()
@@ -76,7 +76,7 @@ final class QueueEnd implements BooleanSupplier {
             return isEnd;
         }
         if (quietNanos >= timeout.toNanos()) {
-            throw queue.hasError() ? Failures.of(queue.getError()) : silence(queue.getQueue());
+            throw queue.hasError() ? Failures.of(queue.getError()) : timeoutFailure(queue.getQueue());
         }
         return false;
     }
@@ -102,7 +102,7 @@ final class QueueEnd implements BooleanSupplier {
         }
     }
 
-    private CommandFailure silence(String queue) {
+    private CommandFailure timeoutFailure(String queue) {
         return new CommandFailure(
                 ExitStatus.UNAVAILABLE,
                 "REQUEST_TIMED_OUT",

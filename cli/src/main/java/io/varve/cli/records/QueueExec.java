@@ -35,7 +35,7 @@ final class QueueExec {
     private static final int BROKEN_PIPES_MAX = 3;
 
     /** After the grace period, how long the commands may take to end and their records to be returned. */
-    private static final Duration FAREWELL = Duration.ofSeconds(15);
+    private static final Duration SHUTDOWN_TIMEOUT = Duration.ofSeconds(15);
 
     private final Console console;
     private final RecordProcess command;
@@ -67,7 +67,7 @@ final class QueueExec {
 
     /** @param worker starts a worker with this many threads, which requests records only for idle ones */
     void run(BiFunction<Integer, DeliveryHandler<byte[], byte[]>, Subscription> worker) throws InterruptedException {
-        try (Interruption interruption = Interruption.stopsBy(this::stop, grace.plus(FAREWELL))) {
+        try (Interruption interruption = Interruption.stopsBy(this::stop, grace.plus(SHUTDOWN_TIMEOUT))) {
             Subscription subscription = worker.apply(threads, this::handle);
             try (subscription) {
                 try {

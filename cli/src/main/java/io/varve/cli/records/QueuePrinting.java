@@ -13,7 +13,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 /** Prints the records of a queue, and accepts each one after it has been written out. Confined to one thread. */
 final class QueuePrinting {
     private static final Duration POLL = Duration.ofMillis(250);
-    private static final Duration FAREWELL = Duration.ofSeconds(5);
+    private static final Duration SHUTDOWN_TIMEOUT = Duration.ofSeconds(5);
     private static final int RECORDS_PER_POLL = 500;
 
     private final Console console;
@@ -30,7 +30,7 @@ final class QueuePrinting {
     /** Closes the consumer, which returns whatever was not printed to the queue. */
     void run(QueueConsumer<byte[], byte[]> consumer) throws InterruptedException {
         AtomicBoolean interrupted = new AtomicBoolean();
-        try (Interruption interruption = Interruption.stopsBy(() -> interrupted.set(true), FAREWELL)) {
+        try (Interruption interruption = Interruption.stopsBy(() -> interrupted.set(true), SHUTDOWN_TIMEOUT)) {
             try (consumer) {
                 while (!interrupted.get() && printed < work.limit()) {
                     List<Delivery<byte[], byte[]>> deliveries =

@@ -39,7 +39,7 @@ record ReadPlan(Map<TopicPartition, Range> ranges, List<String> notices, boolean
             LogBounds.View view) {}
 
     /** @param resumed if not empty, the only partitions to read, as TOPIC:PARTITION, with their first offsets */
-    static ReadPlan make(VarveClient client, Request request, Map<String, Long> resumed) {
+    static ReadPlan create(VarveClient client, Request request, Map<String, Long> resumed) {
         List<TopicPartition> partitions = partitions(client, request).stream()
                 .filter(partition -> resumed.isEmpty() || resumed.containsKey(ResumeHint.name(partition)))
                 .toList();

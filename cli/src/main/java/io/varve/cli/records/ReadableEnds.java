@@ -34,9 +34,9 @@ final class ReadableEnds {
 
     static Map<TopicPartition, Long> of(
             Admin admin, List<TopicPartition> partitions, Isolation isolation, Consumer<String> notices) {
-        Map<TopicPartition, Start> asked = new LinkedHashMap<>();
-        partitions.forEach(partition -> asked.put(partition, Start.LATEST));
-        var latest = admin.listOffsets(asked, isolation);
+        Map<TopicPartition, Start> request = new LinkedHashMap<>();
+        partitions.forEach(partition -> request.put(partition, Start.LATEST));
+        var latest = admin.listOffsets(request, isolation);
         Map<TopicPartition, PartitionDescription> readable = Map.of();
         if (!latest.handle((found, failure) -> true)
                 .completeOnTimeout(false, WAIT_SECONDS, TimeUnit.SECONDS)

@@ -33,14 +33,14 @@ import org.jspecify.annotations.Nullable;
 /** Prints the records of a plan up to its end offsets, or until Ctrl-C. Confined to one thread. */
 final class Reading {
     private static final Duration POLL = Duration.ofMillis(500);
-    private static final Duration FAREWELL = Duration.ofSeconds(5);
+    private static final Duration SHUTDOWN_TIMEOUT = Duration.ofSeconds(5);
     private static final int RECORDS_PER_POLL = 5_000;
 
     private final Console console;
     private final RecordPrinter printer;
     private final ReadPlan plan;
     private final long limit;
-    private final Supplier<WaitIndicator> silences;
+    private final Supplier<WaitIndicator> waitIndicators;
 
     private final @Nullable ResumeHint resume;
     // The partitions that have not been read to their end yet.
@@ -48,11 +48,11 @@ final class Reading {
     private final long startNanos = System.nanoTime();
     private long printed;
     private long printedBytes;
-    private boolean toldWaiting;
-    private boolean toldAborted;
+    private boolean notedWaiting;
+    private boolean notedAborted;
 
     /**
-     * @param silences creates an indicator for each wait for records
+     * @param waitIndicators creates an indicator for each wait for records
      * @param resume null to skip a malformed batch with a note, instead of failing
      */
     Reading(
@@ -60,13 +60,13 @@ final class Reading {
             ReadPlan plan,
             RecordPrinter printer,
             long limit,
-            Supplier<WaitIndicator> silences,
+            Supplier<WaitIndicator> waitIndicators,
             @Nullable ResumeHint resume) {
         this.console = console;
         this.plan = plan;
         this.printer = printer;
         this.limit = limit;
-        this.silences = silences;
+        this.waitIndicators = waitIndicators;
         this.resume = resume;
         this.open = new LinkedHashMap<>(plan.ranges());
     }
@@ -79,7 +79,8 @@ final class Reading {
                             .maxPollRecords(RECORDS_PER_POLL)
                             .onOutOfRange(OutOfRange.FAIL)
                             .build();
-                    Interruption interruption = Interruption.stopsBy(() -> stop(interrupted, consumer), FAREWELL)) {
+                    Interruption interruption =
+                            Interruption.stopsBy(() -> stop(interrupted, consumer), SHUTDOWN_TIMEOUT)) {
                 read(consumer, interrupted);
                 finish(interrupted.get());
             }
@@ -117,26 +118,26 @@ final class Reading {
     private void read(Consumer<byte[], byte[]> consumer, AtomicBoolean interrupted) {
         consumer.assign(open.keySet());
         open.forEach((partition, range) -> consumer.seek(partition, range.begin()));
-        WaitIndicator silence = silences.get();
+        WaitIndicator indicator = waitIndicators.get();
         try {
             while (!interrupted.get() && printed < limit && !open.isEmpty()) {
                 long before = positions(consumer);
                 ConsumerRecords<byte[], byte[]> records = poll(consumer);
-                tellStorageError(console, consumer);
+                noteStorageError(console, consumer);
                 if (records.isEmpty() && positions(consumer) == before) {
-                    checkTimeout(consumer, silence);
+                    checkTimeout(consumer, indicator);
                 } else {
-                    silence.close();
+                    indicator.close();
                     print(records);
-                    silence = silences.get();
+                    indicator = waitIndicators.get();
                 }
-                tellAborted(consumer);
+                noteAborted(consumer);
                 closeFinished(consumer);
             }
         } catch (WakeupException e) {
             // Ctrl-C.
         } finally {
-            silence.close();
+            indicator.close();
         }
     }
 
@@ -157,19 +158,19 @@ final class Reading {
         }
     }
 
-    static void tellStorageError(Console console, Consumer<byte[], byte[]> consumer) {
+    static void noteStorageError(Console console, Consumer<byte[], byte[]> consumer) {
         if (consumer instanceof StorageErrors errors) {
             errors.takeStorageError().ifPresent(message -> console.note(Table.printable(message) + "; retrying"));
         }
     }
 
     /** Warns once about aborted records, because producing the output again would turn them into committed ones. */
-    private void tellAborted(Consumer<byte[], byte[]> consumer) {
-        if (!toldAborted
+    private void noteAborted(Consumer<byte[], byte[]> consumer) {
+        if (!notedAborted
                 && plan.isolation() == Isolation.READ_UNCOMMITTED
                 && consumer instanceof AbortMarkers markers
                 && markers.hasPassedAbortMarker()) {
-            toldAborted = true;
+            notedAborted = true;
             console.note(
                     "the output includes the records of aborted transactions; add --isolation read_committed to leave them out");
         }
@@ -206,7 +207,7 @@ final class Reading {
     /** Pauses the finished partitions. The consumer's position decides, because a range may end in a control batch or a compaction gap. */
     private void closeFinished(Consumer<byte[], byte[]> consumer) {
         if (plan.follow()) {
-            tellWaiting(consumer);
+            noteWaiting(consumer);
             return;
         }
         List<TopicPartition> finished = open.entrySet().stream()
@@ -221,32 +222,33 @@ final class Reading {
     }
 
     /** Prints a note, once, when all records that existed at the start have been read. */
-    private void tellWaiting(Consumer<byte[], byte[]> consumer) {
-        if (!toldWaiting
+    private void noteWaiting(Consumer<byte[], byte[]> consumer) {
+        if (!notedWaiting
                 && open.entrySet().stream()
                         .allMatch(entry -> consumer.position(entry.getKey())
                                 >= entry.getValue().endSoFar())) {
-            toldWaiting = true;
+            notedWaiting = true;
             console.note("reached the end, waiting for more records; press Ctrl-C to stop");
         }
     }
 
     /** Fails after a timeout without progress, unless following: a healthy cluster can deliver every record below the high watermark. */
-    private void checkTimeout(Consumer<byte[], byte[]> consumer, WaitIndicator silence) {
+    private void checkTimeout(Consumer<byte[], byte[]> consumer, WaitIndicator indicator) {
         if (plan.follow()) {
             return;
         }
-        silence.tick();
-        if (silence.elapsed().compareTo(silence.limit()) < 0) {
+        indicator.tick();
+        if (indicator.elapsed().compareTo(indicator.limit()) < 0) {
             return;
         }
         Map.Entry<TopicPartition, ReadPlan.Range> first =
                 open.entrySet().iterator().next();
         TopicPartition waiting = first.getKey();
-        throw silence(waiting, consumer.position(waiting), first.getValue().end(), silence.limit());
+        throw timeoutFailure(
+                waiting, consumer.position(waiting), first.getValue().end(), indicator.limit());
     }
 
-    static CommandFailure silence(TopicPartition waiting, long position, long end, Duration timeout) {
+    static CommandFailure timeoutFailure(TopicPartition waiting, long position, long end, Duration timeout) {
         return new CommandFailure(
                 ExitStatus.UNAVAILABLE,
                 "REQUEST_TIMED_OUT",

@@ -99,14 +99,14 @@ final class RecordParse {
 
     private byte[] upTo(byte[] delimiter, FormatToken.Field field, boolean orEnd) throws IOException {
         byte[] content = scanner.until(delimiter);
-        if (!orEnd && (!scanner.sawDelimiter() || holdsAnEnd(content))) {
+        if (!orEnd && (!scanner.sawDelimiter() || containsTerminator(content))) {
             throw invalid("the record ends before the delimiter after " + field.text());
         }
         return content;
     }
 
     /** Detects a terminator in a field, so that a line without its delimiter does not swallow the next. Such keys need a length (%K). */
-    private boolean holdsAnEnd(byte[] content) {
+    private boolean containsTerminator(byte[] content) {
         String bytes = new String(content, StandardCharsets.ISO_8859_1);
         return format.ends().stream().anyMatch(end -> bytes.contains(new String(end, StandardCharsets.ISO_8859_1)));
     }

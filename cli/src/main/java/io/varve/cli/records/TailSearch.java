@@ -21,7 +21,7 @@ import java.util.Map;
  */
 final class TailSearch {
     private static final Duration POLL = Duration.ofMillis(500);
-    private static final int WIDER = 8;
+    private static final int GROWTH_FACTOR = 8;
 
     private final Consumer<byte[], byte[]> consumer;
     private final int wanted;
@@ -56,7 +56,7 @@ final class TailSearch {
         if (wanted == 0 || end <= range.begin()) {
             return end;
         }
-        for (long width = wanted; ; width *= WIDER) {
+        for (long width = wanted; ; width *= GROWTH_FACTOR) {
             long from = Math.max(range.begin(), end - width);
             Deque<Long> last = lastOffsets(partition, from, end);
             if (last.size() == wanted) {
@@ -92,7 +92,7 @@ final class TailSearch {
             if (consumer.position(partition) > before) {
                 progressNanos = System.nanoTime();
             } else if (System.nanoTime() - progressNanos > timeout.toNanos()) {
-                throw Reading.silence(partition, consumer.position(partition), end, timeout);
+                throw Reading.timeoutFailure(partition, consumer.position(partition), end, timeout);
             }
         }
         return last;

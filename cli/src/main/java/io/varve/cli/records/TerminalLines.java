@@ -10,7 +10,7 @@ import java.io.InputStream;
  * Confined to one thread.
  */
 final class TerminalLines extends FilterInputStream {
-    private static final int LONGEST = 4_095;
+    private static final int MAX_LINE_BYTES = 4_095;
 
     private int lineBytes;
 
@@ -28,7 +28,7 @@ final class TerminalLines extends FilterInputStream {
     public int read(byte[] target, int offset, int length) throws IOException {
         int read = super.read(target, offset, length);
         for (int i = offset; i < offset + read; i++) {
-            if (target[i] == '\n' && lineBytes == LONGEST) {
+            if (target[i] == '\n' && lineBytes == MAX_LINE_BYTES) {
                 throw new RecordSource.InvalidInputException(
                         "a line reached the terminal's limit of 4,095 bytes, and the terminal discards anything beyond it",
                         "write the records to a file, and use --from-file FILE");

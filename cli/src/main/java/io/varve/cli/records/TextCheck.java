@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 final class TextCheck {
     private static final byte[] BYTE_ORDER_MARK = {(byte) 0xef, (byte) 0xbb, (byte) 0xbf};
     /** This many bytes suffice to detect an encoding, and fit into one read from a pipe. */
-    private static final int LOOK_BYTES = 1024;
+    private static final int SAMPLE_BYTES = 1024;
 
     private TextCheck() {}
 
@@ -74,7 +74,7 @@ final class TextCheck {
 
     /** Detects UTF-16 or UTF-32 by a byte-order mark, or UTF-16 by alternating zero bytes. Returns null for other input. */
     private static @Nullable String wideEncoding(ByteBuffer bytes) {
-        byte[] begin = new byte[Math.min(bytes.remaining(), LOOK_BYTES) & ~1];
+        byte[] begin = new byte[Math.min(bytes.remaining(), SAMPLE_BYTES) & ~1];
         bytes.get(0, begin);
         if (startsWith(begin, 0xff, 0xfe, 0, 0) || startsWith(begin, 0, 0, 0xfe, 0xff)) {
             return "UTF-32";

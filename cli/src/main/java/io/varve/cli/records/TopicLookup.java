@@ -19,15 +19,15 @@ public final class TopicLookup {
         try {
             described = client.admin().describeTopic(topic).join();
         } catch (CompletionException | VarveException e) {
-            throw withWayOut(Failures.of(e), topic);
+            throw withRemedy(Failures.of(e), topic);
         }
         if (described.error().isPresent()) {
-            throw withWayOut(Failures.of(described.error().get()), topic);
+            throw withRemedy(Failures.of(described.error().get()), topic);
         }
         return described;
     }
 
-    private static CommandFailure withWayOut(CommandFailure failure, String topic) {
+    private static CommandFailure withRemedy(CommandFailure failure, String topic) {
         return failure.status() == ExitStatus.NOT_FOUND
                 ? failure.withHint(
                         "create it with varve topic create " + topic + ", or list the topics with varve topic list")

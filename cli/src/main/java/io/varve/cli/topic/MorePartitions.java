@@ -28,19 +28,19 @@ record MorePartitions(List<String> topics, int total, boolean dryRun) {
                 .forEach(topic -> request.addTopicsBuilder().setName(topic).setPartitions(total));
         CreatePartitionsResponse answer = calls.call(getCreatePartitionsMethod(), request.build());
         ItemFailures failures = new ItemFailures();
-        int made = 0;
+        int succeeded = 0;
         for (CreatePartitionsResult result : answer.getResultsList()) {
             if (failures.note(result.hasError(), result.getError())) {
-                made++;
+                succeeded++;
                 if (!json) {
                     console.println(result.getName() + (dryRun ? " would have " : " has ") + result.getPartitions()
                             + " partitions");
                 }
             }
         }
-        if (json && (made > 0 || answer.getResultsCount() > 1)) {
+        if (json && (succeeded > 0 || answer.getResultsCount() > 1)) {
             console.println(ProtoJson.of(answer));
-        } else if (made > 0) {
+        } else if (succeeded > 0) {
             console.note("records with keys may go to other partitions from now on, so a key's new records"
                     + " are not ordered after its old ones, and a compacted topic may keep an old value of a"
                     + " key beside the new one");

@@ -59,7 +59,7 @@ final class TopicTrim extends ReportCommand {
     protected int run() throws IOException {
         Position position = position();
         AdminCalls calls = connect();
-        TrimPlan plan = calls.await(() -> TrimPlan.make(calls.client(), names, position));
+        TrimPlan plan = calls.await(() -> TrimPlan.create(calls.client(), names, position));
         if (dryRun || plan.records() == 0) {
             return show(plan);
         }

@@ -31,9 +31,9 @@ record TrimPlan(Map<TopicPartition, Cut> cuts) {
         }
     }
 
-    static TrimPlan make(VarveClient client, List<PartitionName> names, Position position) {
+    static TrimPlan create(VarveClient client, List<PartitionName> names, Position position) {
         List<TopicPartition> partitions = partitions(client, names);
-        LogBounds bounds = LogBounds.ask(client.admin(), partitions);
+        LogBounds bounds = LogBounds.fetch(client.admin(), partitions);
         Map<TopicPartition, Long> wanted = bounds.offsets(position);
         Map<TopicPartition, Cut> cuts = new LinkedHashMap<>();
         for (TopicPartition partition : partitions) {

@@ -36,7 +36,7 @@ class RecoveryReportTest {
 
     @Test
     void shouldShowOneRowForEachOfSeveralPartitions() {
-        RecoveryPlan hopeless = RecoveryPlan.newBuilder()
+        RecoveryPlan unrecoverable = RecoveryPlan.newBuilder()
                 .setTopic("orders")
                 .setPartition(1)
                 .addReplicas(RecoveryReplica.newBuilder()
@@ -44,10 +44,10 @@ class RecoveryReportTest {
                         .setState(RecoveryReplicaState.RECOVERY_REPLICA_STATE_DAMAGED))
                 .build();
 
-        assertThat(RecoveryReport.overview(List.of(plan, hopeless), RecoveryPlan::getRecommendedNodeId))
+        assertThat(RecoveryReport.overview(List.of(plan, unrecoverable), RecoveryPlan::getRecommendedNodeId))
                 .containsIgnoringWhitespaces("orders/0 3 6710 1 down records from", "orders/1 - - 2 damaged no replica")
                 .contains("the logs on nodes 1, 2 cannot be read", "record of 1 partition is on node 1");
-        assertThat(RecoveryReport.recommendation(hopeless, true)).startsWith("No replica can be elected.");
+        assertThat(RecoveryReport.recommendation(unrecoverable, true)).startsWith("No replica can be elected.");
     }
 
     private static RecoveryReplica.Builder alive(int node, long end) {

@@ -25,7 +25,7 @@ class StateReportTest {
             .build();
 
     @Test
-    void shouldShowHowFarEachReplicaIs() {
+    void shouldShowTheOffsetsAndLagOfEachReplica() {
         DescribePartitionResponse state = DescribePartitionResponse.newBuilder()
                 .setMetadata(METADATA)
                 .setLeaderView(LeaderView.newBuilder()
@@ -75,7 +75,7 @@ class StateReportTest {
     }
 
     @Test
-    void shouldShowWhatTheMetadataSaysWhenTheLeaderTellsNothing() {
+    void shouldShowTheMetadataWithoutALeaderView() {
         DescribePartitionResponse state = DescribePartitionResponse.newBuilder()
                 .setMetadata(METADATA.toBuilder().setLeader(0).setStatus("offline"))
                 .build();
@@ -85,7 +85,7 @@ class StateReportTest {
     }
 
     @Test
-    void shouldListPartitionsWithTheirSets() {
+    void shouldListPartitionsWithTheirReplicasAndIsr() {
         assertThat(PartitionList.render(List.of(METADATA))).isEqualTo("""
                 TOPIC   PARTITION  LEADER  EPOCH  REPLICAS  ISR  ELR  MIN-ISR  STATUS
                 orders          1       2      5  2,3,1     2,3  -          2  under-replicated

@@ -19,14 +19,14 @@ class MoveOutcomeTest {
             ReassignmentResult.newBuilder().setError(Error.getDefaultInstance()).build();
 
     @Test
-    void shouldSayThatNothingBegan() {
+    void shouldReportThatNoReassignmentStarted() {
         assertThat(outcome(REFUSED, REFUSED).afterStart()).isEqualTo("no reassignment was started, 2 refused");
         assertThat(outcome(UNCHANGED).afterStart())
                 .isEqualTo("no reassignment was started, 1 partition already had the requested replicas");
     }
 
     @Test
-    void shouldSayThatEverythingHasArrivedOnlyIfItWasSeen() {
+    void shouldReportDoneOnlyIfEveryReassignmentIsVerified() {
         assertThat(outcome(STARTED, UNCHANGED).afterEnd(List.of(partition(0, 2))))
                 .startsWith("done: ");
         assertThat(outcome(STARTED, REFUSED).afterEnd(List.of(partition(0, 2))))

@@ -126,7 +126,7 @@ class PlanFileTest {
     }
 
     @Test
-    void shouldShowHowFarAMoveIs() {
+    void shouldShowTheProgressOfAReassignment() {
         ReassignmentListing move = ReassignmentListing.newBuilder()
                 .setTopic("orders")
                 .setPartition(7)

@@ -41,7 +41,7 @@ class InputFormatTest {
         new Random(42).nextBytes(bytes);
         ByteArrayOutputStream again = new ByteArrayOutputStream();
 
-        RecordSource source = InputFormat.LINES.read(new Dribble(bytes), notice -> {});
+        RecordSource source = InputFormat.LINES.read(new ShortReadStream(bytes), notice -> {});
         for (RecordSource.InputRecord next = source.next(); next != null; next = source.next()) {
             again.writeBytes(value(next));
             again.write('\n');
@@ -154,7 +154,7 @@ class InputFormatTest {
     }
 
     private static RecordSource stream(String format, String input) {
-        return InputFormat.parse(format).read(new Dribble(input.getBytes(ISO_8859_1)), notice -> {});
+        return InputFormat.parse(format).read(new ShortReadStream(input.getBytes(ISO_8859_1)), notice -> {});
     }
 
     private static byte[] value(RecordSource.InputRecord read) {
@@ -168,11 +168,11 @@ class InputFormatTest {
     }
 
     /** A stream that returns a few bytes at a time, so that delimiters are split across reads. */
-    private static final class Dribble extends InputStream {
+    private static final class ShortReadStream extends InputStream {
         private final ByteArrayInputStream bytes;
         private int turn;
 
-        private Dribble(byte[] bytes) {
+        private ShortReadStream(byte[] bytes) {
             this.bytes = new ByteArrayInputStream(bytes);
         }
 

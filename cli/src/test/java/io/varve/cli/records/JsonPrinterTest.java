@@ -31,7 +31,7 @@ class JsonPrinterTest {
     }
 
     @Test
-    void shouldPrintWhatIsNoTextAsBase64() throws IOException {
+    void shouldPrintInvalidUtf8AsBase64() throws IOException {
         JsonPrinter printer = JsonPrinter.lines(out);
         printer.print(RecordFormatTest.read(new byte[] {(byte) 0xff}, new byte[] {(byte) 0xc3, 0x28}));
 
@@ -42,7 +42,7 @@ class JsonPrinterTest {
     }
 
     @Test
-    void shouldPrintAnArrayAlsoWhenThereIsNothing() throws IOException {
+    void shouldPrintAnEmptyArrayWithoutRecords() throws IOException {
         JsonPrinter.array(out).end();
 
         assertThat(new ObjectMapper().readTree(out.toByteArray())).isEmpty();

@@ -74,7 +74,7 @@ class PositionTest {
                 "@+999999999-01-01",
                 "@-99999999999w"
             })
-    void shouldRefuseWhatIsNoPosition(String text) {
+    void shouldRefuseInvalidPositions(String text) {
         assertThatThrownBy(() -> Position.parse(text, NOW))
                 .isInstanceOf(InvalidFormatException.class)
                 .hasMessageStartingWith("'" + text + "' is not a position");

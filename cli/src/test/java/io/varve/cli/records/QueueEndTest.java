@@ -44,7 +44,7 @@ class QueueEndTest {
     }
 
     @Test
-    void shouldNotTakeARecordOnItsWayForOneThatAnotherWorkerHolds() {
+    void shouldNotMistakeARecordInFlightForOneThatAnotherWorkerHolds() {
         QueuePartitionDescription.Builder mails =
                 queue.addPartitionsBuilder().setTopic("mails").setEndOffset(5).setHighWatermark(5);
         mails.getRecordsBuilder().setAcquired(1);

@@ -63,7 +63,7 @@ class RecordCopyTest {
     }
 
     @Test
-    void shouldSayWhatALineDoesNotTell() throws IOException {
+    void shouldWarnAboutAmbiguousLineOutput() throws IOException {
         RecordPrinter printer = OutputCheck.of(RecordPrinter.raw(new ByteArrayOutputStream()), "%v\\n");
         for (byte[] value : new byte[][] {null, {}, {'a', '\n', 'b'}, {'\n'}}) {
             ConsumerRecord<byte[], byte[]> each = new ConsumerRecord<>("t", 0, 0, 0, 1, null, value, List.of());

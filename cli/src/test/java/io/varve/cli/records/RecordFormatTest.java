@@ -81,7 +81,7 @@ class RecordFormatTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"%q", "%", "%o{hex}", "%v{rot13}", "%d{stardate}", "%h{%o}", "%h{%h}", "%v{hex", "\\"})
-    void shouldRefuseFormatsThatMeanNothing(String format) {
+    void shouldRefuseInvalidFormats(String format) {
         assertThatThrownBy(() -> RecordFormat.parse(format))
                 .isInstanceOf(InvalidFormatException.class)
                 .hasMessageContaining(format.substring(0, 1));

@@ -60,7 +60,7 @@ class StoreOutageTest {
         var consumer = (Consumer<byte[], byte[]>)
                 fake((proxy, method, arguments) -> Optional.of("a\n\u001b[2J"), Consumer.class, StorageErrors.class);
 
-        Reading.tellStorageError(
+        Reading.noteStorageError(
                 Consoles.writingTo(new ByteArrayOutputStream(), new PrintStream(err, true, StandardCharsets.UTF_8)),
                 consumer);
 

@@ -43,7 +43,7 @@ class TextCheckTest {
     }
 
     @Test
-    void shouldTakeWhatHasNoLinesWhenTheFormatSaysSo() throws IOException {
+    void shouldAcceptInputWithoutLineFeedsIfTheFormatHasNone() throws IOException {
         assertThat(read("%v", "a\rb".getBytes(UTF_8))).containsExactly("a\rb");
         assertThat(read("%v\\r", "a\rb\r".getBytes(UTF_8))).containsExactly("a", "b");
         assertThat(read("%V,%v", "2,\u00ff\u00fe".getBytes(ISO_8859_1))).containsExactly("\u00ff\u00fe");
@@ -59,7 +59,7 @@ class TextCheckTest {
     }
 
     @Test
-    void shouldLeaveAByteOrderMarkOutOfTheFirstRecordAndSayIt() throws IOException {
+    void shouldStripALeadingByteOrderMarkWithANotice() throws IOException {
         assertThat(read("%v\\n", "\ufeffone\n\ufefftwo\n".getBytes(UTF_8)))
                 .containsExactly("one", new String("\ufefftwo".getBytes(UTF_8), ISO_8859_1));
         assertThat(notices).containsExactly("the byte-order mark at the beginning is not part of the first record");

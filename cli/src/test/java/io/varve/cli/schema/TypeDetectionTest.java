@@ -17,7 +17,7 @@ class TypeDetectionTest {
                 "a.json|{\"type\":\"object\",\"title\":\"message A {\"}|JSON",
                 "a.txt|message A {}|PROTOBUF"
             })
-    void shouldTellTheTypeByExtensionOrContent(String file, String text, String type) {
+    void shouldDetectTheTypeByExtensionOrContent(String file, String text, String type) {
         assertThat(SchemaCommand.word(TypeDetection.of(file, text))).isEqualTo(type);
     }
 
