@@ -37,7 +37,7 @@ public final class NodeMain implements Runnable {
 
     /** Runs the command and exits the process with its exit code. */
     public static void main(String[] args) {
-        NameLookups.forgetSoon();
+        NameLookups.shortenCaching();
         int exitCode =
                 isPlainRun(args) ? runNode(Path.of(args[2])) : commandLine().execute(args);
         // A running node returns here only when it has been stopped.

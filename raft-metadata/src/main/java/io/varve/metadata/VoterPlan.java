@@ -25,10 +25,10 @@ public final class VoterPlan {
      * @param add node id, 0 for none; the same as {@code remove} if the node has lost its Raft disk
      * @param again whether this resumes a change that has already begun
      */
-    public record Wish(int remove, int add, boolean again) {
+    public record ChangeRequest(int remove, int add, boolean again) {
 
         /** Returns whether both requests name the same nodes. */
-        public boolean isSame(Wish other) {
+        public boolean isSame(ChangeRequest other) {
             return remove == other.remove && add == other.add;
         }
 
@@ -67,64 +67,64 @@ public final class VoterPlan {
     public record Change(List<Voter> to) implements Step {}
 
     /** Returns why the change cannot begin, regardless of the new voter's state, or empty if it can. */
-    public static Optional<MetadataError> refusal(Wish wish, VoterSet voters) {
-        Optional<Voter> leaving = voters.on(wish.remove());
-        if (wish.add() == 0 && wish.remove() == 0) {
+    public static Optional<MetadataError> refusal(ChangeRequest request, VoterSet voters) {
+        Optional<Voter> leaving = voters.on(request.remove());
+        if (request.add() == 0 && request.remove() == 0) {
             return Optional.of(MetadataError.of(
                     ErrorReason.ERROR_REASON_INVALID_REQUEST, "the request names no voter to add or remove"));
         }
-        boolean isGone = wish.remove() != 0 && leaving.isEmpty();
-        boolean wasDone = wish.again() || voters.on(wish.add()).isPresent();
+        boolean isGone = request.remove() != 0 && leaving.isEmpty();
+        boolean wasDone = request.again() || voters.on(request.add()).isPresent();
         if (isGone && !wasDone) {
             return Optional.of(MetadataError.of(
                     ErrorReason.ERROR_REASON_VOTER_NOT_FOUND,
-                    "node " + wish.remove() + " is not a voter; the metadata quorum consists of " + nodes(voters),
-                    wish.add() == 0
+                    "node " + request.remove() + " is not a voter; the metadata quorum consists of " + nodes(voters),
+                    request.add() == 0
                             ? ""
-                            : "to make node " + wish.add() + " a voter, run varve quorum add " + wish.add()));
+                            : "to make node " + request.add() + " a voter, run varve quorum add " + request.add()));
         }
-        if (wish.add() == 0 && voters.voters().size() == 1 && leaving.isPresent()) {
+        if (request.add() == 0 && voters.voters().size() == 1 && leaving.isPresent()) {
             return Optional.of(MetadataError.of(
                     ErrorReason.ERROR_REASON_NOT_ENOUGH_VOTERS,
-                    "node " + wish.remove() + " is the last voter of the metadata quorum and cannot be removed",
-                    "move its vote to another node with varve quorum replace " + wish.remove() + " NODE"));
+                    "node " + request.remove() + " is the last voter of the metadata quorum and cannot be removed",
+                    "move its vote to another node with varve quorum replace " + request.remove() + " NODE"));
         }
         boolean bothVote = leaving.isPresent()
-                && wish.add() != wish.remove()
-                && voters.on(wish.add()).isPresent();
-        if (bothVote && !wish.again()) {
+                && request.add() != request.remove()
+                && voters.on(request.add()).isPresent();
+        if (bothVote && !request.again()) {
             return Optional.of(MetadataError.of(
                     ErrorReason.ERROR_REASON_DUPLICATE_VOTER,
-                    "node " + wish.add() + " is already a voter, so it cannot replace node " + wish.remove(),
-                    "to remove the voter without a replacement, run varve quorum remove " + wish.remove()));
+                    "node " + request.add() + " is already a voter, so it cannot replace node " + request.remove(),
+                    "to remove the voter without a replacement, run varve quorum remove " + request.remove()));
         }
         return Optional.empty();
     }
 
-    public static Step next(Wish wish, View view) {
+    public static Step next(ChangeRequest request, View view) {
         VoterSet now = view.voters();
-        Optional<MetadataError> refusal = refusal(wish, now);
+        Optional<MetadataError> refusal = refusal(request, now);
         if (refusal.isPresent()) {
             return new Refused(refusal.get());
         }
         Optional<Voter> added = view.newcomer().filter(voter -> !now.contains(voter.name()));
-        if (wish.remove() != wish.add()
-                && wish.add() != 0
+        if (request.remove() != request.add()
+                && request.add() != 0
                 && added.isPresent()
-                && now.on(wish.add()).isPresent()) {
+                && now.on(request.add()).isPresent()) {
             return new Refused(MetadataError.of(
                     ErrorReason.ERROR_REASON_DUPLICATE_VOTER,
-                    "node " + wish.add()
+                    "node " + request.add()
                             + " is already a voter of the metadata quorum, but with a disk that it no longer has",
-                    "make it a voter with its current disk: varve quorum replace " + wish.add()));
+                    "make it a voter with its current disk: varve quorum replace " + request.add()));
         }
         // A node that already votes with its current disk needs no replacement.
         Optional<Voter> removed = now.voters().stream()
-                .filter(voter -> voter.nodeId() == wish.remove())
+                .filter(voter -> voter.nodeId() == request.remove())
                 .filter(voter -> !view.newcomer().map(Voter::name).equals(Optional.of(voter.name())))
                 .findFirst();
         if (added.isEmpty() && removed.isEmpty()) {
-            return done(wish, now);
+            return done(request, now);
         }
         List<Voter> to = new ArrayList<>(now.voters());
         // Ratis changes fewer than half of the voters at once. With three or more, a single step avoids a temporarily
@@ -169,10 +169,10 @@ public final class VoterPlan {
                                 + silent.get(0).nodeId()));
     }
 
-    private static Done done(Wish wish, VoterSet now) {
-        String what = wish.add() == 0
-                ? "node " + wish.remove() + " is no longer a voter"
-                : "node " + wish.add() + " is a voter with its current disk";
+    private static Done done(ChangeRequest request, VoterSet now) {
+        String what = request.add() == 0
+                ? "node " + request.remove() + " is no longer a voter"
+                : "node " + request.add() + " is a voter with its current disk";
         return new Done(what + "; the metadata quorum consists of " + nodes(now));
     }
 

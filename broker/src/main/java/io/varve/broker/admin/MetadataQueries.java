@@ -133,7 +133,7 @@ public final class MetadataQueries {
                 .setMaxMessageBytes((int) TopicConfigCatalog.number(topic, TopicConfigCatalog.MAX_MESSAGE_BYTES))
                 .setCompacted(TopicConfigCatalog.isCompacted(topic))
                 .setDelayedDelivery(topic.delayedDelivery());
-        if (TopicConfigCatalog.isDeleted(topic)) {
+        if (TopicConfigCatalog.hasDeletePolicy(topic)) {
             answer.setRetentionMs(Math.max(0, TopicConfigCatalog.number(topic, TopicConfigCatalog.RETENTION_MS)));
         }
         topic.partitions()

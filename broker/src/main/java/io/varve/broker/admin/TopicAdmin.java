@@ -282,7 +282,7 @@ public final class TopicAdmin {
         if (topic.internal()) {
             return ErrorReason.ERROR_REASON_INVALID_TOPIC_EXCEPTION;
         }
-        if (!TopicConfigCatalog.isDeleted(topic)) {
+        if (!TopicConfigCatalog.hasDeletePolicy(topic)) {
             return ErrorReason.ERROR_REASON_POLICY_VIOLATION;
         }
         PartitionStatus status =

@@ -205,7 +205,7 @@ final class MqttFindings {
                     end));
         }
         long retentionMillis = image.topic(start.getTopic())
-                .filter(TopicConfigCatalog::isDeleted)
+                .filter(TopicConfigCatalog::hasDeletePolicy)
                 .map(topic -> TopicConfigCatalog.number(topic, TopicConfigCatalog.RETENTION_MS))
                 .orElse(-1L);
         return retentionMillis <= 0 || backlog.ageMillis() < retentionMillis * QueueExplanations.RETENTION_SHARE

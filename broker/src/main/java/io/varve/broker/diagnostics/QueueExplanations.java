@@ -147,7 +147,7 @@ final class QueueExplanations {
     /** Q16: retention does not wait for queues. */
     private void checkRetention(QueuePartitionDescription one) {
         long retentionMillis = image.topic(one.getTopic())
-                .filter(TopicConfigCatalog::isDeleted)
+                .filter(TopicConfigCatalog::hasDeletePolicy)
                 .map(topic -> TopicConfigCatalog.number(topic, TopicConfigCatalog.RETENTION_MS))
                 .orElse(UNKNOWN);
         if (retentionMillis > 0 && one.getOldestAgeMs() >= retentionMillis * RETENTION_SHARE) {

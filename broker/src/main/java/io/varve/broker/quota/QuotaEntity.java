@@ -19,7 +19,7 @@ import java.util.regex.Pattern;
  */
 public record QuotaEntity(String principal, String clientId) implements Comparable<QuotaEntity> {
 
-    public static final String DEFAULT_USER = Quota.EVERYBODY;
+    public static final String DEFAULT_USER = Quota.DEFAULT_PRINCIPAL;
     public static final String DEFAULT_CLIENT = "*";
 
     private static final Comparator<QuotaEntity> ORDER =

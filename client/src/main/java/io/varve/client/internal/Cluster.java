@@ -44,13 +44,13 @@ public final class Cluster {
     private final Failovers failovers;
     private volatile long lastMetadataNanos; // volatile: written by the threads that receive metadata
     private volatile long comparedNanos = System.nanoTime(); // volatile: callers race, which costs one more request
-    private final List<News> listeners = new CopyOnWriteArrayList<>();
+    private final List<TopicListener> listeners = new CopyOnWriteArrayList<>();
     private final Map<String, CompletableFuture<TopicMetadata>> refreshing = new ConcurrentHashMap<>();
     private final Set<CompletableFuture<?>> open = ConcurrentHashMap.newKeySet();
     private volatile boolean closed; // volatile: written by the closing thread, read by all callers
 
     /** Receives the names of topics whose metadata has changed. It is called on any of the client's threads, and must only post a task. */
-    public interface News {
+    public interface TopicListener {
         void changed(Set<String> topics);
     }
 
@@ -78,12 +78,12 @@ public final class Cluster {
         lastMetadataNanos = System.nanoTime();
     }
 
-    /** Notifies the listener of metadata changes until {@link #forget} is called. */
-    public void tell(News listener) {
+    /** Notifies the listener of metadata changes until {@link #removeListener} is called. */
+    public void addListener(TopicListener listener) {
         listeners.add(listener);
     }
 
-    public void forget(News listener) {
+    public void removeListener(TopicListener listener) {
         listeners.remove(listener);
     }
 
@@ -93,12 +93,12 @@ public final class Cluster {
     }
 
     /** Returns the preferred address for a request that any node can answer. */
-    public NodeAddress anyone() {
+    public NodeAddress preferredAddress() {
         return choice.inOrder().get(0);
     }
 
     /** Records that an address was unreachable, so that others are preferred for a while. */
-    public void silent(NodeAddress address) {
+    public void markUnreachable(NodeAddress address) {
         choice.failed(address);
     }
 
@@ -267,7 +267,7 @@ public final class Cluster {
 
     /** Fetches metadata from a second node. The preferred node may be stale, and then only another one lists it as fenced. */
     private void askSecondNode() {
-        NodeAddress other = choice.otherThan(anyone());
+        NodeAddress other = choice.otherThan(preferredAddress());
         if (other != null) {
             GetMetadataRequest request = GetMetadataRequest.getDefaultInstance();
             var unused = connections

@@ -167,7 +167,7 @@ final class LocalVoter {
         var recovery = new VoterRecovery(config.identity().id(), others, peers.channels(), handshake);
         data.epochs().store(0);
         Optional<Decided> decided = recovery.await(stopWanted);
-        long incarnation = Math.max(directory.life(), directory.laterLife());
+        long incarnation = Math.max(directory.incarnation(), directory.laterIncarnation());
         if (decided.isPresent()) {
             directory.rebuild(decided.get().image(), decided.get().voters(), incarnation);
             requireVote(directory);
@@ -213,7 +213,7 @@ final class LocalVoter {
     private static void renew(VoterStart handshake, RatisQuorum voter) {
         try {
             if (handshake.renew()) {
-                voter.endAsSetBack();
+                voter.endAsOlderCopy();
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

@@ -243,7 +243,7 @@ final class NodeInspector implements LocalNodeState {
 
     @Override
     public NodeDisk disk() {
-        DiskWatch.Look usage = disk.now();
+        DiskWatch.Measurement usage = disk.now();
         return NodeDisk.newBuilder()
                 .setDirectory(config.storage().directory().toString())
                 .setStatus(

@@ -98,7 +98,8 @@ final class UpkeepStep implements NodeStep {
                 compaction, rate, partitions.partitions().table(), disk, memory, pace, InstantSource.system());
         compactor = starting;
         new NodeGauges(metrics.registry()).bindBackgroundWork(starting, pace);
-        compactionTimer.paced("compaction", compaction.checkInterval(), compaction.checkInterval(), starting::look);
+        compactionTimer.paced(
+                "compaction", compaction.checkInterval(), compaction.checkInterval(), starting::compactDueLogs);
     }
 
     @Override

@@ -153,7 +153,7 @@ public final class ControllerGrpcService extends ControllerServiceImplBase {
             BrokerRef gone = broker;
             if (gone != null && newest.remove(gone.nodeId(), this)) {
                 LOG.debug("the heartbeat stream of node {} was closed", gone.nodeId());
-                controller.heartbeatsBrokeOff(gone);
+                controller.heartbeatStreamClosed(gone);
             }
         }
     }

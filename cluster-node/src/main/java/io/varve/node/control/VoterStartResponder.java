@@ -107,7 +107,7 @@ public final class VoterStartResponder extends VoterServiceGrpc.VoterServiceImpl
                                 "node %d has recorded a later incarnation of node %s than its raft directory contains",
                                 request.getNodeId())
                         .toBuilder()
-                        .setNotedLife(directory.notedLife(requester))
+                        .setNotedLife(directory.recordedIncarnation(requester))
                         .build();
         };
     }

@@ -33,7 +33,7 @@ public record TopicSettings(UUID topicId, SortedMap<String, String> configs, Log
 
     private static LogSettings log(TopicImage topic) {
         CompactionSettings compaction = compaction(topic);
-        boolean deleted = TopicConfigCatalog.isDeleted(topic) && !TieringConfigs.isHeld(topic); // O15
+        boolean deleted = TopicConfigCatalog.hasDeletePolicy(topic) && !TieringConfigs.isHeld(topic); // O15
         long segmentBytes = rollAt(
                 TopicConfigCatalog.number(topic, TopicConfigCatalog.SEGMENT_BYTES),
                 TieringConfigs.localRetentionBytes(topic),

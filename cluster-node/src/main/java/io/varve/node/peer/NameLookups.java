@@ -21,7 +21,7 @@ public final class NameLookups {
     private NameLookups() {}
 
     /** Sets the cache times, except those that the operator has set. It must be called before the process's first lookup. */
-    public static void forgetSoon() {
+    public static void shortenCaching() {
         if (Security.getProperty(TTL) == null && System.getProperty(LEGACY_TTL) == null) {
             Security.setProperty(TTL, TTL_SECONDS);
         }

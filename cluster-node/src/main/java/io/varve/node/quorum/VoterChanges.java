@@ -11,12 +11,12 @@ import io.varve.metadata.MetadataRejection;
 import io.varve.metadata.QuorumState;
 import io.varve.metadata.VoterPlan;
 import io.varve.metadata.VoterPlan.Change;
+import io.varve.metadata.VoterPlan.ChangeRequest;
 import io.varve.metadata.VoterPlan.Done;
 import io.varve.metadata.VoterPlan.HandOver;
 import io.varve.metadata.VoterPlan.Refused;
 import io.varve.metadata.VoterPlan.Step;
 import io.varve.metadata.VoterPlan.View;
-import io.varve.metadata.VoterPlan.Wish;
 import io.varve.metadata.VoterSet;
 import io.varve.metadata.VoterSet.Voter;
 import io.varve.metadata.command.CommandBody;
@@ -104,7 +104,7 @@ public final class VoterChanges {
 
     /** Starts the change, or joins it if it is running. Completes when it is done, or after a short time with its progress. */
     public CompletableFuture<ChangeVotersResponse> ask(ChangeVotersRequest request) {
-        Wish wish = new Wish(request.getRemove(), request.getAdd(), request.getAgain());
+        ChangeRequest wish = new ChangeRequest(request.getRemove(), request.getAdd(), request.getAgain());
         MetadataQuorum quorum = own.get();
         if (quorum == null || !quorum.leader().self()) {
             return CompletableFuture.failedFuture(failed(
@@ -145,12 +145,12 @@ public final class VoterChanges {
     /** One change in progress. <i>Runs on one thread.</i> */
     private final class Running implements Runnable {
 
-        private final Wish wish;
+        private final ChangeRequest wish;
         private final MetadataQuorum quorum;
         private final CompletableFuture<ChangeVotersResponse> answer = new CompletableFuture<>();
         private volatile String waitsFor; // volatile: written by its thread, read for responses
 
-        Running(Wish wish, MetadataQuorum quorum) {
+        Running(ChangeRequest wish, MetadataQuorum quorum) {
             this.wish = wish;
             this.quorum = quorum;
             this.waitsFor = "the leader of the metadata quorum is checking the current voters";
@@ -177,10 +177,10 @@ public final class VoterChanges {
         @Override
         public void run() {
             try {
-                Wish wanted = wish;
+                ChangeRequest wanted = wish;
                 while (!answer.isDone()) {
                     step(wanted);
-                    wanted = new Wish(wish.remove(), wish.add(), true);
+                    wanted = new ChangeRequest(wish.remove(), wish.add(), true);
                 }
             } catch (BrokerException e) {
                 answer.completeExceptionally(e);
@@ -194,7 +194,7 @@ public final class VoterChanges {
             }
         }
 
-        private void step(Wish wanted) throws InterruptedException {
+        private void step(ChangeRequest wanted) throws InterruptedException {
             VoterSet now = quorum.voters();
             refuse(FeatureLevels.refusal(quorum.image()).or(() -> VoterPlan.refusal(wanted, now)));
             Optional<Voter> newcomer = wanted.add() == 0 ? Optional.empty() : Optional.of(grant(wanted.add(), now));

@@ -94,7 +94,7 @@ public final class VoterStart {
                 graceMillis -= TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - asked) + PAUSE_MILLIS;
                 if (missing.isEmpty() || graceMillis <= 0) {
                     directory.markNoted();
-                    directory.admitLife(incarnation);
+                    directory.admitIncarnation(incarnation);
                     return Outcome.MAY_START;
                 }
             }
@@ -111,7 +111,7 @@ public final class VoterStart {
         beginIncarnation();
         ask(CALL_MILLIS);
         if (laterIncarnation == VoterIncarnation.NONE && missing.size() < others.size()) {
-            directory.admitLife(incarnation);
+            directory.admitIncarnation(incarnation);
         }
         return laterIncarnation != VoterIncarnation.NONE;
     }
@@ -151,9 +151,9 @@ public final class VoterStart {
     }
 
     private void beginIncarnation() throws IOException {
-        lastIncarnation = directory.admittedLife();
-        incarnation = directory.beginLife();
-        laterIncarnation = directory.laterLife();
+        lastIncarnation = directory.admittedIncarnation();
+        incarnation = directory.beginIncarnation();
+        laterIncarnation = directory.laterIncarnation();
         others.forEach(other -> missing.put(other.nodeId(), other));
     }
 
@@ -182,7 +182,7 @@ public final class VoterStart {
             case VERDICT_OLDER_COPY -> {
                 if (answer.getNotedLife() > laterIncarnation) {
                     laterIncarnation = answer.getNotedLife();
-                    directory.noteLaterLife(laterIncarnation);
+                    directory.recordLaterIncarnation(laterIncarnation);
                 }
             }
             case VERDICT_OTHER_DISK ->

@@ -34,7 +34,7 @@ import org.slf4j.LoggerFactory;
  * Compacts the logs that are due, one after another and in small steps. Between steps it waits for the {@link BackgroundPace}, but never for so long
  * that the backlog would grow.
  *
- * <p>{@link #look} is <i>confined to one thread</i>; the other methods are <i>thread-safe</i>.
+ * <p>{@link #compactDueLogs} is <i>confined to one thread</i>; the other methods are <i>thread-safe</i>.
  */
 public final class Compactor {
 
@@ -104,7 +104,7 @@ public final class Compactor {
      * @return how long to pause before the next call; zero if a log is compacted further than before
      * @throws CompactionFailure at the end, for all logs that have failed
      */
-    public Duration look() throws InterruptedException, CompactionFailure {
+    public Duration compactDueLogs() throws InterruptedException, CompactionFailure {
         survey();
         List<String> failed = new ArrayList<>();
         Throwable first = null;

@@ -30,7 +30,7 @@ public final class DiskWatch implements AppendGate {
     private final String subject;
     private final NodeHealth health;
     private final Consumer<Optional<String>> onFull;
-    private volatile Look now; // volatile: written by the timer, read on every append and by metrics
+    private volatile Measurement now; // volatile: written by the timer, read on every append and by metrics
 
     /** The condition of the disk. */
     public enum State {
@@ -46,7 +46,7 @@ public final class DiskWatch implements AppendGate {
      * @param freeBytes -1 before the first measurement
      * @param message why the state is not OK; empty if it is
      */
-    public record Look(State state, long freeBytes, String message) {}
+    public record Measurement(State state, long freeBytes, String message) {}
 
     /** @param onFull receives the reason when appends start to be refused, and empty when they are accepted again */
     public DiskWatch(
@@ -55,20 +55,20 @@ public final class DiskWatch implements AppendGate {
         this.subject = "node %d: the disk of %s".formatted(nodeId, directory);
         this.health = health;
         this.onFull = onFull;
-        this.now = new Look(State.OK, -1, "");
+        this.now = new Measurement(State.OK, -1, "");
     }
 
     /** Returns why appends must be refused with DISK_FULL, or null if they are accepted. */
     @Override
     public @Nullable String refusal() {
-        Look last = now;
+        Measurement last = now;
         return last.state == State.FULL ? last.message : null;
     }
 
     /** Returns how long a producer should wait before it sends more, in milliseconds; 0 above the soft watermark. */
     @Override
     public int throttleMillis() {
-        Look last = now;
+        Measurement last = now;
         return switch (last.state) {
             case OK, OFFLINE -> 0;
             case FULL -> THROTTLE_MAX_MS;
@@ -85,7 +85,7 @@ public final class DiskWatch implements AppendGate {
         return now.state != State.OK;
     }
 
-    public Look now() {
+    public Measurement now() {
         return now;
     }
 
@@ -95,14 +95,14 @@ public final class DiskWatch implements AppendGate {
 
     /** Takes a new measurement. */
     public synchronized void update(long measuredFreeBytes) {
-        Look before = now;
+        Measurement before = now;
         if (before.state == State.OFFLINE) {
-            now = new Look(State.OFFLINE, measuredFreeBytes, before.message);
+            now = new Measurement(State.OFFLINE, measuredFreeBytes, before.message);
             return;
         }
         State next = next(before.state, measuredFreeBytes);
         String message = message(next, measuredFreeBytes);
-        now = new Look(next, measuredFreeBytes, message);
+        now = new Measurement(next, measuredFreeBytes, message);
         if (next != before.state) {
             changed(next, before.state, message);
         } else if (next != State.OK) {
@@ -139,7 +139,7 @@ public final class DiskWatch implements AppendGate {
     /** Marks the disk as offline after a failed write or flush. Only recovery at a restart can determine what it holds (P36). */
     public synchronized void failed(LogException cause) {
         String message = "%s failed and is offline: %s".formatted(subject, cause.getMessage());
-        now = new Look(State.OFFLINE, now.freeBytes, message);
+        now = new Measurement(State.OFFLINE, now.freeBytes, message);
         health.clear(COMPONENT);
         health.reportFatal(COMPONENT, "KAFKA_STORAGE_ERROR", message);
         LOG.error("{}; its partition leaderships move to other nodes; repair the disk, then restart the node", message);

@@ -67,7 +67,7 @@ class CompactionOfManyTest {
                     new BackgroundPace(System::nanoTime),
                     InstantSource.system());
 
-            timer.every("compaction", Duration.ofMillis(1), compactor::look);
+            timer.every("compaction", Duration.ofMillis(1), compactor::compactDueLogs);
 
             await().untilAsserted(() -> assertThat(asked)
                     .hasSize(PARTITIONS)

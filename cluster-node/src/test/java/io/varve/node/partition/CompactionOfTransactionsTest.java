@@ -110,18 +110,18 @@ class CompactionOfTransactionsTest {
         Compactor stopped = TestReplicas.compactor(partition, log, directory, 5000);
         stopped.stop();
 
-        stopped.look();
+        stopped.compactDueLogs();
         assertThat(stopped.backlogBytes()).isEqualTo(log.sizeBytes());
 
-        assertThat(compactor.look()).isZero();
-        assertThat(compactor.look()).isPositive();
+        assertThat(compactor.compactDueLogs()).isZero();
+        assertThat(compactor.compactDueLogs()).isPositive();
         assertThat(compactor.backlogBytes()).isZero();
         assertThat(compactor.movedBytes()).isGreaterThan(stopped.backlogBytes());
     }
 
     private void compact() throws Exception {
         log.roll().join();
-        compactor.look();
+        compactor.compactDueLogs();
     }
 
     /** Appends as a coordinator does, which needs neither sequences nor another coordinator's consent. */

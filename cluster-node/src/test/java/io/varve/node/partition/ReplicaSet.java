@@ -280,7 +280,7 @@ final class ReplicaSet implements AutoCloseable {
         /** Seals the active segment, and runs a compaction pass if one is due. */
         void compact(long nowMillis) throws Exception {
             get(log.roll());
-            TestReplicas.compactor(partition, log, watchedDirectory, nowMillis).look();
+            TestReplicas.compactor(partition, log, watchedDirectory, nowMillis).compactDueLogs();
         }
 
         @Override

@@ -57,7 +57,7 @@ class NameLookupsTest {
         private MovingNode() {}
 
         public static void main(String[] args) throws Exception {
-            NameLookups.forgetSoon();
+            NameLookups.shortenCaching();
             Path hosts = Path.of(args[0]);
             EventLoops loops = EventLoops.open("test", 1);
             ChannelFactory factory = new ChannelFactory(loops, ChannelSettings.forMessagesUpTo(1 << 20, "test"));

@@ -7,5 +7,5 @@ public record Quota(long produce, long consume) {
     public static final Quota NONE = new Quota(0, 0);
 
     /** The principal of the default quota, which applies to each user without a quota of their own. */
-    public static final String EVERYBODY = ClientPrincipal.USER + AclEntry.ANY;
+    public static final String DEFAULT_PRINCIPAL = ClientPrincipal.USER + AclEntry.ANY;
 }

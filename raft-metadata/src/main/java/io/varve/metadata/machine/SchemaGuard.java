@@ -43,7 +43,7 @@ final class SchemaGuard {
                     "the schema registry's topic must have 1 partition, not " + partitions,
                     "use a topic with one partition");
         }
-        if (!TopicConfigCatalog.isCompacted(topic) || TopicConfigCatalog.isDeleted(topic)) {
+        if (!TopicConfigCatalog.isCompacted(topic) || TopicConfigCatalog.hasDeletePolicy(topic)) {
             return refuse(
                     topic.name(),
                     "the schema registry's topic must have cleanup.policy=compact, not \""

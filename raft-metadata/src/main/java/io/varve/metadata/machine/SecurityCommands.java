@@ -51,13 +51,13 @@ import java.util.regex.Pattern;
  */
 public final class SecurityCommands {
 
-    public static final int MOST_USERS = 10_000;
-    public static final int MOST_RULES = 50_000;
+    public static final int MAX_USERS = 10_000;
+    public static final int MAX_ACLS = 50_000;
 
     /** Kafka's bounds for the number of SCRAM iterations. */
-    public static final int LEAST_ITERATIONS = 4_096;
+    public static final int MIN_ITERATIONS = 4_096;
 
-    public static final int MOST_ITERATIONS = 16_384;
+    public static final int MAX_ITERATIONS = 16_384;
 
     private static final int MAX_NAME_LENGTH = 255;
     private static final int MIN_SALT_BYTES = 8;
@@ -114,8 +114,8 @@ public final class SecurityCommands {
         if (after.equals(before)) {
             return new Done();
         }
-        if (before.equals(Quota.NONE) && quotas.size() >= MOST_USERS) {
-            return tooMany("quotas", MOST_USERS, "remove the quotas that are no longer needed");
+        if (before.equals(Quota.NONE) && quotas.size() >= MAX_USERS) {
+            return tooMany("quotas", MAX_USERS, "remove the quotas that are no longer needed");
         }
         draft.emit(new QuotaRecord(c.principal(), after));
         return new Done();
@@ -136,10 +136,10 @@ public final class SecurityCommands {
         if (security.revoked().contains(c.serial())) {
             return new Done();
         }
-        if (security.revoked().size() >= MOST_RULES) {
+        if (security.revoked().size() >= MAX_ACLS) {
             return refused(
                     ErrorReason.ERROR_REASON_POLICY_VIOLATION,
-                    "there would be more than " + MOST_RULES + " revoked certificates",
+                    "there would be more than " + MAX_ACLS + " revoked certificates",
                     "replace the CA instead");
         }
         draft.emit(new RevocationRecord(c.serial()));
@@ -168,8 +168,8 @@ public final class SecurityCommands {
         if ((wasSuper || isSuper) && !security.isSuper(principal)) {
             return onlyForSuperUsers(principal, "create or change a super user");
         }
-        if (before.isEmpty() && security.users().size() >= MOST_USERS) {
-            return tooMany("users", MOST_USERS, "delete the users that are no longer needed");
+        if (before.isEmpty() && security.users().size() >= MAX_USERS) {
+            return tooMany("users", MAX_USERS, "delete the users that are no longer needed");
         }
         var verifiers = new TreeMap<ScramMechanism, Verifier>();
         before.ifPresent(user -> user.verifiers().forEach(v -> verifiers.put(v.mechanism(), v)));
@@ -230,8 +230,8 @@ public final class SecurityCommands {
         }
         var before = draft.image().security().rules();
         var after = before.minusAll(c.removed()).plusAll(c.added());
-        if (after.size() > MOST_RULES && after.size() > before.size()) {
-            return tooMany("ACLs", MOST_RULES, "remove some, or cover several resources with one prefixed ACL");
+        if (after.size() > MAX_ACLS && after.size() > before.size()) {
+            return tooMany("ACLs", MAX_ACLS, "remove some, or cover several resources with one prefixed ACL");
         }
         before.stream().filter(r -> !after.contains(r)).forEach(r -> draft.emit(new RuleRemovedRecord(r)));
         after.stream().filter(r -> !before.contains(r)).forEach(r -> draft.emit(new RuleRecord(r)));
@@ -264,11 +264,11 @@ public final class SecurityCommands {
 
     private static Optional<MetadataError> bad(Verifier v) {
         int keyLength = v.mechanism().keyLength();
-        if (v.iterations() < LEAST_ITERATIONS || v.iterations() > MOST_ITERATIONS) {
+        if (v.iterations() < MIN_ITERATIONS || v.iterations() > MAX_ITERATIONS) {
             return bad(
                     ErrorReason.ERROR_REASON_UNACCEPTABLE_CREDENTIAL,
                     "the password was hashed with " + v.iterations() + " iterations, which is out of range",
-                    "use " + LEAST_ITERATIONS + " to " + MOST_ITERATIONS + " iterations");
+                    "use " + MIN_ITERATIONS + " to " + MAX_ITERATIONS + " iterations");
         }
         if (v.salt().length() < MIN_SALT_BYTES
                 || v.salt().length() > MAX_SALT_BYTES

@@ -248,7 +248,7 @@ public final class RaftDirectory implements Closeable {
     }
 
     /** Returns the last recorded incarnation of another voter. */
-    public long notedLife(VoterId voter) {
+    public long recordedIncarnation(VoterId voter) {
         return incarnations.incarnation(voter);
     }
 
@@ -277,33 +277,33 @@ public final class RaftDirectory implements Closeable {
     }
 
     /** Returns this directory's last incarnation, or {@link VoterIncarnation#NONE}. */
-    public long life() throws IOException {
+    public long incarnation() throws IOException {
         return incarnationOr(INCARNATION, VoterIncarnation.NONE);
     }
 
     /** Returns the last incarnation with which this voter took part in the quorum. */
-    public long admittedLife() throws IOException {
-        return incarnationOr(ADMITTED, life());
+    public long admittedIncarnation() throws IOException {
+        return incarnationOr(ADMITTED, incarnation());
     }
 
     /** Returns the later incarnation that another voter has reported for this one, or {@link VoterIncarnation#NONE}. */
-    public long laterLife() throws IOException {
+    public long laterIncarnation() throws IOException {
         return incarnationOr(LATER, VoterIncarnation.NONE);
     }
 
     /**
-     * Records another voter's report that this directory is an older copy. It is kept until {@link #admitLife}, because that voter may be down at
+     * Records another voter's report that this directory is an older copy. It is kept until {@link #admitIncarnation}, because that voter may be down at
      * the next start.
      */
-    public void noteLaterLife(long incarnation) throws IOException {
+    public void recordLaterIncarnation(long incarnation) throws IOException {
         RaftFiles.write(
                 directory,
                 INCARNATION,
                 Map.of(
                         INCARNATION,
-                        Long.toString(life()),
+                        Long.toString(incarnation()),
                         ADMITTED,
-                        Long.toString(admittedLife()),
+                        Long.toString(admittedIncarnation()),
                         LATER,
                         Long.toString(incarnation)));
     }
@@ -319,9 +319,9 @@ public final class RaftDirectory implements Closeable {
      * Stores and returns a new incarnation, which must be durable before it is sent. One that was never admitted is reused, because otherwise an
      * older copy could pass for a newer one after enough restarts.
      */
-    public long beginLife() throws IOException {
-        long last = life();
-        if (last != admittedLife()) {
+    public long beginIncarnation() throws IOException {
+        long last = incarnation();
+        if (last != admittedIncarnation()) {
             return last;
         }
         long next = VoterIncarnation.after(last, ThreadLocalRandom.current().nextInt());
@@ -331,7 +331,7 @@ public final class RaftDirectory implements Closeable {
     }
 
     /** Stores the incarnation with which this voter takes part: the last one that it began, or that other voters know. */
-    public void admitLife(long incarnation) throws IOException {
+    public void admitIncarnation(long incarnation) throws IOException {
         RaftFiles.write(
                 directory,
                 INCARNATION,
@@ -355,7 +355,7 @@ public final class RaftDirectory implements Closeable {
 
     /** Cancels the rebuild and keeps the outdated log, for when no other voter has a better one. */
     public void keep(long incarnation) throws IOException {
-        admitLife(incarnation);
+        admitIncarnation(incarnation);
         RaftRebuild.cancel(this);
     }
 

@@ -66,7 +66,7 @@ final class RaftRebuild {
         writeVoters(voters);
         writeVote(image.term());
         RaftFiles.forceDirectory(directory.current().resolveSibling("."));
-        directory.admitLife(incarnation);
+        directory.admitIncarnation(incarnation);
         cancel(directory);
     }
 

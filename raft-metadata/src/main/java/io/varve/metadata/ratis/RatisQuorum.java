@@ -283,7 +283,7 @@ public final class RatisQuorum implements MetadataQuorum {
     }
 
     /** Stops this voter because other voters report that it was restored from an older copy. They report it again at its next start. */
-    public void endAsSetBack() {
+    public void endAsOlderCopy() {
         listeners.fatal(new RaftStartException(
                 Kind.SET_BACK,
                 "other voters report that this voter was restored from an older copy of its disk",

@@ -187,13 +187,13 @@ public final class ControllerLoop implements AutoCloseable {
     }
 
     /** Reports that a registration's heartbeat stream has closed. */
-    public void heartbeatsBrokeOff(BrokerRef broker) {
+    public void heartbeatStreamClosed(BrokerRef broker) {
         loop.post(() -> core.onHeartbeatStreamBroken(broker, loop.nowNanos()));
     }
 
     /** The stream that carried this node's own heartbeats to a voter was closed, after that voter had answered on it. */
     public void voterDisconnected(int voter) {
-        quorum.image().broker(voter).ifPresent(broker -> heartbeatsBrokeOff(new BrokerRef(voter, broker.epoch())));
+        quorum.image().broker(voter).ifPresent(broker -> heartbeatStreamClosed(new BrokerRef(voter, broker.epoch())));
     }
 
     /** Completes normally when the command was applied, even if the state machine refused it. */

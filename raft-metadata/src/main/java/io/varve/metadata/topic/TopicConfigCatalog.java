@@ -363,7 +363,7 @@ public final class TopicConfigCatalog {
     }
 
     /** Returns whether the cleanup policy includes {@code delete}, so that retention removes records by age and size. */
-    public static boolean isDeleted(TopicImage topic) {
+    public static boolean hasDeletePolicy(TopicImage topic) {
         return value(topic, CLEANUP_POLICY).contains("delete");
     }
 

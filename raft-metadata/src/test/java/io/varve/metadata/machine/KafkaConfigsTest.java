@@ -108,7 +108,7 @@ class KafkaConfigsTest {
     void shouldNeitherDeleteNorCompactWithAnEmptyCleanupPolicy() {
         world.create("a", 1, 1, Map.of());
         assertThat(alter("cleanup.policy", "")).isEmpty();
-        assertThat(TopicConfigCatalog.isDeleted(topic())).isFalse();
+        assertThat(TopicConfigCatalog.hasDeletePolicy(topic())).isFalse();
         assertThat(TopicConfigCatalog.isCompacted(topic())).isFalse();
     }
 

@@ -150,7 +150,7 @@ class SecurityCommandsTest {
     @Test
     void shouldLimitTheNumberOfAcls() { // S4
         var most = new ArrayList<AclEntry>();
-        for (int i = 0; i < SecurityCommands.MOST_RULES; i++) {
+        for (int i = 0; i < SecurityCommands.MAX_ACLS; i++) {
             most.add(acl("alice", "t" + i));
         }
         assertThat(as(ClientPrincipal.OWNER, new ChangeRules(most, List.of()))).isEqualTo(DONE);

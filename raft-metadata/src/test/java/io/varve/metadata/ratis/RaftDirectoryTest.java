@@ -148,24 +148,25 @@ class RaftDirectoryTest {
         RaftDirectory.format(directory, id);
         long copied;
         try (var voter = RaftDirectory.open(directory, id, 0)) {
-            copied = voter.beginLife();
-            voter.admitLife(copied);
+            copied = voter.beginIncarnation();
+            voter.admitIncarnation(copied);
         }
         long later = VoterIncarnation.after(copied, 7);
         assertThat(other.note(self, disk, copied, later)).isEqualTo(RaftDirectory.Note.NOTED);
 
         for (int start = 0; start < 3; start++) {
             try (var voter = RaftDirectory.open(directory, id, 0)) {
-                long begins = voter.beginLife();
-                assertThat(other.note(self, disk, voter.admittedLife(), begins))
+                long begins = voter.beginIncarnation();
+                assertThat(other.note(self, disk, voter.admittedIncarnation(), begins))
                         .isEqualTo(RaftDirectory.Note.OLDER_COPY);
             }
         }
 
         try (var voter = RaftDirectory.open(directory, id, 0)) {
-            voter.admitLife(later);
-            long begins = voter.beginLife();
-            assertThat(other.note(self, disk, voter.admittedLife(), begins)).isEqualTo(RaftDirectory.Note.NOTED);
+            voter.admitIncarnation(later);
+            long begins = voter.beginIncarnation();
+            assertThat(other.note(self, disk, voter.admittedIncarnation(), begins))
+                    .isEqualTo(RaftDirectory.Note.NOTED);
         }
     }
 
@@ -174,14 +175,14 @@ class RaftDirectoryTest {
     void shouldRememberThatItIsAnOlderCopyUntilItTakesPartAgain() throws Exception {
         RaftDirectory.format(directory, Voter.IDENTITY);
         try (var voter = RaftDirectory.open(directory, Voter.IDENTITY, 0)) {
-            long begun = voter.beginLife();
-            voter.noteLaterLife(VoterIncarnation.after(begun, 7));
+            long begun = voter.beginIncarnation();
+            voter.recordLaterIncarnation(VoterIncarnation.after(begun, 7));
         }
         try (var voter = RaftDirectory.open(directory, Voter.IDENTITY, 0)) {
-            voter.beginLife();
-            assertThat(voter.laterLife()).isNotZero();
-            voter.admitLife(voter.laterLife());
-            assertThat(voter.laterLife()).isZero();
+            voter.beginIncarnation();
+            assertThat(voter.laterIncarnation()).isNotZero();
+            voter.admitIncarnation(voter.laterIncarnation());
+            assertThat(voter.laterIncarnation()).isZero();
         }
     }
 
@@ -192,7 +193,7 @@ class RaftDirectoryTest {
             voter.wantRebuild();
             assertThat(voter.isRebuilding()).isTrue();
             assertThat(voter.isEmptied()).isFalse();
-            voter.keep(voter.beginLife());
+            voter.keep(voter.beginIncarnation());
             assertThat(voter.isRebuilding()).isFalse();
             Files.writeString(directory.resolve("rebuilding"), "begun");
             assertThat(voter.isEmptied()).isTrue();

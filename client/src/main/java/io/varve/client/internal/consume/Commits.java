@@ -122,7 +122,7 @@ final class Commits {
         }
         int coordinator = silentCoordinator == 0 ? now.coordinator() : 0;
         NodeAddress known = context.cluster().address(coordinator);
-        NodeAddress address = known == null ? context.cluster().anyone() : known;
+        NodeAddress address = known == null ? context.cluster().preferredAddress() : known;
         Map<TopicPartition, Commit> last = new LinkedHashMap<>();
         sent.forEach(commit -> commit.offsets.keySet().forEach(partition -> last.put(partition, commit)));
         CompletableFuture<CommitOffsetsResponse> call = context.connections()
@@ -201,7 +201,7 @@ final class Commits {
         if (CONTACT_LOST.contains(error.reason()) && coordinator != 0) {
             silentCoordinator = coordinator;
         } else if (error.reason().equals("NETWORK_EXCEPTION") && !Failovers.caused(error)) {
-            context.cluster().silent(address);
+            context.cluster().markUnreachable(address);
         } // Otherwise the node may only have been waiting for a failed coordinator.
         boolean again = false;
         for (Commit commit : sent) {

@@ -149,7 +149,7 @@ final class GroupMembership implements SessionCall.Events, Failovers.Listener {
     @Override
     public void ended(int session, NodeAddress address, ErrorDetails error) {
         if (error.reason().equals("NETWORK_EXCEPTION")) {
-            context.cluster().silent(address);
+            context.cluster().markUnreachable(address);
         }
         ended(session, error);
     }
@@ -195,7 +195,7 @@ final class GroupMembership implements SessionCall.Events, Failovers.Listener {
                 if (open != null) {
                     open.cancel();
                     if (close.silent()) {
-                        context.cluster().silent(open.address);
+                        context.cluster().markUnreachable(open.address);
                     }
                 }
             } else if (action instanceof MemberAction.Leave leave) {
@@ -214,7 +214,7 @@ final class GroupMembership implements SessionCall.Events, Failovers.Listener {
 
     private void open(MemberAction.Open open) {
         NodeAddress address = open.node() == 0
-                ? context.cluster().anyone()
+                ? context.cluster().preferredAddress()
                 : context.cluster().address(open.node());
         stream = null;
         if (address != null) {

@@ -37,7 +37,7 @@ import org.slf4j.LoggerFactory;
  * Keeps every cursor resolved and subscribed at its leader, or at the follower that the leader names. Responses and batches arrive through the
  * inbox. <i>Confined to the consumer's thread</i>, except for the methods that post to the inbox.
  */
-final class Subscriptions implements SubscribeCall.Events, Cluster.News {
+final class Subscriptions implements SubscribeCall.Events, Cluster.TopicListener {
     private static final Logger log = LoggerFactory.getLogger(Subscriptions.class);
 
     /** How long a leader may refuse a position's epoch before it counts as foreign: about twice the default lease. */
@@ -61,7 +61,7 @@ final class Subscriptions implements SubscribeCall.Events, Cluster.News {
         this.settings = settings;
         this.positions = new PositionFinder(context, settings, lookup, inbox::add);
         this.counts = counts;
-        context.cluster().tell(this);
+        context.cluster().addListener(this);
     }
 
     // ---- any thread ----
@@ -185,7 +185,7 @@ final class Subscriptions implements SubscribeCall.Events, Cluster.News {
     }
 
     void close() {
-        context.cluster().forget(this);
+        context.cluster().removeListener(this);
         streams.values().forEach(SubscribeCall::cancel);
         streams.clear();
         takeArrivals();
@@ -299,7 +299,7 @@ final class Subscriptions implements SubscribeCall.Events, Cluster.News {
         cursor.knownEpoch.refused(now, Math.min(EPOCH_WAIT_NANOS, timeoutNanos / 2));
         NodeAddress address = context.cluster().address(node);
         if (address != null) {
-            context.cluster().silent(address);
+            context.cluster().markUnreachable(address);
         }
     }
 

@@ -40,7 +40,7 @@ import org.slf4j.LoggerFactory;
  * and the timer run the core under one lock, so that a record changes threads only once. The application's code never
  * runs under that lock. <i>Thread-safe.</i>
  */
-final class Worker implements Cluster.News {
+final class Worker implements Cluster.TopicListener {
     private static final Logger LOG = LoggerFactory.getLogger(Worker.class);
     private static final long STREAMS_END_NANOS = 2_000_000_000;
     private static final long AWAITED_NANOS = 1_000_000_000;
@@ -82,7 +82,7 @@ final class Worker implements Cluster.News {
     }
 
     void start() {
-        context.cluster().tell(this);
+        context.cluster().addListener(this);
         settings.topics().forEach(context.cluster()::follow);
         event((core, now) -> {});
     }
@@ -329,7 +329,7 @@ final class Worker implements Cluster.News {
             calls.clear();
         } finally {
             unlock();
-            context.cluster().forget(this);
+            context.cluster().removeListener(this);
             if (wasInterrupted) {
                 Thread.currentThread().interrupt();
             }

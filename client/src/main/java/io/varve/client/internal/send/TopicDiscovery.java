@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * Finds the partitions of a producer's topics, and passes their metadata to the core and to the buffers. <i>Confined to
  * the sender thread</i>, except for the methods that only post.
  */
-final class TopicDiscovery implements Cluster.News {
+final class TopicDiscovery implements Cluster.TopicListener {
     private static final long RETRY_NANOS = 100_000_000;
 
     /** Creates the buffer of a partition. */
@@ -54,12 +54,12 @@ final class TopicDiscovery implements Cluster.News {
     }
 
     void start() {
-        context.cluster().tell(this);
+        context.cluster().addListener(this);
     }
 
     void stop() {
         stopped = true;
-        context.cluster().forget(this);
+        context.cluster().removeListener(this);
     }
 
     /** Applies new leaders as soon as the client knows of them. It only posts. */

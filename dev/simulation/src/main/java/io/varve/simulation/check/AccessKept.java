@@ -51,7 +51,7 @@ public final class AccessKept extends Invariant {
                                     now));
         }
         require(
-                now.users().size() <= SecurityCommands.MOST_USERS && now.rules().size() <= SecurityCommands.MOST_RULES,
+                now.users().size() <= SecurityCommands.MAX_USERS && now.rules().size() <= SecurityCommands.MAX_ACLS,
                 "S4: too many",
                 now);
         require(

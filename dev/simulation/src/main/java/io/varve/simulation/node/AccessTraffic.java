@@ -103,7 +103,7 @@ final class AccessTraffic {
 
     private SetUser user(String name, boolean isSuper) {
         Verifier verifier =
-                new Verifier(ScramMechanism.SHA_256, bytes(), SecurityCommands.LEAST_ITERATIONS, bytes(), bytes());
+                new Verifier(ScramMechanism.SHA_256, bytes(), SecurityCommands.MIN_ITERATIONS, bytes(), bytes());
         return new SetUser(name, Optional.of(isSuper), List.of(verifier), Set.of(), false, false);
     }
 

@@ -228,7 +228,7 @@ final class SimVoters implements VoterPort {
         public void onClosed(Closed why) {
             BrokerRef gone = broker;
             if (gone != null) {
-                controller.heartbeatsBrokeOff(gone);
+                controller.heartbeatStreamClosed(gone);
             }
         }
     }

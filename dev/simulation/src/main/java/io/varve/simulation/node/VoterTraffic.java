@@ -3,9 +3,9 @@ package io.varve.simulation.node;
 
 import io.varve.metadata.VoterPlan;
 import io.varve.metadata.VoterPlan.Change;
+import io.varve.metadata.VoterPlan.ChangeRequest;
 import io.varve.metadata.VoterPlan.HandOver;
 import io.varve.metadata.VoterPlan.View;
-import io.varve.metadata.VoterPlan.Wish;
 import io.varve.metadata.VoterSet;
 import io.varve.simulation.engine.Fault;
 import io.varve.simulation.engine.IdealLog;
@@ -44,7 +44,7 @@ final class VoterTraffic {
         if (now.voters().size() < FEWEST) {
             int node = 1 + random.nextInt(world.plan().shape().nodes());
             if (!busy && now.on(node).isEmpty()) {
-                change(new Wish(0, node, false), STEPS);
+                change(new ChangeRequest(0, node, false), STEPS);
             }
             world.scheduler().after(POLL_NANOS, "restore the voters", this::restore);
         }
@@ -68,13 +68,13 @@ final class VoterTraffic {
         if (votes && fault.amount() % 4 == 0 && log.outlives(node)) {
             world.kill(node, true);
             log.endVote(node);
-            change(new Wish(node, node, false), STEPS);
+            change(new ChangeRequest(node, node, false), STEPS);
         } else if (votes && fault.amount() % 4 == 1 && now.voters().size() > FEWEST) {
-            change(new Wish(node, 0, false), steps());
+            change(new ChangeRequest(node, 0, false), steps());
         } else if (!votes && fault.amount() % 2 == 1 && now.voters().size() < MOST) {
-            change(new Wish(0, node, false), steps());
+            change(new ChangeRequest(0, node, false), steps());
         } else if (!votes) {
-            change(new Wish(random.pick(now.voters()).nodeId(), node, false), steps());
+            change(new ChangeRequest(random.pick(now.voters()).nodeId(), node, false), steps());
         }
     }
 
@@ -98,19 +98,19 @@ final class VoterTraffic {
         world.scheduler().after(POLL_NANOS, "asking who votes", this::poll);
     }
 
-    private void change(Wish wish, int steps) {
+    private void change(ChangeRequest wish, int steps) {
         busy = steps > 0 && !isDone(wish);
         if (busy) {
             world.scheduler()
                     .after(
                             STEP_NANOS,
                             "change who votes",
-                            () -> change(new Wish(wish.remove(), wish.add(), true), steps - 1));
+                            () -> change(new ChangeRequest(wish.remove(), wish.add(), true), steps - 1));
         }
     }
 
     /** Takes the next step, if there is a leader that can. */
-    private boolean isDone(Wish wish) {
+    private boolean isDone(ChangeRequest wish) {
         int leader = log.leader();
         if (leader == 0 || !log.isReady(leader)) {
             return false;

@@ -66,9 +66,8 @@ public final class AclCopy {
             response.addSkipped(Findings.of("USERS_UNKNOWN", "", message, ""));
         }
         int total = image.security().rules().size() + missing.size();
-        if (total > SecurityCommands.MOST_RULES) {
-            String message =
-                    "the cluster would have " + total + " ACLs, and the limit is " + SecurityCommands.MOST_RULES;
+        if (total > SecurityCommands.MAX_ACLS) {
+            String message = "the cluster would have " + total + " ACLs, and the limit is " + SecurityCommands.MAX_ACLS;
             response.addProblems(
                     Findings.of("TOO_MANY_ACLS", "", message, "cover several resources with one prefixed ACL"));
         }

@@ -125,7 +125,7 @@ public record BrokerTaskPort(TaskContext node, String link) implements TaskPort 
     /** Returns a retention limit, or -1 if there is none. */
     private long retention(NamedPartition partition, String config) {
         return image().topic(partition.topic())
-                .filter(TopicConfigCatalog::isDeleted)
+                .filter(TopicConfigCatalog::hasDeletePolicy)
                 .map(topic -> TopicConfigCatalog.number(topic, config))
                 .orElse(-1L);
     }
