@@ -129,7 +129,7 @@ final class NecessaryMoves {
         problem(
                 p,
                 what + ": every node that accepts replicas already hosts one"
-                        + (away.isEmpty() ? "" : ", except for nodes that are down or drained: " + away),
+                        + (away.isEmpty() ? "" : ", except for nodes that are down, stalled or nearly full: " + away),
                 "add a node, or ask for fewer replicas");
     }
 

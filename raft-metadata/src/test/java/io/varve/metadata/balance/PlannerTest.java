@@ -114,7 +114,7 @@ class PlannerTest {
         assertThat(plan.problems().get(0).message())
                 .isEqualTo(
                         "partition t-0 cannot be moved off node 2: every node that accepts replicas already hosts one,"
-                                + " except for nodes that are down or drained: 4");
+                                + " except for nodes that are down, stalled or nearly full: 4");
     }
 
     @Test
