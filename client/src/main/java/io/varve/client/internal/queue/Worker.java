@@ -150,18 +150,9 @@ final class Worker implements Cluster.TopicListener {
         if (!completions.isEmpty()) {
             List<Runnable> due = completions;
             completions = new ArrayList<>();
-            complete(due);
-        }
-        return wake;
-    }
-
-    private void complete(List<Runnable> due) {
-        if (context.callbacks().isShutdown()) {
-            // The client is closed, so these are new futures to which no code is attached yet.
-            due.forEach(Runnable::run);
-        } else {
             context.callbacks().execute(() -> due.forEach(Runnable::run));
         }
+        return wake;
     }
 
     private void tick(long scheduledNanos) {
