@@ -333,6 +333,12 @@
         <version>${bouncycastle.version}</version>
       </dependency>
       <dependency>
+        <!-- It must match bcpkix, and netty-pkitesting asks for an older one. -->
+        <groupId>org.bouncycastle</groupId>
+        <artifactId>bcprov-jdk18on</artifactId>
+        <version>${bouncycastle.version}</version>
+      </dependency>
+      <dependency>
         <groupId>com.nimbusds</groupId>
         <artifactId>nimbus-jose-jwt</artifactId>
         <version>${nimbus.version}</version>
