@@ -24,7 +24,12 @@ import java.util.zip.CRC32C;
  *   <li>Binary, as follows.
  * </ul>
  *
- * <p>%PRE
+ * <pre>
+ * 0   magic    int64   the file's type and version
+ * 8   length   int32   of the content
+ * 12  crc      uint32  of the preceding fields and the content
+ * 16  content
+ * </pre>
  */
 public final class SmallFile {
     private static final int LENGTH_AT = Long.BYTES;
