@@ -76,6 +76,9 @@ public record FeatureRange(int min, int max) {
     /** From this level on, the default size limit of batches follows the memory of the nodes. */
     public static final int LARGE_BATCHES = 13;
 
+    /** Backups and links of the whole cluster, and consistent restore points. */
+    public static final int CLUSTER_COPIES = 13;
+
     /** The levels that this release supports. */
     public static final FeatureRange SUPPORTED = new FeatureRange(1, STALLS);
 
