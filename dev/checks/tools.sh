@@ -18,6 +18,7 @@ need_tools() { # TOOL...
       python-grpc) packages+=(python3-grpcio python3-protobuf protobuf-compiler protobuf-compiler-grpc libprotobuf-dev) ;;
       ruff) from_conda_forge ruff ruff ruff=0.16.9 ;;
       seaweedfs) from_conda_forge seaweedfs weed seaweedfs=4.18 ;;
+      minio) from_conda_forge minio minio minio-server=2025.01.20.14.49.07 ;;
       kubernetes)
         from_conda_forge kubernetes "helm kubectl kube-apiserver kube-controller-manager etcd" \
           kubernetes-helm=4 kubernetes-client=1.34 kubernetes-server=1.34 etcd

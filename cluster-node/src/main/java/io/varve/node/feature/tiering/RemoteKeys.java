@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /** Defines and reads the {@code remote.*} settings. */
 public final class RemoteKeys {
@@ -64,6 +65,18 @@ public final class RemoteKeys {
             "any text",
             "The secret access key for static credentials. The node never logs or shows it. Use the environment"
                     + " variable to keep it out of the configuration file.");
+    private static final SettingKey<String> ENCRYPTION = text(
+                    "remote.s3.encryption",
+                    RemoteKeys::encryption,
+                    "AES256, aws:kms or aws:kms:dsse",
+                    "The server-side encryption that every write requests. Set it if the bucket's policy requires that header.")
+            .withDefaultNote("the bucket's default");
+    private static final SettingKey<String> KMS_KEY = text(
+                    "remote.s3.kms.key.id",
+                    String::strip,
+                    "a key id, alias or ARN",
+                    "The key for a remote.s3.encryption that uses KMS.")
+            .withDefaultNote("the store's default key");
     private static final SettingKey<Integer> UPLOAD_INTERVAL = SettingKey.millis(
             "remote.upload.interval.ms",
             300_000,
@@ -82,7 +95,18 @@ public final class RemoteKeys {
     public static final FeatureSettings SETTINGS = new FeatureSettings(
             "Tiered storage",
             "Producers",
-            List.of(URL, ENDPOINT, REGION, PATH_STYLE, CREDENTIALS, KEY_ID, SECRET, UPLOAD_INTERVAL, DELETE_DELAY),
+            List.of(
+                    URL,
+                    ENDPOINT,
+                    REGION,
+                    PATH_STYLE,
+                    CREDENTIALS,
+                    KEY_ID,
+                    SECRET,
+                    ENCRYPTION,
+                    KMS_KEY,
+                    UPLOAD_INTERVAL,
+                    DELETE_DELAY),
             (values, storage, memory) -> take(values));
 
     private RemoteKeys() {}
@@ -95,6 +119,12 @@ public final class RemoteKeys {
         boolean isStatic = values.take(CREDENTIALS) == Credentials.STATIC;
         String keyId = hidden(values, KEY_ID);
         String secret = hidden(values, SECRET);
+        String encryption = values.take(ENCRYPTION);
+        String kmsKey = values.take(KMS_KEY);
+        if (!kmsKey.isEmpty() && !encryption.startsWith("aws:kms")) {
+            values.problem(
+                    "remote.s3.kms.key.id has no effect unless remote.s3.encryption is aws:kms; set that, or remove the key");
+        }
 
         StoreSettings store = null;
         if (url.startsWith("s3:")) {
@@ -109,7 +139,15 @@ public final class RemoteKeys {
                         + " remote.s3.secret.access.key; remove them, or set it to static");
             }
             URI server = endpoint.isEmpty() ? null : URI.create(endpoint);
-            store = new StoreSettings(URI.create(url), server, region, pathStyle, isStatic ? keyId : null, secret);
+            store = new StoreSettings(
+                    URI.create(url),
+                    server,
+                    region,
+                    pathStyle,
+                    isStatic ? keyId : null,
+                    secret,
+                    encryption.isEmpty() ? null : encryption,
+                    kmsKey.isEmpty() ? null : kmsKey);
         } else if (!url.isEmpty()) {
             store = StoreSettings.directory(URI.create(url));
         }
@@ -155,6 +193,13 @@ public final class RemoteKeys {
         } catch (URISyntaxException e) {
             return path;
         }
+    }
+
+    private static String encryption(String given) {
+        return Stream.of("", "AES256", "aws:kms", "aws:kms:dsse")
+                .filter(given.strip()::equalsIgnoreCase)
+                .findFirst()
+                .orElseThrow(() -> invalid("AES256, aws:kms or aws:kms:dsse", given));
     }
 
     private static String endpoint(String given) {

@@ -75,6 +75,8 @@ class RemoteKeysTest {
             url: logs                                                                         | but is 'logs'
             s3.endpoint: 'minio:9000'                                                         | a URL such as https://
             s3.endpoint: 'https://key:sesame@minio'                                           | without credentials
+            s3.encryption: rot13                                                              | AES256, aws:kms
+            s3.encryption: aes256, s3.kms.key.id: logs                                        | has no effect
             s3.secret.acess.key: sesame                                                       | did you mean remote.s3.secret.access.key
             """)
     void shouldNameWhatIsWrongWithoutRepeatingASecret(String settings, String problem) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.tiering.store;
 
+import io.varve.broker.security.ClientText;
 import io.varve.tiering.store.StoreException.Kind;
 import java.net.UnknownHostException;
 import java.util.Objects;
@@ -19,6 +20,11 @@ final class S3Errors {
         return failure.awsErrorDetails() == null
                 ? ""
                 : Objects.requireNonNullElse(failure.awsErrorDetails().errorCode(), "");
+    }
+
+    private static String reasonOf(S3Exception answer) {
+        return ClientText.escaped(
+                Objects.requireNonNullElse(answer.awsErrorDetails().errorMessage(), "no reason given"), 500);
     }
 
     static StoreException notS3(StoreSettings store, String why) {
@@ -76,8 +82,10 @@ final class S3Errors {
             case "AccessDenied" ->
                 misconfigured(
                         store,
-                        "denies access to \"" + key + "\"; allow the credentials s3:GetObject, s3:PutObject,"
-                                + " s3:DeleteObject and s3:ListBucket");
+                        "denies access to \"" + key + "\" (" + reasonOf(answer)
+                                + "); allow the credentials s3:GetObject,"
+                                + " s3:PutObject, s3:DeleteObject and s3:ListBucket, or set remote.s3.encryption if"
+                                + " the bucket's policy requires it");
             case "PermanentRedirect", "AuthorizationHeaderMalformed", "IllegalLocationConstraintException" ->
                 misconfigured(
                         store,
@@ -98,8 +106,8 @@ final class S3Errors {
                         ? notS3(store, said)
                         : misconfigured(
                                 store,
-                                "refuses a request for \"" + key + "\" (" + said + ": "
-                                        + answer.awsErrorDetails().errorMessage() + "); check the bucket's settings");
+                                "refuses a request for \"" + key + "\" (" + said + ": " + reasonOf(answer)
+                                        + "); check the bucket's settings");
             }
         };
     }

@@ -20,6 +20,7 @@ import java.util.Base64;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
+import java.util.UUID;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -31,9 +32,12 @@ import software.amazon.awssdk.awscore.defaultsmode.DefaultsMode;
 import software.amazon.awssdk.awscore.retry.AwsRetryStrategy;
 import software.amazon.awssdk.core.checksums.RequestChecksumCalculation;
 import software.amazon.awssdk.core.checksums.ResponseChecksumValidation;
+import software.amazon.awssdk.core.exception.SdkException;
 import software.amazon.awssdk.core.sync.RequestBody;
 import software.amazon.awssdk.http.apache5.Apache5HttpClient;
 import software.amazon.awssdk.regions.Region;
+import software.amazon.awssdk.retries.api.BackoffStrategy;
+import software.amazon.awssdk.retries.api.RetryStrategy;
 import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.S3ClientBuilder;
 import software.amazon.awssdk.services.s3.model.ListObjectsV2Response;
@@ -44,7 +48,7 @@ import software.amazon.awssdk.services.s3.model.S3Exception;
 final class S3Store implements BlockingStore {
     private static final Logger LOG = LoggerFactory.getLogger(S3Store.class);
 
-    /** Servers close idle connections, and a request on a closed one would fail, because nothing is retried. */
+    /** Servers close idle connections, and a request on a closed one would fail, because it is not retried. */
     private static final Duration IDLE_MAX = Duration.ofSeconds(4);
 
     private final StoreSettings settings;
@@ -53,6 +57,17 @@ final class S3Store implements BlockingStore {
     private final @Nullable DefaultCredentialsProvider chain;
     private final S3Client client;
     private final AtomicBoolean hasLoggedChain = new AtomicBoolean();
+
+    /** Null until the first write with that header. */
+    private volatile @Nullable IfMatch ifMatch;
+
+    /**
+     * How the store treats If-Match.
+     *
+     * @param isQuoted false for the releases of Ceph that accept an ETag only without its quotes
+     * @param createsObjects true for the releases of MinIO that ignore the header if the object is missing
+     */
+    private record IfMatch(boolean isQuoted, boolean createsObjects) {}
 
     private S3Store(StoreSettings settings, Duration deadline) {
         this.settings = settings;
@@ -72,13 +87,27 @@ final class S3Store implements BlockingStore {
                 .serviceConfiguration(s3 -> s3.chunkedEncodingEnabled(false))
                 .httpClientBuilder(
                         Apache5HttpClient.builder().socketTimeout(deadline).connectionMaxIdleTime(IDLE_MAX))
-                // O2: a repeated conditional write could report a failed condition although it has taken effect.
                 .overrideConfiguration(
-                        all -> all.retryStrategy(AwsRetryStrategy.doNotRetry()).apiCallTimeout(deadline));
+                        all -> all.retryStrategy(retryWhenRateLimited()).apiCallTimeout(deadline));
         if (settings.endpoint() != null) {
             builder.endpointOverride(settings.endpoint());
         }
         this.client = builder.build();
+    }
+
+    /**
+     * O2: a repeated conditional write could report a failed condition although it has taken effect. Only HTTP 429 says that it has not, and some
+     * stores answer so to a second write of one key within a second.
+     */
+    private static RetryStrategy retryWhenRateLimited() {
+        return AwsRetryStrategy.doNotRetry().toBuilder()
+                .useClientDefaults(false)
+                .maxAttempts(5)
+                .retryOnException(failure -> failure instanceof S3Exception answer && answer.statusCode() == 429)
+                .treatAsThrottling(failure -> true)
+                .throttlingBackoffStrategy(
+                        BackoffStrategy.exponentialDelayHalfJitter(Duration.ofSeconds(1), Duration.ofSeconds(4)))
+                .build();
     }
 
     static BlockingStore open(StoreSettings settings, Duration deadline) {
@@ -113,9 +142,72 @@ final class S3Store implements BlockingStore {
 
     @Override
     public String putIf(String key, byte[] bytes, @Nullable String version) {
+        if (version == null) {
+            return putConditionally(key, bytes, null);
+        }
+        IfMatch known = ifMatch;
+        if (known == null) {
+            ifMatch = known = probeIfMatch();
+        }
+        if (known.createsObjects() && !exists(key)) {
+            throw StoreException.conditionFailed(key);
+        }
+        return putConditionally(key, bytes, known.isQuoted() ? version : unquoted(version));
+    }
+
+    /** O1: tries a true condition, and one on a missing object, with temporary objects. */
+    private IfMatch probeIfMatch() {
+        List<String> keys = List.of("probe-" + UUID.randomUUID(), "probe-" + UUID.randomUUID());
+        String version = putConditionally(keys.get(0), new byte[1], null);
+        try {
+            boolean isQuoted = accepts(keys.get(0), version);
+            if (!isQuoted && !accepts(keys.get(0), unquoted(version))) {
+                throw StoreException.noConditionalWrites(settings, "refuses an If-Match that is true");
+            }
+            return new IfMatch(isQuoted, accepts(keys.get(1), isQuoted ? version : unquoted(version)));
+        } finally {
+            try {
+                keys.forEach(this::delete);
+            } catch (SdkException e) { // A bucket that forbids deletions can still take uploads.
+                LOG.warn(
+                        "could not delete a temporary object: {}",
+                        explain(keys.get(0), e).getMessage());
+            }
+        }
+    }
+
+    private static String unquoted(String version) {
+        return version.replace("\"", "");
+    }
+
+    private boolean accepts(String key, String version) {
+        try {
+            putConditionally(key, new byte[1], version);
+            return true;
+        } catch (StoreException e) {
+            if (e.kind() != Kind.CONDITION_FAILED) {
+                throw e;
+            }
+            return false;
+        }
+    }
+
+    private boolean exists(String key) {
+        try {
+            client.headObject(request -> request.bucket(bucket).key(root + key));
+            return true;
+        } catch (S3Exception e) {
+            return e.statusCode()
+                    != 404; // A response to HEAD has no reason, so the write is left to report other failures.
+        }
+    }
+
+    private String putConditionally(String key, byte[] bytes, @Nullable String version) {
         PutObjectRequest.Builder request = version == null
                 ? PutObjectRequest.builder().ifNoneMatch("*")
                 : PutObjectRequest.builder().ifMatch(version);
+        // MinIO closes the connection after a 412 without saying so, which would fail the next request on it.
+        request.overrideConfiguration(call -> call.putHeader("Connection", "close"));
         try {
             return versionOf(put(request, key, Unpooled.wrappedBuffer(bytes)));
         } catch (S3Exception e) {
@@ -136,6 +228,8 @@ final class S3Store implements BlockingStore {
                         request.bucket(bucket)
                                 .key(root + key)
                                 .contentMD5(md5(bytes))
+                                .serverSideEncryption(settings.encryption())
+                                .ssekmsKeyId(settings.kmsKeyId())
                                 .build(),
                         body)
                 .eTag();
@@ -245,6 +339,8 @@ final class S3Store implements BlockingStore {
             client.copyObject(request -> request.sourceBucket(bucket)
                     .sourceKey(root + fromKey)
                     .destinationBucket(bucket)
+                    .serverSideEncryption(settings.encryption())
+                    .ssekmsKeyId(settings.kmsKeyId())
                     .destinationKey(root + toKey));
         } catch (S3Exception e) {
             if (e.statusCode() == 400) { // SeaweedFS reports a missing source as an invalid argument, but a read tells.

@@ -10,6 +10,8 @@ import org.jspecify.annotations.Nullable;
  * @param url {@code s3://BUCKET}, {@code s3://BUCKET/PREFIX} or {@code file:///PATH}; the bucket or the directory must exist
  * @param endpoint null for AWS
  * @param accessKeyId null for the credentials chain of the AWS SDK
+ * @param encryption the header {@code x-amz-server-side-encryption} of every write; null for none
+ * @param kmsKeyId null for the default key of that encryption
  */
 public record StoreSettings(
         URI url,
@@ -17,7 +19,20 @@ public record StoreSettings(
         String region,
         boolean pathStyle,
         @Nullable String accessKeyId,
-        String secretAccessKey) {
+        String secretAccessKey,
+        @Nullable String encryption,
+        @Nullable String kmsKeyId) {
+    /** Leaves encryption to the bucket's default. */
+    public StoreSettings(
+            URI url,
+            @Nullable URI endpoint,
+            String region,
+            boolean pathStyle,
+            @Nullable String accessKeyId,
+            String secretAccessKey) {
+        this(url, endpoint, region, pathStyle, accessKeyId, secretAccessKey, null, null);
+    }
+
     public static StoreSettings directory(URI url) {
         return new StoreSettings(url, null, "", false, null, "");
     }

@@ -18,6 +18,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -42,6 +43,7 @@ class S3StoreTest {
 
     private final List<Request> requests = new CopyOnWriteArrayList<>();
     private volatile Answer answer = new Answer(200, "", Map.of("ETag", "\"1\""));
+    private volatile Function<Request, Answer> answers = request -> answer;
     private HttpServer server;
     private URI endpoint;
     private ThreadedStore store;
@@ -53,8 +55,11 @@ class S3StoreTest {
         server.createContext("/", call -> {
             String path = call.getRequestURI().getPath();
             String body = new String(call.getRequestBody().readAllBytes(), UTF_8);
-            requests.add(new Request(path, call.getRequestHeaders(), body));
-            Answer next = call.getRequestMethod().equals("POST") ? new Answer(200, ASSUMED_ROLE, Map.of()) : answer;
+            Request request = new Request(path, call.getRequestHeaders(), body);
+            requests.add(request);
+            Answer next = call.getRequestMethod().equals("POST")
+                    ? new Answer(200, ASSUMED_ROLE, Map.of())
+                    : answers.apply(request);
             next.headers.forEach(call.getResponseHeaders()::add);
             byte[] bytes = next.body.getBytes(UTF_8);
             call.sendResponseHeaders(next.status, bytes.length == 0 ? -1 : bytes.length);
@@ -89,7 +94,7 @@ class S3StoreTest {
     void shouldSendAPlainBodyWithItsMd5AndNoOtherChecksum() {
         assertThat(store.putIf("a", CONTENT, "\"0\"").join()).isEqualTo("\"1\"");
 
-        Request put = requests.get(0);
+        Request put = requests.get(requests.size() - 1);
         assertThat(put.path).isEqualTo("/bucket/prefix/a");
         assertThat(put.body).isEqualTo("content");
         assertThat(put.headers.getFirst("If-Match")).isEqualTo("\"0\"");
@@ -104,6 +109,65 @@ class S3StoreTest {
 
         assertFails(Kind.UNAVAILABLE, store.putIf("a", CONTENT, null)).contains("HTTP 503 SlowDown");
         assertThat(requests).hasSize(1);
+    }
+
+    @Test
+    @Tag("slow")
+    void shouldRepeatAWriteThatWasRateLimited() {
+        answers = request -> requests.size() == 1 ? new Answer(429, "", Map.of()) : answer;
+
+        assertThat(store.putIf("a", CONTENT, null).join()).isEqualTo("\"1\"");
+        assertThat(requests).extracting(Request::body).containsExactly("content", "content");
+    }
+
+    private void acceptOnly(String match) {
+        answers = request ->
+                request.headers.getOrDefault("If-match", List.of(match)).contains(match)
+                        ? answer
+                        : new Answer(412, "", Map.of());
+    }
+
+    @Test
+    void shouldOmitTheQuotesOfAnETagForAStoreThatRefusesThem() {
+        acceptOnly("1");
+
+        assertThat(store.putIf("a", CONTENT, "\"1\"").join()).isEqualTo("\"1\"");
+        requests.clear();
+        assertFails(Kind.CONDITION_FAILED, store.putIf("a", CONTENT, "\"2\""));
+        assertThat(requests).filteredOn(request -> !request.body.isEmpty()).hasSize(1);
+    }
+
+    @Test
+    void shouldNotTakeAStoreThatRefusesEveryIfMatchForALostRace() {
+        acceptOnly("nothing");
+
+        assertFails(Kind.MISCONFIGURED, store.putIf("a", CONTENT, "\"1\""))
+                .contains("refuses an If-Match that is true");
+    }
+
+    @Test
+    void shouldQuoteWhyAccessIsDenied() {
+        refuse(403, "AccessDenied");
+
+        assertFails(Kind.MISCONFIGURED, store.put("a", CONTENT)).contains("(Refused.)", "remote.s3.encryption");
+    }
+
+    @Test
+    void shouldRequestEncryptionWithEveryWrite() {
+        answer = new Answer(200, "<CopyObjectResult/>", answer.headers);
+        var settings = new StoreSettings(
+                URI.create("s3://bucket"), endpoint, "eu-west-1", true, "key", "secret", "aws:kms", "alias/logs");
+        try (ThreadedStore encrypted = ThreadedStore.open(settings, UnpooledByteBufAllocator.DEFAULT)) {
+            encrypted.put("a", CONTENT).join();
+            encrypted.putIf("b", CONTENT, null).join();
+            encrypted.copy("a", "c").join();
+        }
+
+        assertThat(requests).hasSize(3).allSatisfy(request -> {
+            assertThat(request.headers.getFirst("x-amz-server-side-encryption")).isEqualTo("aws:kms");
+            assertThat(request.headers.getFirst("x-amz-server-side-encryption-aws-kms-key-id"))
+                    .isEqualTo("alias/logs");
+        });
     }
 
     @Test

@@ -60,7 +60,7 @@ class SeaweedFsTest extends ObjectStoreContract {
         }
     }
 
-    private static int[] freePorts(int count) throws IOException {
+    static int[] freePorts(int count) throws IOException {
         ServerSocket[] sockets = new ServerSocket[count];
         int[] free = new int[count];
         for (int i = 0; i < count; i++) {
