@@ -3,6 +3,7 @@ package io.varve.broker.checkpoint;
 
 import io.varve.broker.checkpoint.GroupOffsets.Offset;
 import io.varve.broker.checkpoint.OffsetCopy.Change;
+import io.varve.queue.state.QueueProgress;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -29,6 +30,7 @@ public final class OffsetCheckpoint {
      * @param isUnreadable whether it is skipped because a cluster did not return it, and not because it is in use here
      * @param isRefresh whether the write includes the unchanged offsets
      * @param copied the local offsets that follow the source's after the write
+     * @param progressHashes the hashes of the progress that a queue then has
      */
     public record Plan(
             GroupOffsets source,
@@ -36,11 +38,13 @@ public final class OffsetCheckpoint {
             String skipped,
             boolean isUnreadable,
             boolean isRefresh,
-            SortedMap<NamedPartition, Long> copied) {}
+            SortedMap<NamedPartition, Long> copied,
+            Map<NamedPartition, Integer> progressHashes) {}
 
     /** What the completed checkpoints have left in this cluster for one group. */
     private static final class Seen {
         final SortedMap<NamedPartition, Long> copied = new TreeMap<>();
+        final Map<NamedPartition, Integer> progressHashes = new TreeMap<>();
         long refreshDueMillis = Long.MIN_VALUE;
     }
 
@@ -59,13 +63,14 @@ public final class OffsetCheckpoint {
         if (!skipped.isEmpty() || source.isEmpty()) {
             boolean isUnreadable = !skipped.isEmpty()
                     && !(source.problem().isEmpty() && local.problem().isEmpty());
-            return new Plan(source, null, skipped, isUnreadable, false, new TreeMap<>());
+            return new Plan(source, null, skipped, isUnreadable, false, new TreeMap<>(), Map.of());
         }
         Seen before = seen.getOrDefault(source.group(), new Seen());
         // The state of a queue does not expire.
         boolean isRefresh = !source.isQueue() && nowMillis >= before.refreshDueMillis;
         List<Change> changes = new ArrayList<>();
         SortedMap<NamedPartition, Long> copied = new TreeMap<>();
+        Map<NamedPartition, Integer> hashes = new TreeMap<>();
         for (var entry : source.offsets().entrySet()) {
             NamedPartition partition = entry.getKey();
             Offset there = entry.getValue();
@@ -82,9 +87,29 @@ public final class OffsetCheckpoint {
                         + " on the source";
                 continue;
             }
+            if (!Objects.equals(
+                            before.progressHashes.get(partition),
+                            here.progress().hashCode())
+                    && here.progress().isAheadOf(there.progress(), there.offset())) { // X17
+                skipped = "it has finished records of " + partition + " here that are unfinished on the source";
+                continue;
+            }
+            if (there.progress().isPartial()) {
+                skipped = "only a part of its state in " + partition
+                        + " could be read, so finished records may be delivered again";
+            }
+            QueueProgress progress = there.progress().upTo(end.offset()); // X16
+            if (!progress.isEmpty()) {
+                target = progress.startOr(target); // Below the log start, Q16 applies as on the source.
+                hashes.put(partition, progress.hashCode());
+            }
             copied.put(partition, target);
-            if (isRefresh || target != here.offset() || !there.metadata().equals(here.metadata())) {
-                changes.add(new Change(partition, end.topicId(), here.offset(), target, there.metadata()));
+            if (isRefresh
+                    || target != here.offset()
+                    || !progress.equals(here.progress())
+                    || !there.metadata().equals(here.metadata())) {
+                changes.add(new Change(
+                        partition, end.topicId(), here.offset(), target, there.metadata(), here.progress(), progress));
             }
         }
         SortedMap<String, String> configs = new TreeMap<>(source.configs()); // X18
@@ -93,7 +118,7 @@ public final class OffsetCheckpoint {
         OffsetCopy copy = changes.isEmpty() && configs.isEmpty()
                 ? null
                 : new OffsetCopy(source.group(), source.isQueue(), changes, configs);
-        return new Plan(source, copy, skipped, false, isRefresh, copied);
+        return new Plan(source, copy, skipped, false, isRefresh, copied, hashes);
     }
 
     private static String obstacle(GroupOffsets local, GroupOffsets source) {
@@ -116,6 +141,8 @@ public final class OffsetCheckpoint {
         }
         Seen group = seen.computeIfAbsent(plan.source().group(), name -> new Seen());
         group.copied.putAll(plan.copied());
+        group.progressHashes.keySet().removeAll(plan.copied().keySet());
+        group.progressHashes.putAll(plan.progressHashes());
         if (plan.isRefresh()) {
             group.refreshDueMillis = nowMillis + refreshMillis;
         }
@@ -125,5 +152,6 @@ public final class OffsetCheckpoint {
     public void retain(Collection<String> groups, Collection<String> topics) {
         seen.keySet().retainAll(groups);
         seen.values().forEach(group -> group.copied.keySet().removeIf(one -> !topics.contains(one.topic())));
+        seen.values().forEach(group -> group.progressHashes.keySet().retainAll(group.copied.keySet()));
     }
 }

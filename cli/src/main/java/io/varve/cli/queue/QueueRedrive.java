@@ -27,6 +27,7 @@ import picocli.CommandLine.Parameters;
             "Deliver the dead letters of a queue again.",
             "The original records become available again, with no failures and for this queue only. Without"
                     + " --execute, the command only counts them. The next redrive continues where this one ends."
+                    + " The exit code is 7 if it skipped dead letters that are unreadable or have no original record."
         },
         footer = {
             "  # Count the dead letters, then redrive them.",
@@ -70,7 +71,14 @@ final class QueueRedrive extends ReportCommand {
         if (!execute && total.getRedriven() + total.getProduced() > 0) {
             note("nothing was done; add --execute to redrive the dead letters");
         }
-        return ExitStatus.OK.code();
+        if (execute && total.getGone() > 0) {
+            note("to return to the skipped dead letters, use varve group reset-offsets " + name + ".redrive");
+        }
+        return status(total, request).code();
+    }
+
+    static ExitStatus status(RedriveResponse total, RedriveRequest request) {
+        return request.getDryRun() || total.getGone() + total.getUnreadable() == 0 ? ExitStatus.OK : ExitStatus.PARTIAL;
     }
 
     /** Repeats the call until nothing remains, and returns the sum of the responses. */
@@ -88,6 +96,7 @@ final class QueueRedrive extends ReportCommand {
                         .setProduced(total.getProduced() + step.getProduced())
                         .setGone(total.getGone() + step.getGone())
                         .setSkipped(total.getSkipped() + step.getSkipped())
+                        .setUnreadable(total.getUnreadable() + step.getUnreadable())
                         .build();
                 progress.stepTo(planned - total.getRemaining());
             }
@@ -115,8 +124,11 @@ final class QueueRedrive extends ReportCommand {
             text.append(skipped + deadLetters(total.getGone()) + " without an original record"
                     + (isDone ? "" : "; add --to TOPIC to produce the copies") + "\n");
         }
-        if (total.getSkipped() > 0) {
-            text.append(skipped + deadLetters(total.getSkipped()) + " of other queues"
+        if (total.getUnreadable() > 0) {
+            text.append(skipped + deadLetters(total.getUnreadable()) + " that cannot be read\n");
+        }
+        if (total.getSkipped() > total.getUnreadable()) {
+            text.append(skipped + deadLetters(total.getSkipped() - total.getUnreadable()) + " of other queues"
                     + (request.getSinceMs() > 0 ? " or from before --since" : "") + "\n");
         }
         return text.toString();

@@ -111,6 +111,18 @@ class QueueCommandsTest {
     }
 
     @Test
+    void shouldFailARedriveThatSkippedItsOwnDeadLetters() {
+        var execute = RedriveRequest.getDefaultInstance();
+        var others = RedriveResponse.newBuilder().setSkipped(1).build();
+
+        assertThat(QueueRedrive.status(others, execute)).isEqualTo(ExitStatus.OK);
+        assertThat(QueueRedrive.status(others.toBuilder().setGone(1).build(), execute))
+                .isEqualTo(ExitStatus.PARTIAL);
+        assertThat(QueueRedrive.status(others.toBuilder().setUnreadable(1).build(), execute))
+                .isEqualTo(ExitStatus.PARTIAL);
+    }
+
+    @Test
     void shouldSayHowFarAFailedRedriveGot() {
         CommandFailure failure = new CommandFailure(ExitStatus.UNAVAILABLE, "REQUEST_TIMED_OUT", "no answer", "");
 

@@ -9,13 +9,17 @@ import io.varve.coordinator.core.Step;
 import io.varve.loop.Loop;
 import io.varve.memory.StateMemory;
 import io.varve.memory.StateShare;
+import io.varve.proto.Uuids;
 import io.varve.proto.internal.v1.OpenQueueStateRequest;
 import io.varve.proto.internal.v1.OpenQueueStateResponse;
 import io.varve.proto.internal.v1.PagePiece;
+import io.varve.proto.internal.v1.QueueStart;
 import io.varve.proto.internal.v1.QueueStarts;
 import io.varve.proto.internal.v1.QueueStateWrite;
 import io.varve.proto.internal.v1.QueueTopics;
 import io.varve.proto.internal.v1.ReadQueuePagesRequest;
+import io.varve.queue.core.QueuePartition;
+import io.varve.queue.state.QueueProgress;
 import io.varve.queue.state.QueueStates;
 import io.varve.queue.state.StoredPartition;
 import java.util.List;
@@ -90,6 +94,13 @@ public final class QueueCoordinator implements AutoCloseable {
     /** See {@link QueueStates#start}. */
     public CompletableFuture<Done> start(QueueStarts request) {
         return run(request.getQueue(), states -> states.start(request));
+    }
+
+    /** See {@link QueueStates#replace}. The caller's thread unpacks the progress. */
+    public CompletableFuture<Done> replace(String queue, QueueStart start) {
+        var partition = new QueuePartition(queue, Uuids.fromBytes(start.getTopicId()), start.getPartition());
+        StoredPartition copy = new QueueProgress(start.getProgress()).unpack(partition);
+        return run(queue, states -> states.replace(start, copy));
     }
 
     /** See {@link QueueStates#delete}. */

@@ -6,6 +6,8 @@ import io.varve.broker.admin.AdminContext;
 import io.varve.broker.admin.AdminErrors;
 import io.varve.broker.admin.AdminOperations;
 import io.varve.broker.admin.GroupConfigAdmin;
+import io.varve.broker.checkpoint.GroupOffsets.Offset;
+import io.varve.broker.checkpoint.NamedPartition;
 import io.varve.broker.data.DataPlane;
 import io.varve.broker.error.BrokerException;
 import io.varve.broker.error.Futures;
@@ -73,7 +75,18 @@ public final class QueueAdmin {
 
     /** Returns the access of checkpoints to queues. It authorizes no caller, so a listener must not use it. */
     public QueueCopies copies() {
-        return new QueueCopies(this, cluster, configs, creation);
+        return new QueueCopies(this, cluster, configs, creation, resets);
+    }
+
+    /**
+     * Returns the stored state of each queue that the caller may describe, in the topics that it may describe (Q24).
+     *
+     * @param maxBytes bounds the progress of all queues together
+     */
+    public Map<String, CompletableFuture<Map<NamedPartition, Offset>>> export(
+            Caller caller, List<String> queues, long maxBytes) {
+        return new QueueExports(cluster, caller)
+                .read(queues.stream().distinct().filter(caller::seesGroup).toList(), maxBytes);
     }
 
     /**
@@ -184,7 +197,7 @@ public final class QueueAdmin {
                 request,
                 List.of(request.getQueue()),
                 () -> cluster.existing(caller, request.getQueue())
-                        .thenCompose(stored -> new Redrive(cluster, data, caller, request).run()));
+                        .thenCompose(stored -> new Redrive(cluster, data, caller, request, stored).run()));
     }
 
     private <R> CompletableFuture<R> run(

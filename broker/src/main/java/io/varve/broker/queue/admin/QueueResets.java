@@ -3,6 +3,7 @@ package io.varve.broker.queue.admin;
 
 import io.varve.broker.admin.AdminErrors;
 import io.varve.broker.admin.GroupConfigAdmin;
+import io.varve.broker.checkpoint.OffsetCopy;
 import io.varve.broker.data.ResetPositions;
 import io.varve.broker.error.BrokerException;
 import io.varve.broker.error.Futures;
@@ -98,6 +99,23 @@ record QueueResets(QueueCluster cluster, QueueDescriptions descriptions, GroupCo
         return closeUnused(caller, queue, partitions)
                 .thenCompose(closed ->
                         cluster.retrying(caller, () -> cluster.states().start(starts.build())));
+    }
+
+    /** Replaces the state of these partitions with their progress (Q24). */
+    CompletableFuture<Void> replace(Caller caller, String queue, List<OffsetCopy.Change> changes) {
+        QueueStarts.Builder starts = QueueStarts.newBuilder().setQueue(queue);
+        List<QueuePartition> partitions = new ArrayList<>();
+        for (OffsetCopy.Change change : changes) {
+            int number = change.partition().partition();
+            starts.addPartitions(
+                    StartOffsets.start(cluster.topic(change.partition().topic()), number, change.offset()).toBuilder()
+                            .setTopicId(Uuids.toBytes(change.topicId()))
+                            .setProgress(change.progress().bytes()));
+            partitions.add(new QueuePartition(queue, change.topicId(), number));
+        }
+        return closeUnused(caller, queue, partitions)
+                .thenCompose(closed ->
+                        cluster.retrying(caller, () -> cluster.states().replace(starts.build())));
     }
 
     /**

@@ -14,6 +14,7 @@ import io.varve.proto.Uuids;
 import io.varve.proto.internal.v1.AdministerQueueLeaderRequest;
 import io.varve.proto.internal.v1.AdministerQueueLeaderResponse;
 import io.varve.proto.internal.v1.RedriveOffsets;
+import io.varve.proto.internal.v1.StoredQueuePartition;
 import io.varve.proto.v1.AppendRequest;
 import io.varve.proto.v1.CommitOffsetsRequest;
 import io.varve.proto.v1.CommittedOffset;
@@ -63,6 +64,10 @@ final class Redrive {
     private static final Logger LOG = LoggerFactory.getLogger(Redrive.class);
     private static final String GROUP_SUFFIX = ".redrive";
     private static final int MAX_RECORDS = 10_000;
+
+    /** The most dead letters of another topic id in one call, because each costs a read. */
+    private static final int MAX_FOREIGN = 64;
+
     private static final int READ_BYTES = 2 << 20;
     private static final int APPEND_BYTES = 64 << 10;
     private static final int ANY_PARTITION = -1;
@@ -73,17 +78,24 @@ final class Redrive {
     private final Caller node;
     private final RedriveRequest request;
     private final TopicImage deadLetters;
+    private final CopiedOriginals copied;
     private final @Nullable TopicImage target;
     private final List<RedrivePosition> left = new ArrayList<>();
     private final RedriveResponse.Builder response = RedriveResponse.newBuilder();
 
     /** @throws BrokerException if the request is refused */
-    Redrive(QueueCluster cluster, DataPlane data, Caller caller, RedriveRequest request) {
+    Redrive(
+            QueueCluster cluster,
+            DataPlane data,
+            Caller caller,
+            RedriveRequest request,
+            List<StoredQueuePartition> stored) {
         this.cluster = cluster;
         this.data = data;
         this.caller = caller;
         this.node = Caller.cluster().during("Redrive", "", caller.timeLeft());
         this.request = request;
+        this.copied = new CopiedOriginals(cluster, data, caller, stored);
         if (request.getMaxRecords() < 0 || request.getSinceMs() < 0) {
             throw AdminErrors.invalid("max_records and since_ms must be 0 or more, but are " + request.getMaxRecords()
                     + " and " + request.getSinceMs());
@@ -100,7 +112,27 @@ final class Redrive {
         if (target != null) {
             RegistryTopic.requireNotOwned(target);
         }
+        if (!request.getDryRun()) {
+            requireOwned(deadLetters);
+            cluster.topics(stored).forEach(this::requireOwned);
+        }
         response.setDeadLetterTopic(name);
+    }
+
+    /** A link or a restore would overwrite the redriven state, or has not copied the progress of earlier redrives yet. */
+    private void requireOwned(TopicImage topic) {
+        String queue = request.getQueue();
+        if (topic.isRestoring()
+                || cluster.image()
+                        .link(topic.mode().link())
+                        .filter(link -> link.copiesGroup(queue))
+                        .isPresent()) {
+            throw new BrokerException(
+                    ErrorReason.ERROR_REASON_POLICY_VIOLATION,
+                    "queue " + queue + " cannot be redriven while one of its topics is "
+                            + topic.mode().describeMirror(),
+                    "repeat the command after the promotion or the restore");
+        }
     }
 
     private TopicImage topic(Operation operation, String name) {
@@ -212,14 +244,26 @@ final class Redrive {
                         .build())
                 .exceptionally(failure -> skipUnreadable(at, failure))
                 .thenCompose(read -> {
-                    long next = Math.min(read.getNextOffset(), at.getEndOffset());
+                    long next = Math.min(stepEnd(read), at.getEndOffset());
                     if (next < at.getEndOffset()) {
                         left.add(0, position(at.getPartition(), next, at.getEndOffset()));
                     }
-                    return redriveAll(letters(read, next)).thenCompose(done -> commit(at.getPartition(), next));
+                    return copied.resolve(letters(read, next))
+                            .thenCompose(this::redriveAll)
+                            .thenCompose(done -> commit(at.getPartition(), next));
                 })
                 .orTimeout(caller.timeLeft().toNanos(), TimeUnit.NANOSECONDS)
                 .whenComplete((done, failure) -> session.close());
+    }
+
+    private long stepEnd(ReadResponse read) {
+        return read.getRecordsList().stream()
+                .filter(record ->
+                        StoredDeadLetter.parse(record).filter(copied::isForeign).isPresent())
+                .skip(MAX_FOREIGN)
+                .findFirst()
+                .map(StoredRecord::getOffset)
+                .orElse(read.getNextOffset());
     }
 
     /** Returns an empty read that ends after an unreadable batch, and rethrows any other failure. */
@@ -237,7 +281,7 @@ final class Redrive {
                 at.getPartition(),
                 at.getOffset(),
                 next - 1);
-        response.setSkipped(response.getSkipped() + next - at.getOffset());
+        response.setSkipped(response.getSkipped() + next - at.getOffset()).setUnreadable(next - at.getOffset());
         return ReadResponse.newBuilder().setNextOffset(next).build();
     }
 

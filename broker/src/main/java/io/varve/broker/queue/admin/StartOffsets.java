@@ -1,12 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.broker.queue.admin;
 
+import com.google.protobuf.ByteString;
 import io.varve.metadata.image.GroupConfig;
 import io.varve.metadata.image.TopicImage;
+import io.varve.metadata.image.TopicMode;
 import io.varve.proto.Uuids;
 import io.varve.proto.internal.v1.QueueStart;
 import io.varve.proto.v1.Isolation;
 import io.varve.proto.v1.OffsetQuery;
+import java.util.UUID;
 
 /** Translates {@code share.auto.offset.reset} into a query for a partition's leader. */
 public final class StartOffsets {
@@ -31,7 +34,9 @@ public final class StartOffsets {
     }
 
     static QueueStart start(TopicImage topic, int partition, long offset) {
+        UUID source = topic.mode().sourceTopicId();
         return QueueStart.newBuilder()
+                .setSourceTopicId(source.equals(TopicMode.NO_ID) ? ByteString.EMPTY : Uuids.toBytes(source))
                 .setTopicId(Uuids.toBytes(topic.id()))
                 .setPartition(partition)
                 .setOffset(offset)

@@ -36,6 +36,22 @@ record StoredDeadLetter(StoredRecord record, QueuePartition original, long origi
         return header(record, DeadLetterHeaders.OMITTED).isEmpty();
     }
 
+    String originalTopic() {
+        return header(record, DeadLetterHeaders.TOPIC);
+    }
+
+    /** Returns whether a record can be the original. A dead letter without a copy only shows that its original is not younger. */
+    boolean describes(StoredRecord other) {
+        if (other.getOffset() != originalOffset) {
+            return false;
+        }
+        return hasCopy()
+                ? header(record, DeadLetterHeaders.TIMESTAMP).equals(Long.toString(other.getTimestampMs()))
+                        && other.getValue().equals(record.getValue())
+                        && (!other.hasKey() || other.getKey().equals(record.getKey()))
+                : other.getTimestampMs() <= record.getTimestampMs();
+    }
+
     /** Returns the original's key, value and headers. */
     NewRecord copy() {
         NewRecord.Builder copy = NewRecord.newBuilder();

@@ -12,6 +12,7 @@ import io.varve.proto.internal.v1.AdministerQueueStateRequest;
 import io.varve.proto.internal.v1.AdministerQueueStateResponse;
 import io.varve.proto.internal.v1.OpenQueueStateRequest;
 import io.varve.proto.internal.v1.OpenQueueStateResponse;
+import io.varve.proto.internal.v1.QueueStarts;
 import io.varve.proto.internal.v1.QueueStateWrite;
 import io.varve.proto.internal.v1.QueueStateWriteResult;
 import io.varve.proto.internal.v1.ReadQueuePagesRequest;
@@ -20,6 +21,7 @@ import io.varve.proto.internal.v1.WriteQueueStatesRequest;
 import io.varve.proto.internal.v1.WriteQueueStatesResponse;
 import io.varve.proto.v1.ErrorReason;
 import io.varve.queue.QueueCoordinator;
+import io.varve.queue.state.QueueProgress;
 import io.varve.queue.state.StoredPartition;
 import io.varve.replication.Partition;
 import java.util.List;
@@ -107,8 +109,9 @@ public final class LocalQueueStates {
             case DESCRIBE ->
                 coordinator
                         .describe(request.getDescribe())
-                        .thenAcceptAsync(stored -> summarize(stored, response), calls);
+                        .thenAcceptAsync(stored -> summarize(request, stored, response), calls);
             case START -> coordinator.start(request.getStart());
+            case LOAD -> CompletableFuture.completedFuture(request.getLoad()).thenComposeAsync(this::load, calls);
             case DELETE -> coordinator.delete(request.getDelete());
             case OPERATION_NOT_SET ->
                 CompletableFuture.failedFuture(new BrokerException(
@@ -119,8 +122,22 @@ public final class LocalQueueStates {
         return Futures.withBrokerErrors(done).thenApply(any -> response.build());
     }
 
-    private static void summarize(List<StoredPartition> stored, AdministerQueueStateResponse.Builder response) {
+    private CompletableFuture<List<Done>> load(QueueStarts starts) {
+        return Futures.all(starts.getPartitionsList().stream()
+                .map(start -> coordinator.replace(starts.getQueue(), start))
+                .toList());
+    }
+
+    private static void summarize(
+            AdministerQueueStateRequest request,
+            List<StoredPartition> stored,
+            AdministerQueueStateResponse.Builder response) {
         long nowMillis = System.currentTimeMillis();
-        stored.forEach(partition -> response.addPartitions(partition.summary(nowMillis)));
+        long bytesLeft = request.getProgressBytes();
+        for (StoredPartition partition : stored) {
+            var progress = request.hasProgressBytes() ? QueueProgress.of(partition, bytesLeft) : QueueProgress.NONE;
+            bytesLeft -= progress.bytes().size();
+            response.addPartitions(partition.summary(nowMillis).toBuilder().setProgress(progress.bytes()));
+        }
     }
 }

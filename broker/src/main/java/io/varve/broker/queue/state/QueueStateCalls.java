@@ -233,6 +233,21 @@ public final class QueueStateCalls {
                 .thenApply(AdministerQueueStateResponse::getPartitionsList);
     }
 
+    /** As {@link #describe}, with up to this many bytes of progress (Q24). */
+    public CompletableFuture<List<StoredQueuePartition>> export(String queue, long maxBytes) {
+        var request =
+                AdministerQueueStateRequest.newBuilder().setDescribe(queue).setProgressBytes(maxBytes);
+        return ifTopicExists(QueueStates.TOPIC.shardOf(queue), request)
+                .thenApply(AdministerQueueStateResponse::getPartitionsList);
+    }
+
+    /** See {@link QueueStates#replace}. */
+    public CompletableFuture<Void> replace(QueueStarts starts) {
+        var request = AdministerQueueStateRequest.newBuilder().setLoad(starts);
+        return ready().thenCompose(ready -> administer(QueueStates.TOPIC.shardOf(starts.getQueue()), request))
+                .thenAccept(done -> {});
+    }
+
     /** Finds out whether a partition has state, without creating it. */
     public CompletableFuture<Boolean> hasState(QueuePartition partition) {
         QueueStateKey key = StateMessages.key(partition);

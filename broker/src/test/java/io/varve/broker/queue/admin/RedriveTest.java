@@ -15,11 +15,15 @@ import static org.assertj.core.api.Assertions.tuple;
 import com.google.protobuf.ByteString;
 import io.varve.broker.data.ReadSession;
 import io.varve.broker.fixture.TestBatch;
+import io.varve.broker.fixture.TestDataPlane;
 import io.varve.broker.fixture.TestSecurity;
 import io.varve.broker.queue.QueueSession;
 import io.varve.broker.queue.dead.DeadLetterHeaders;
 import io.varve.broker.security.Caller;
 import io.varve.metadata.topic.TopicConfigCatalog;
+import io.varve.proto.Uuids;
+import io.varve.proto.internal.v1.QueueStart;
+import io.varve.proto.internal.v1.QueueStarts;
 import io.varve.proto.v1.AppendRequest;
 import io.varve.proto.v1.NewRecord;
 import io.varve.proto.v1.Operation;
@@ -35,6 +39,7 @@ import io.varve.record.FaultyBatch;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.UUID;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -43,6 +48,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Redrives the dead letters that a real core has written for the offsets 0 to 3. */
 class RedriveTest {
     private static final String DEAD = "dlq.mailers";
+    private static final UUID OLD_ID = new UUID(7, 7);
 
     @AutoClose
     private AdminFixture fixture;
@@ -173,13 +179,77 @@ class RedriveTest {
         RedriveResponse step = redrive(request());
         assertThat(step.getRedriven()).isEqualTo(4);
         long skipped = step.getSkipped();
+        long unreadable = 0;
         while (step.getRemaining() > 0) {
             step = redrive(request());
             assertThat(step.getSkipped()).isPositive();
             skipped += step.getSkipped();
+            unreadable += step.getUnreadable();
         }
+        assertThat(unreadable).isPositive();
 
         assertThat(skipped).isEqualTo((long) FaultyBatch.values().length * FaultyBatch.OFFSETS);
+    }
+
+    @Test
+    void shouldRedriveADeadLetterOfAnotherTopicIdOnlyIfItsOriginalIsHere() {
+        finishTheFirstRedrive();
+        append(DEAD, foreign(0));
+        append(DEAD, foreign(1).setValueText("another job"));
+        append(DEAD, foreign(2).addHeaders(header(DeadLetterHeaders.TIMESTAMP, "1")));
+        append(DEAD, foreign(3).addHeaders(header(DeadLetterHeaders.OMITTED, "disabled")));
+        append(DEAD, foreign(3).addHeaders(header(DeadLetterHeaders.OFFSET, "4")));
+        append(DEAD, foreign(3).addHeaders(header(DeadLetterHeaders.OFFSET, "99")));
+
+        assertThat(counts(redrive(request()))).containsExactly(1L, 0L, 5L, 0L, 0L);
+        assertThat(take(worker, 1)).containsExactly(0L);
+        assertThat(fixture.first().getLag()).isEqualTo(1);
+    }
+
+    @Test
+    void shouldRedriveADeadLetterWithoutACopyIfALinkCopiedItsTopic() {
+        finishTheFirstRedrive();
+        var start = QueueStart.newBuilder()
+                .setTopicId(Uuids.toBytes(TestDataPlane.TOPIC))
+                .setPartition(1)
+                .setSourceTopicId(Uuids.toBytes(OLD_ID));
+        fixture.cluster
+                .queues
+                .coordinator
+                .start(QueueStarts.newBuilder()
+                        .setQueue(QUEUE)
+                        .setReplace(true)
+                        .addPartitions(start)
+                        .build())
+                .join();
+        var bare = foreign(3).clearValueBytes().addHeaders(header(DeadLetterHeaders.OMITTED, "disabled"));
+        for (int i = 0; i < 65; i++) {
+            append(DEAD, bare);
+        }
+        append(DEAD, bare.setTimestampMs(1)); // The record at that offset is younger than this dead letter.
+
+        assertThat(counts(redrive(request()))).containsExactly(64L, 0L, 0L, 0L, 2L);
+        assertThat(counts(redrive(request()))).containsExactly(1L, 0L, 1L, 0L, 0L);
+        assertThat(take(worker, 1)).containsExactly(3L);
+    }
+
+    private void finishTheFirstRedrive() {
+        redrive(request());
+        take(worker, 4);
+        acknowledge(worker, 0, 3, Ack.Action.ACCEPT);
+    }
+
+    private NewRecord.Builder foreign(int offset) {
+        StoredRecord letter = read(DEAD).get(offset);
+        return NewRecord.newBuilder()
+                .setKeyBytes(letter.getKey())
+                .setValueBytes(letter.getValue())
+                .addAllHeaders(letter.getHeadersList())
+                .addHeaders(header(DeadLetterHeaders.TOPIC_ID, Uuids.toText(OLD_ID)));
+    }
+
+    private static RecordHeader.Builder header(String name, String value) {
+        return RecordHeader.newBuilder().setKey(name).setValue(ByteString.copyFromUtf8(value));
     }
 
     private void reject(long first, long last) {

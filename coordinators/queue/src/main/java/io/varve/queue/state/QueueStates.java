@@ -177,15 +177,59 @@ public final class QueueStates implements StateMachine {
             StoredHead before = table.heads().get(partition);
             if (before == null || request.getReplace()) {
                 added += before == null ? 1 : 0;
-                StoredHead head = newHead(
-                        start.getOffset(),
-                        initialPartitions(partition, start.getPartitionCount()),
-                        before == null ? 0 : before.head().getLeaderEpoch());
-                records.put(partition, new StateRecord.Head(partition, head));
+                records.put(partition, new StateRecord.Head(partition, resetHead(partition, start)));
             }
         }
         requireRoom(request.getQueue(), added);
         return replaceHeads(List.copyOf(records.values()));
+    }
+
+    /** Replaces a partition's state with one from another cluster (Q24). Like a reset, it fences the core and voids its receipts (Q21). */
+    public Step<Done> replace(QueueStart start, StoredPartition copy) {
+        QueuePartition partition = copy.partition();
+        requireTopic(partition);
+        StoredHead before = table.heads().get(partition);
+        requireRoom(partition.queue(), before == null ? 1 : 0);
+        List<NumberedPage> old =
+                table.pages(partition, Long.MIN_VALUE, Long.MAX_VALUE).getPagesList();
+        long growth = StateTable.pageBytes(copy.pages()) - StateTable.pageBytes(old);
+        if (growth > 0) {
+            memory.require(growth, name(partition) + ": the copied state cannot be stored", "delete unused queues");
+        }
+        StoredHead reset = resetHead(partition, start);
+        QueueHead head = reset.head().toBuilder()
+                .setEndOffset(copy.head().getEndOffset())
+                .build();
+
+        Map<Long, ByteString> left = new LinkedHashMap<>();
+        old.forEach(page -> left.put(page.getNumber(), page.getPage()));
+        List<StateRecord> records = new ArrayList<>();
+        for (NumberedPage page : copy.pages()) {
+            if (!page.getPage().equals(left.remove(page.getNumber()))) {
+                records.add(new StateRecord.Page(partition, page.getNumber(), page.getPage()));
+            }
+        }
+        left.keySet().forEach(number -> records.add(new StateRecord.Page(partition, number, null)));
+        records.add(new StateRecord.Head(partition, (before == null ? reset : before).with(head)));
+        if (sizeBytes(records) <= MAX_WRITE_BYTES / 2) { // The framing of small records can double their size.
+            return Step.of(records, Done.DONE);
+        }
+        // Q24: any first part of these records may be all that is stored, so the end offset moves last.
+        records.clear();
+        records.add(new StateRecord.Head(partition, reset));
+        copy.pages().forEach(page -> records.add(new StateRecord.Page(partition, page.getNumber(), page.getPage())));
+        records.add(new StateRecord.Head(partition, reset.with(head)));
+        scheduleSweep();
+        return new Step<>(records, Done.DONE, true, false, Step.Ending.NONE);
+    }
+
+    private StoredHead resetHead(QueuePartition partition, QueueStart start) {
+        StoredHead stored = table.heads().get(partition);
+        QueueHead before = stored == null ? QueueHead.getDefaultInstance() : stored.head();
+        StoredHead reset = newHead(
+                start.getOffset(), initialPartitions(partition, start.getPartitionCount()), before.getLeaderEpoch());
+        ByteString source = start.getSourceTopicId().isEmpty() ? before.getSourceTopicId() : start.getSourceTopicId();
+        return reset.with(reset.head().toBuilder().setSourceTopicId(source).build());
     }
 
     /** Deletes a queue's state for some topics, or for all if none is named (Q21). */
@@ -199,15 +243,20 @@ public final class QueueStates implements StateMachine {
 
     /** The step is atomic unless it exceeds the size of a write, which takes thousands of partitions. It is safe to repeat either way. */
     private Step<Done> replaceHeads(List<StateRecord> heads) {
-        long bytes = 0;
-        for (StateRecord head : heads) {
-            byte[] value = head.value();
-            bytes += head.key().length + (value == null ? 0 : value.length);
-        }
+
         if (!heads.isEmpty()) {
             scheduleSweep();
         }
-        return new Step<>(heads, Done.DONE, true, bytes <= MAX_WRITE_BYTES, Step.Ending.NONE);
+        return new Step<>(heads, Done.DONE, true, sizeBytes(heads) <= MAX_WRITE_BYTES, Step.Ending.NONE);
+    }
+
+    private static long sizeBytes(List<StateRecord> records) {
+        long bytes = 0;
+        for (StateRecord record : records) {
+            byte[] value = record.value();
+            bytes += record.key().length + (value == null ? 0 : value.length);
+        }
+        return bytes;
     }
 
     /** Returns the state of all partitions of a queue; nothing if it has none. */

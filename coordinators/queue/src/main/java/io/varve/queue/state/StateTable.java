@@ -46,6 +46,12 @@ final class StateTable {
         return HEAD_BYTES + queue.length();
     }
 
+    static long pageBytes(List<NumberedPage> pages) {
+        return pages.stream()
+                .mapToLong(page -> PAGE_BYTES + page.getPage().size())
+                .sum();
+    }
+
     // ---- the newest state, which may not be committed yet
 
     long heapBytes() {

@@ -49,6 +49,9 @@ public record StoredPartition(QueuePartition partition, QueueHead head, List<Num
         }
         return StoredQueuePartition.newBuilder()
                 .setInitialPartitions(head.getInitialPartitions())
+                .setSourceTopicId(head.getSourceTopicId())
+                // Q18: a core writes only after it has compared the state with the log.
+                .setCheckedEpoch(head.getSequence() > 0 ? head.getLeaderEpoch() : head.getLastReadEpoch())
                 .setDescription(QueuePartitionDescription.newBuilder()
                         .setTopicId(Uuids.toBytes(partition.topicId()))
                         .setPartition(partition.partition())

@@ -1,10 +1,24 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.mirror.api;
 
+import io.varve.metadata.image.FeatureRange;
+import io.varve.metadata.image.MetadataImage;
+import io.varve.queue.state.QueueProgress;
+
 /**
  * A committed offset of a consumer group, or a start offset of a share group. It has no leader epoch (X6).
  *
  * @param offset never negative
  * @param metadata empty if there is none
+ * @param progress what a queue has done above the offset, which only a Varve source reports (Q24)
  */
-public record GroupOffset(String topic, int partition, long offset, String metadata) {}
+public record GroupOffset(String topic, int partition, long offset, String metadata, QueueProgress progress) {
+    public GroupOffset(String topic, int partition, long offset, String metadata) {
+        this(topic, partition, offset, metadata, QueueProgress.NONE);
+    }
+
+    /** Returns the progress that a cluster with this metadata can store. */
+    public QueueProgress progressFor(MetadataImage image) {
+        return image.featureLevel() < FeatureRange.CLUSTER_COPIES ? QueueProgress.NONE : progress;
+    }
+}

@@ -38,6 +38,8 @@ final class GroupReader {
     private final boolean requireStable;
     private final SortedMap<String, Sides> found = new TreeMap<>();
     private int offsets;
+    private long sourceBytesLeft = GroupOffsets.PROGRESS_BYTES_MAX;
+    private long localBytesLeft = GroupOffsets.PROGRESS_BYTES_MAX * 5 / 4;
 
     GroupReader(Task task, Run run, Set<String> topics, boolean requireStable) {
         this.task = task;
@@ -133,7 +135,7 @@ final class GroupReader {
     }
 
     /** X18 */
-    private static GroupOffsets queue(String name, Answer<List<GroupOffset>> starts, Answer<SourceConfigs> configs) {
+    private GroupOffsets queue(String name, Answer<List<GroupOffset>> starts, Answer<SourceConfigs> configs) {
         var nothing = new GroupOffsets(name, true, false, new TreeMap<>(), new TreeMap<>(), "");
         if (!starts.isOk()) {
             // A source without share groups has no queue of this name.
@@ -162,16 +164,21 @@ final class GroupReader {
                 : nothing;
     }
 
-    private static SortedMap<NamedPartition, GroupOffsets.Offset> byPartition(List<GroupOffset> offsets) {
+    private SortedMap<NamedPartition, GroupOffsets.Offset> byPartition(List<GroupOffset> offsets) {
         SortedMap<NamedPartition, GroupOffsets.Offset> sorted = new TreeMap<>();
         offsets.forEach(one -> sorted.put(
                 new NamedPartition(one.topic(), one.partition()),
-                new GroupOffsets.Offset(one.offset(), one.metadata())));
+                new GroupOffsets.Offset(
+                        one.offset(),
+                        one.metadata(),
+                        false,
+                        one.progressFor(task.port().image()))));
         return sorted;
     }
 
     private void add(GroupOffsets here, GroupOffsets there) {
-        GroupOffsets source = there.only(partition -> topics.contains(partition.topic()));
+        GroupOffsets source =
+                there.only(partition -> topics.contains(partition.topic())).within(sourceBytesLeft);
         if (source.isEmpty() && source.problem().isEmpty()) {
             return;
         }
@@ -182,7 +189,10 @@ final class GroupReader {
             throw tooMany("more committed offsets than fit into a checkpoint", MAX_OFFSETS / 2);
         }
         var local = new GroupOffsets(
-                here.group(), here.isQueue(), here.hasMembers(), needed, here.configs(), here.problem());
+                        here.group(), here.isQueue(), here.hasMembers(), needed, here.configs(), here.problem())
+                .within(localBytesLeft);
+        sourceBytesLeft -= source.progressBytes();
+        localBytesLeft -= local.progressBytes();
         found.put(here.group(), new Sides(local, source));
     }
 }

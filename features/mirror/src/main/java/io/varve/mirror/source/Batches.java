@@ -33,14 +33,19 @@ final class Batches {
          * @throws SourceException if the budget is spent
          */
         String keep(String text) {
-            usedBytes += OBJECT_BYTES + text.length();
+            charge(text.length());
+            return text;
+        }
+
+        /** As {@link #keep}, for an object with this many bytes. */
+        void charge(int bytes) {
+            usedBytes += OBJECT_BYTES + bytes;
             if (usedBytes > BYTES_MAX) {
                 throw new SourceException(
                         Reason.OVERSIZED,
                         "the source's answers to one call exceed " + BYTES_MAX
                                 + " bytes: select fewer topics and groups");
             }
-            return text;
         }
     }
 

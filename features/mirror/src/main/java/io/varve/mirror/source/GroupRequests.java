@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.mirror.source;
 
+import com.google.protobuf.ByteString;
 import io.varve.mirror.api.Answer;
 import io.varve.mirror.api.GroupOffset;
 import io.varve.mirror.api.SourceGroup;
 import io.varve.mirror.source.Request.Api;
+import io.varve.queue.state.QueueProgress;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -31,6 +33,7 @@ import org.apache.kafka.common.message.ShareGroupDescribeResponseData;
 import org.apache.kafka.common.message.StreamsGroupDescribeRequestData;
 import org.apache.kafka.common.message.StreamsGroupDescribeResponseData;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.protocol.types.RawTaggedField;
 import org.jspecify.annotations.Nullable;
 
 /** The requests about groups. */
@@ -100,7 +103,8 @@ final class GroupRequests {
             int partition,
             short errorCode,
             long offset,
-            @Nullable String metadata) {}
+            @Nullable String metadata,
+            List<RawTaggedField> tagged) {}
 
     private GroupRequests() {}
 
@@ -189,7 +193,8 @@ final class GroupRequests {
                                         each.partitionIndex(),
                                         each.errorCode(),
                                         each.committedOffset(),
-                                        each.metadata())));
+                                        each.metadata(),
+                                        List.of())));
                 return Answer.of(Map.of(group, offsets(group, response.errorCode(), stored, budget)));
             });
         }
@@ -206,7 +211,8 @@ final class GroupRequests {
                                         each.partitionIndex(),
                                         each.errorCode(),
                                         each.committedOffset(),
-                                        each.metadata())));
+                                        each.metadata(),
+                                        List.of())));
                 found.put(group.groupId(), offsets(group.groupId(), group.errorCode(), stored, budget));
             }
             return Answer.of(found);
@@ -221,6 +227,7 @@ final class GroupRequests {
                                 .setGroupId(group)
                                 .setTopics(null))
                         .toList());
+        body.unknownTaggedFields().add(new RawTaggedField(QueueProgress.KAFKA_TAG, new byte[0]));
         return Request.of(SHARE_OFFSETS, body, response -> {
             Map<String, Answer<List<GroupOffset>>> found = new HashMap<>();
             for (var group : response.groups()) {
@@ -231,7 +238,8 @@ final class GroupRequests {
                                         each.partitionIndex(),
                                         each.errorCode(),
                                         each.startOffset(),
-                                        null)));
+                                        null,
+                                        each.unknownTaggedFields())));
                 found.put(group.groupId(), offsets(group.groupId(), group.errorCode(), stored, budget));
             }
             return Answer.of(found);
@@ -259,10 +267,27 @@ final class GroupRequests {
             if (stored.offset() >= 0 && stored.partition() >= 0) {
                 topic = stored.topic().equals(topic) ? topic : budget.keep(stored.topic());
                 String metadata = stored.metadata() == null || stored.metadata().isEmpty() ? "" : stored.metadata();
-                offsets.add(
-                        new GroupOffset(stored.topic(), stored.partition(), stored.offset(), budget.keep(metadata)));
+                offsets.add(new GroupOffset(
+                        stored.topic(),
+                        stored.partition(),
+                        stored.offset(),
+                        budget.keep(metadata),
+                        progress(stored, budget)));
             }
         }
         return Answer.of(offsets);
+    }
+
+    private static QueueProgress progress(Stored stored, Batches.Budget budget) {
+        for (RawTaggedField field : stored.tagged()) {
+            if (field.tag() == QueueProgress.KAFKA_TAG) {
+                budget.charge(field.size());
+                var progress = new QueueProgress(ByteString.copyFrom(field.data()));
+                var unused =
+                        progress.upTo(0); // A malformed state fails the response here, and not the link's task later.
+                return progress;
+            }
+        }
+        return QueueProgress.NONE;
     }
 }

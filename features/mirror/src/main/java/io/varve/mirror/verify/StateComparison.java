@@ -16,6 +16,7 @@ import io.varve.mirror.api.SourceMetadata;
 import io.varve.mirror.link.CopiedConfigs;
 import io.varve.mirror.link.TaskPort;
 import io.varve.proto.v1.VerifyMirrorResponse;
+import io.varve.queue.state.QueueProgress;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -146,10 +147,16 @@ final class StateComparison {
             GroupOffsets.Offset ours = group.offsets().get(partition);
             String both = name + " has " + (ours == null ? "no offset" : "offset " + ours.offset()) + " in partition "
                     + partition + ", but " + theirs.offset() + " on the source";
-            if (ours == null || ours.offset() < theirs.offset()) {
+            QueueProgress progress = theirs.progressFor(local.image());
+            String records = " records in partition " + partition;
+            if (ours != null && ours.progress().isAheadOf(progress, theirs.offset())) {
+                ahead = name + " has finished" + records + " that are unfinished on the source";
+            } else if (ours == null || ours.offset() < theirs.offset()) {
                 behind = behind == null ? both : behind;
             } else if (ours.offset() > theirs.offset() && !ours.isLogStart()) {
                 ahead = ahead == null ? both : ahead;
+            } else if (behind == null && !ours.progress().equals(progress)) {
+                behind = name + " lacks the source's state of finished, delayed or failed" + records;
             }
         }
         if (readsMirrors) {

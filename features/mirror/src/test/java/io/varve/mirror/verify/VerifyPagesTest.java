@@ -21,9 +21,11 @@ import io.varve.mirror.source.KafkaSources;
 import io.varve.mirror.source.MockBroker;
 import io.varve.mirror.task.BrokerTaskPort;
 import io.varve.mirror.task.TaskContext;
+import io.varve.proto.coordinator.v1.PackedQueueState;
 import io.varve.proto.v1.MirrorFinding;
 import io.varve.proto.v1.VerifyMirrorRequest;
 import io.varve.proto.v1.VerifyMirrorResponse;
+import io.varve.queue.state.QueueProgress;
 import io.varve.record.BatchHeader;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -56,6 +58,7 @@ import org.apache.kafka.common.message.ListOffsetsResponseData.ListOffsetsTopicR
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.protocol.types.RawTaggedField;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.requests.ListOffsetsRequest;
 import org.junit.jupiter.api.AfterEach;
@@ -180,6 +183,22 @@ class VerifyPagesTest {
         assertThat(page(ByteString.EMPTY).getDifferencesList())
                 .extracting(MirrorFinding::getMessage)
                 .containsExactly("queue jobs has offset 2 in partition orders:0, but 1 on the source");
+
+        var failed = PackedQueueState.newBuilder()
+                .setEndOffset(3)
+                .addGaps(2)
+                .addCounts(1)
+                .addFailures(1)
+                .addDueDeltasMs(0);
+        topic.partitions()
+                .get(0)
+                .setStartOffset(2)
+                .unknownTaggedFields()
+                .add(new RawTaggedField(QueueProgress.KAFKA_TAG, failed.build().toByteArray()));
+        assertThat(page(ByteString.EMPTY).getWarningsList())
+                .extracting(MirrorFinding::getMessage)
+                .contains(
+                        "queue jobs lacks the source's state of finished, delayed or failed records in partition orders:0");
     }
 
     private VerifyMirrorResponse page(ByteString cursor) {

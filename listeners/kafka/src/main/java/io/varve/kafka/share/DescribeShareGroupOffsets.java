@@ -3,6 +3,8 @@ package io.varve.kafka.share;
 
 import io.varve.broker.Broker;
 import io.varve.broker.admin.MetadataQueries;
+import io.varve.broker.checkpoint.GroupOffsets.Offset;
+import io.varve.broker.checkpoint.NamedPartition;
 import io.varve.broker.error.BrokerException;
 import io.varve.broker.error.Futures;
 import io.varve.kafka.wire.Call;
@@ -14,6 +16,8 @@ import io.varve.proto.v1.DescribeQueuesRequest;
 import io.varve.proto.v1.ErrorReason;
 import io.varve.proto.v1.QueueDescription;
 import io.varve.proto.v1.QueuePartitionDescription;
+import io.varve.queue.state.QueueProgress;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -26,24 +30,38 @@ import org.apache.kafka.common.message.DescribeShareGroupOffsetsResponseData.Des
 import org.apache.kafka.common.message.DescribeShareGroupOffsetsResponseData.DescribeShareGroupOffsetsResponsePartition;
 import org.apache.kafka.common.message.DescribeShareGroupOffsetsResponseData.DescribeShareGroupOffsetsResponseTopic;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.protocol.types.RawTaggedField;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reports the first unfinished offset of a queue in each partition, and from version 1 its lag. As in Kafka, a group or partition that is
- * unknown has no offset, and no error either.
+ * unknown has no offset, and no error either. A link also asks for the progress above each offset, with a tagged field (Q24).
  */
 public record DescribeShareGroupOffsets(Broker broker) implements Handler<DescribeShareGroupOffsetsRequestData> {
     private static final long NO_OFFSET = -1;
 
+    /** Half of the memory that a link has for a response (X25). */
+    private static final long PROGRESS_BYTES_MAX = 4 << 20;
+
     @Override
     public void handle(Call call, DescribeShareGroupOffsetsRequestData request) {
+        boolean wantsProgress =
+                request.unknownTaggedFields().stream().anyMatch(field -> field.tag() == QueueProgress.KAFKA_TAG);
+        List<String> names =
+                request.groups().stream().map(group -> group.groupId()).toList();
+        var stored = new HashMap<>(
+                broker.queues().admin().export(call.caller(), wantsProgress ? names : List.of(), PROGRESS_BYTES_MAX));
+        // Each state is removed when it is used, so that repeating a name cannot multiply the response.
         call.answer(Futures.all(request.groups().stream()
-                        .map(group -> describe(call, group))
+                        .map(group -> describe(call, group, stored.remove(group.groupId())))
                         .toList())
                 .thenApply(groups -> new DescribeShareGroupOffsetsResponseData().setGroups(groups)));
     }
 
     private CompletableFuture<DescribeShareGroupOffsetsResponseGroup> describe(
-            Call call, DescribeShareGroupOffsetsRequestGroup wanted) {
+            Call call,
+            DescribeShareGroupOffsetsRequestGroup wanted,
+            @Nullable CompletableFuture<Map<NamedPartition, Offset>> stored) {
         var group = new DescribeShareGroupOffsetsResponseGroup().setGroupId(wanted.groupId());
         DescribeQueuesRequest request = DescribeQueuesRequest.newBuilder()
                 .addQueues(wanted.groupId())
@@ -61,10 +79,29 @@ public record DescribeShareGroupOffsets(Broker broker) implements Handler<Descri
                                 : wanted.topics().stream()
                                         .map(topic -> named(call, topic, known))
                                         .toList()))
+                .thenCompose(done -> stored == null
+                        ? CompletableFuture.completedFuture(group)
+                        : stored.thenApply(state -> addProgress(group, new HashMap<>(state))))
                 .exceptionally(failure -> {
                     Throwable why = OffsetErrors.ofGroup(failure);
                     return group.setErrorCode(Codes.error(why).code()).setErrorMessage(why.getMessage());
                 });
+    }
+
+    private static DescribeShareGroupOffsetsResponseGroup addProgress(
+            DescribeShareGroupOffsetsResponseGroup group, Map<NamedPartition, Offset> unsent) {
+        group.topics()
+                .forEach(topic -> topic.partitions().forEach(partition -> {
+                    Offset state = unsent.remove(new NamedPartition(topic.topicName(), partition.partitionIndex()));
+                    if (state != null) {
+                        byte[] progress = state.progress().bytes().toByteArray();
+                        partition
+                                .setStartOffset(state.offset())
+                                .unknownTaggedFields()
+                                .add(new RawTaggedField(QueueProgress.KAFKA_TAG, progress));
+                    }
+                }));
+        return group;
     }
 
     private static Map<String, Map<Integer, QueuePartitionDescription>> byTopic(QueueDescription queue) {

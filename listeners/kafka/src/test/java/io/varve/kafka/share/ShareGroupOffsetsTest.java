@@ -14,10 +14,12 @@ import io.varve.kafka.fixture.TestConnection;
 import io.varve.kafka.fixture.TestDataListener;
 import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.MetadataRecord;
+import io.varve.proto.coordinator.v1.PackedQueueState;
 import io.varve.proto.v1.Error;
 import io.varve.proto.v1.Operation;
 import io.varve.proto.v1.Resource;
 import io.varve.queue.core.QueueCore.Departure;
+import io.varve.queue.state.QueueProgress;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Arrays;
@@ -41,6 +43,7 @@ import org.apache.kafka.common.message.ShareGroupDescribeResponseData;
 import org.apache.kafka.common.message.ShareGroupHeartbeatRequestData;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.protocol.types.RawTaggedField;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
@@ -81,6 +84,27 @@ class ShareGroupOffsetsTest {
 
         assertThat(offsets(NAME)).containsExactly("orders 3 lag 2");
         assertThat(offsets(null)).contains("orders 3 lag 2");
+    }
+
+    @Test
+    void shouldReportFinishedRecordsOnlyWhenALinkAsks() throws IOException { // Q24
+        assertThat(errors(alter(2, NAME))).isEmpty();
+        member.take(member.fetch(0));
+        assertThat(member.acknowledge(4, 4, ACCEPT)).isEqualTo(Errors.NONE);
+        ApiMessage request = describe(null);
+        assertThat(taggedFields(request)).isEmpty();
+
+        request.unknownTaggedFields().add(new RawTaggedField(QueueProgress.KAFKA_TAG, new byte[0]));
+        var state = PackedQueueState.parseFrom(taggedFields(request).get(0).data());
+        assertThat(state.getGapsList()).containsExactly(2L);
+        assertThat(state.getCountsList()).containsExactly(2);
+        assertThat(state.getEndOffset()).isEqualTo(5);
+    }
+
+    private List<RawTaggedField> taggedFields(ApiMessage request) throws IOException {
+        var response = (DescribeShareGroupOffsetsResponseData)
+                admin.ask((short) 0, request).data();
+        return response.groups().get(0).topics().get(0).partitions().get(0).unknownTaggedFields();
     }
 
     @Test

@@ -1,0 +1,95 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.broker.queue.admin;
+
+import io.varve.broker.checkpoint.GroupOffsets.Offset;
+import io.varve.broker.checkpoint.NamedPartition;
+import io.varve.broker.error.Futures;
+import io.varve.broker.security.Caller;
+import io.varve.metadata.image.FeatureRange;
+import io.varve.metadata.image.PartitionImage;
+import io.varve.metadata.image.TopicImage;
+import io.varve.proto.Uuids;
+import io.varve.proto.internal.v1.StoredQueuePartition;
+import io.varve.queue.state.QueueProgress;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+
+/** Reads the stored start offsets and progress of some queues, within one budget (Q24).  <i>Thread-safe.</i> */
+record QueueExports(QueueCluster cluster, Caller caller) {
+    /** It fits into a message between nodes. It is above what a link asks of its source, so that a copy can be read back whole. */
+    private static final long QUEUE_BYTES_MAX = 5 << 20;
+
+    /**
+     * Reads all queues at once with equal shares. Those that need more then take what is left, in order, so that an unchanged state gives the same result.
+     * Below the feature level, the results are empty.
+     */
+    Map<String, CompletableFuture<Map<NamedPartition, Offset>>> read(List<String> queues, long maxBytes) {
+        long share = Math.min(QUEUE_BYTES_MAX, maxBytes / Math.max(1, queues.size()));
+        Map<String, CompletableFuture<Map<NamedPartition, Offset>>> results = new TreeMap<>();
+        queues.forEach(queue -> results.put(queue, readOne(queue, share)));
+        CompletableFuture<Long> left = Futures.all(
+                        results.values().stream().map(QueueExports::size).toList())
+                .thenApply(sizes ->
+                        maxBytes - sizes.stream().mapToLong(Long::longValue).sum());
+        for (var entry : results.entrySet()) {
+            var first = entry.getValue();
+            CompletableFuture<Long> room = left.thenCombine(size(first), Long::sum);
+            var second = room.thenCompose(bytes -> first.thenCompose(found -> share < Math.min(bytes, QUEUE_BYTES_MAX)
+                            && found.values().stream()
+                                    .anyMatch(one -> one.progress().isPartial())
+                    ? readOne(entry.getKey(), Math.min(bytes, QUEUE_BYTES_MAX))
+                    : first));
+            var unused = entry.setValue(second);
+            left = room.thenCombine(size(second), (bytes, used) -> bytes - used);
+        }
+        return results;
+    }
+
+    private static CompletableFuture<Long> size(CompletableFuture<Map<NamedPartition, Offset>> result) {
+        return result.thenApply(found -> found.values().stream()
+                        .mapToLong(one -> one.progress().bytes().size())
+                        .sum())
+                .exceptionally(failure -> 0L);
+    }
+
+    private CompletableFuture<Map<NamedPartition, Offset>> readOne(String queue, long maxBytes) {
+        return cluster.image().featureLevel() < FeatureRange.CLUSTER_COPIES
+                ? CompletableFuture.completedFuture(Map.of())
+                : cluster.retrying(caller, () -> cluster.states().export(queue, maxBytes))
+                        .thenApply(this::offsets);
+    }
+
+    private Map<NamedPartition, Offset> offsets(List<StoredQueuePartition> stored) {
+        Map<NamedPartition, Offset> offsets = new HashMap<>();
+        Set<UUID> seen = new HashSet<>();
+        for (StoredQueuePartition one : stored) {
+            var state = one.getDescription();
+            TopicImage topic =
+                    cluster.image().topic(Uuids.fromBytes(state.getTopicId())).orElse(null);
+            if (topic == null || !caller.seesTopic(topic.name())) {
+                continue;
+            }
+            if (seen.add(topic.id())) { // Q20: the copy cannot tell that these partitions were added.
+                IntStream.range(one.getInitialPartitions(), topic.partitions().size())
+                        .forEach(added -> offsets.put(new NamedPartition(topic.name(), added), new Offset(0, "")));
+            }
+            // Q18: until a core has checked the state, other records may have taken the offsets that it lists as done.
+            int uncleanEpoch = topic.partition(state.getPartition())
+                    .map(PartitionImage::lastUncleanEpoch)
+                    .orElse(0);
+            boolean isUnchecked = one.getCheckedEpoch() > 0 && one.getCheckedEpoch() < uncleanEpoch;
+            var progress = new QueueProgress(one.getProgress()).within(isUnchecked ? 0 : Long.MAX_VALUE);
+            offsets.put(
+                    new NamedPartition(topic.name(), state.getPartition()),
+                    new Offset(state.getFirstUnfinishedOffset(), "", false, progress));
+        }
+        return offsets;
+    }
+}

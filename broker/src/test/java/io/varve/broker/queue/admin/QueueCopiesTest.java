@@ -1,0 +1,152 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.broker.queue.admin;
+
+import static io.varve.broker.fixture.Polling.soon;
+import static io.varve.broker.queue.admin.AdminFixture.QUEUE;
+import static io.varve.broker.queue.admin.AdminFixture.TOPIC;
+import static io.varve.broker.queue.admin.AdminFixture.acknowledge;
+import static io.varve.broker.queue.admin.AdminFixture.root;
+import static io.varve.broker.queue.admin.AdminFixture.take;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.varve.broker.checkpoint.GroupOffsets;
+import io.varve.broker.checkpoint.NamedPartition;
+import io.varve.broker.checkpoint.OffsetCheckpoint;
+import io.varve.broker.checkpoint.OffsetCheckpoint.Plan;
+import io.varve.broker.fixture.TestDataPlane;
+import io.varve.broker.queue.QueueSession;
+import io.varve.proto.v1.AlterQueueRequest;
+import io.varve.proto.v1.AppendRequest;
+import io.varve.proto.v1.NewRecord;
+import io.varve.queue.core.Ack;
+import io.varve.queue.core.QueueCore;
+import java.nio.file.Path;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Both clusters have the same 1,002 records. On the source, offset 0 is unfinished and the next 1,000 are finished. */
+@Tag("slow")
+class QueueCopiesTest {
+    private static final NamedPartition FIRST = new NamedPartition(TOPIC, 0);
+
+    @AutoClose
+    private AdminFixture east;
+
+    @AutoClose
+    private AdminFixture west;
+
+    private OffsetCheckpoint checkpoint = new OffsetCheckpoint(0);
+
+    @BeforeEach
+    void finishAllButTheFirst(@TempDir Path one, @TempDir Path other) {
+        east = new AdminFixture(one);
+        west = new AdminFixture(other);
+        var records = AppendRequest.newBuilder()
+                .setTopic(TOPIC)
+                .setPartition(0)
+                .addAllRecords(Collections.nCopies(
+                        501, NewRecord.newBuilder().setValueText("job").build()));
+        List.of(east, east, west, west)
+                .forEach(cluster -> cluster.node
+                        .plane
+                        .appends()
+                        .append(root(), records.build())
+                        .join());
+        east.create();
+        work(east, 1_001, 1, 1_000);
+    }
+
+    private static void work(AdminFixture cluster, int taken, long first, long last) {
+        QueueSession worker = cluster.worker();
+        take(worker, taken);
+        acknowledge(worker, first, last, Ack.Action.ACCEPT);
+        worker.close(QueueCore.Departure.RETURNED);
+        soon().until(() -> cluster.first().getWorkers() == 0);
+    }
+
+    private static GroupOffsets read(AdminFixture cluster) {
+        return cluster.admin.copies().read(QUEUE).join();
+    }
+
+    private Plan plan(GroupOffsets source, AdminFixture to, long end) {
+        return checkpoint.plan(read(to), source, Map.of(FIRST, new OffsetCheckpoint.End(TestDataPlane.TOPIC, end)), 0);
+    }
+
+    private String copy(GroupOffsets source, AdminFixture to, long end) {
+        Plan plan = plan(source, to, end);
+        assertThat(to.admin.copies().commit(plan.copy()).join()).isEmpty();
+        checkpoint.done(plan, 0);
+        assertThat(plan(source, to, end).copy()).as("the next checkpoint").isNull();
+        return plan.skipped();
+    }
+
+    @Test
+    void shouldRepeatNoFinishedJobAfterASwitchOverAndBack() {
+        assertThat(copy(read(east), west, 1_002)).isEmpty();
+        assertThat(west.first().getLag()).isEqualTo(2);
+        work(west, 2, 1_001, 1_001);
+
+        checkpoint = new OffsetCheckpoint(0);
+        assertThat(copy(read(west), east, 1_002)).isEmpty();
+        assertThat(take(east.worker(), 1)).containsExactly(0L);
+        assertThat(east.first().getLag()).isEqualTo(1);
+    }
+
+    @Test
+    void shouldKeepWhatLocalWorkersHaveFinished() { // X17
+        copy(read(east), west, 500);
+        Plan late = plan(read(east), west, 1_002);
+        work(west, 503, 1_001, 1_001);
+
+        assertThat(west.admin.copies().commit(late.copy()).join()).contains("has changed in this cluster");
+        Plan next = plan(read(east), west, 1_002);
+        assertThat(next.copy()).isNull();
+        assertThat(next.skipped()).contains("unfinished on the source");
+    }
+
+    @Test
+    void shouldReplaceItsOwnCopyAndReportAStateThatDoesNotFit() {
+        copy(read(east), west, 1_002);
+
+        assertThat(copy(read(east).within(0), west, 1_002)).contains("only a part of its state");
+        assertThat(take(west.worker(), 2)).containsExactly(0L, 1L);
+    }
+
+    @Test
+    void shouldGiveAQueueTheBytesThatOthersDoNotNeed() {
+        var states = east.admin.export(root(), List.of("a", "b", QUEUE, "z"), 60);
+
+        assertThat(states.get(QUEUE).join().get(FIRST).progress())
+                .isEqualTo(read(east).offsets().get(FIRST).progress());
+    }
+
+    @Test
+    void shouldCopyADeadRecordWhileItsDeadLetterIsRefused() throws Exception {
+        east.node.addTopic("dead", 2, Map.of("errors.deadletterqueue.group.enable", "true"));
+        west.node.addTopic("dead", 1, Map.of("errors.deadletterqueue.group.enable", "true"));
+        east.admin
+                .alterQueue(
+                        root(),
+                        AlterQueueRequest.newBuilder()
+                                .setQueue(QUEUE)
+                                .putSet("errors.deadletterqueue.topic.name", "dead")
+                                .build())
+                .join();
+        QueueSession worker = east.worker();
+        take(worker, 2);
+        acknowledge(worker, 0, 0, Ack.Action.REJECT);
+        soon().until(() -> east.first().hasError());
+
+        assertThat(copy(read(east), west, 1_002)).isEmpty();
+        assertThat(west.first().getOpen()).as("nothing runs without a worker").isFalse();
+        assertThat(west.first().getRecords().getDead()).isEqualTo(1);
+        assertThat(take(west.worker(), 1)).containsExactly(1_001L);
+        soon().until(() -> west.first().getRecords().getDead() == 0);
+    }
+}
